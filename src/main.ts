@@ -5,6 +5,7 @@ import { isatty } from 'node:tty';
 import { CommanderError } from 'commander';
 import { toExitError } from './cli/common/errors';
 import { needsReader, outputFlushed } from './cli/common/output';
+import { clearProgress } from './cli/common/progress';
 import { commandLine } from './cli/program';
 import { EXIT, ExitError } from './lib/exit';
 import { announce, parseLogLevel } from './lib/log';
@@ -50,6 +51,7 @@ async function run(): Promise<number> {
 /** Prints one line for each thing that went wrong, and the stack only with SYNOD_LOG=debug. @returns the exit status */
 function report(error: unknown): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
+  clearProgress();
   const expected = toExitError(error);
   const message = expected?.message ?? `internal error: ${error instanceof Error ? error.message : String(error)}`;
   for (const line of message.split('\n')) announce('synod', 'error', line);

@@ -21,7 +21,7 @@ import { applySignInRules } from './features/accounts/identities';
 import { applyRescue } from './features/accounts/people';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
-import { applyAnnounce, recordBackup } from './features/notifications/health-notices';
+import { applyAnnounce, applyBackupReport, recordBackup } from './features/notifications/health-notices';
 import { applyIncident } from './features/notifications/incidents';
 import { applyActive } from './features/notifications/push';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
@@ -108,6 +108,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return applyAnnounce(application, entry);
     case 'backed-up':
       return recordBackup(state, entry.round);
+    case 'backup-report':
+      return applyBackupReport(state, entry);
     case 'incident':
       return applyIncident(application, entry);
     case 'checkpoint':

@@ -47,6 +47,8 @@ To choose a server's id and its two ports:
 const CONFIG = 'the configuration file or its folder (default: SYNOD_CONFIG, else config/cluster-3.json in a checkout)';
 const CONNECT =
   'the addresses of the balancers: tcp://host:port, separated by commas (default: from the configuration)';
+const BACKUP = "a backup's folder, or the recovery file of its bucket";
+const AT = 'use the newest point up to this time, such as 2027-01-31T08:00Z';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const LAST_DAY = "a guest's last day, as YYYY-MM-DD";
 const URL =
@@ -238,6 +240,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .argument('[hosts...]', 'only these hosts (default: all)')
     .option('--upgrade', 'also replace the installed package with this version')
     .option('--restore <folder>', 'stop the hosts, move their data aside, and start them from this backup')
+    .option('--at <time>', `with --from: ${AT}`, moment)
     .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
     .action(async (hosts, flags) => (await import('./install/deploy')).deploy(hosts, flags));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
@@ -401,8 +404,17 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
 }
 
 function dataCommands(program: Command): void {
-  clusterCommand(program, 'backup', 'back up the running cluster into a folder, incrementally')
-    .argument('<folder>', 'an empty folder, or an earlier backup')
+  clusterCommand(program, 'backup', 'update the continuous backup now, or make a full backup in a folder')
+    .argument('[folder]', 'an empty folder, or an earlier full backup; with --check, any backup or a recovery file')
+    .addOption(
+      new Option('--check', 'restore the backup into a temporary folder, and verify it').conflicts([
+        'withoutMajority',
+        'id',
+        'before',
+      ]),
+    )
+    .addOption(new Option('--scheduled').hideHelp())
+    .addOption(new Option('--log <format>').choices(LOG_FORMATS).hideHelp())
     .option('--without-majority', 'if a majority is gone for good: copy what the servers that are left know')
     .addOption(
       new Option('--id <n>', 'copy from the data folder of this stopped server')
@@ -410,9 +422,15 @@ function dataCommands(program: Command): void {
         .conflicts('withoutMajority'),
     )
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
-    .action(async (folder, flags) => printLine(await (await import('./data/backup')).backup(folder, flags)));
+    .action(async (folder, flags) => {
+      if (flags.log) setLogFormat(flags.log);
+      if (flags.check) return printLine(await (await import('./data/check-backup')).checkBackup(folder, flags));
+      if (folder !== undefined) return printLine(await (await import('./data/backup')).backup(folder, flags));
+      await (await import('./data/continuous-backup')).continueBackup(flags);
+    });
   clusterCommand(program, 'restore', 'fill the empty data folders on this host from a backup')
-    .argument('<folder>', 'a folder written by synod backup or synod import')
+    .argument('<backup>', BACKUP)
+    .option('--at <time>', AT, moment)
     .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
     .option(
       '--fence-above <n>',
@@ -423,8 +441,9 @@ function dataCommands(program: Command): void {
   program
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')
-    .argument('<folder>', 'a folder written by synod backup')
-    .action(async (folder) => (await import('./data/export')).exportChat(folder));
+    .argument('<backup>', BACKUP)
+    .option('--at <time>', AT, moment)
+    .action(async (source, flags) => (await import('./data/export')).exportChat(source, flags));
   clusterCommand(program, 'import', 'fill a new cluster from a Slack export or JSON Lines')
     .argument('<path>', 'the zip file or folder of a Slack export, or a file of JSON Lines')
     .option('--me <username>', 'your username or e-mail address in the export; you become an admin')
@@ -461,6 +480,13 @@ function serviceOptions(command: Command): void {
     .option('--metrics-token-file <file>', 'a file with the bearer token for /metrics; needed to serve other hosts')
     .addOption(new Option('--log <format>', 'the format of log lines').choices(LOG_FORMATS).default('text'))
     .hook('preAction', () => setLogFormat(command.opts().log));
+}
+
+/** Parses a time. Its zone is required, so that all hosts choose the same point. @returns milliseconds since 1970 */
+function moment(text: string): number {
+  const ms = /^\d{4}-\d\d-\d\d[T ][\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
+  if (Number.isNaN(ms)) throw new InvalidArgumentError('It is a time with its zone, such as 2027-01-31T08:00Z.');
+  return ms;
 }
 
 function printLine(text: string): void {

@@ -8,7 +8,7 @@ import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, showUnknownKey } from './problems';
-import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, type OidcConfig } from './schema';
+import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, isBucket, type OidcConfig } from './schema';
 
 /** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -53,7 +53,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     ]);
   }
   const { firstNick, ...people } = written.people;
-  const { gateway, url } = written;
+  const { gateway, url, backup } = written;
   const webHost = url && new URL(url).hostname;
   const absolute = (name: string | undefined) => name && path.resolve(folder, name);
   return {
@@ -65,6 +65,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     members: written.founders && written.members,
     balancers,
     storage: written.storage,
+    backup: backup && (isBucket(backup.to) ? backup : { ...backup, to: path.resolve(folder, backup.to) }),
     maxBackupAgeHours: written.maxBackupAgeHours,
     scrubHours: written.scrubHours,
     keys: path.resolve(folder, written.keys),

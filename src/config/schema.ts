@@ -190,6 +190,20 @@ const listedBalancer = object('an object with id and the addresses clients and s
 });
 
 const HOURS = { error: 'a number from 0.001 to 8760' };
+const MINUTES = { error: 'a number from 0.01 to 1440' };
+const A_DESTINATION = { error: 'a folder, or an address like s3://BUCKET/PREFIX' };
+
+/** The continuous backup. docs/how-to/back-up.md explains the keys. */
+const backup = object('an object with to', {
+  to: z
+    .string(A_DESTINATION)
+    .max(512, A_DESTINATION)
+    .regex(/^(s3:\/\/[\w.-]+(\/[!-~]*)?|(?!\w+:\/)[^\0\n]+)$/, A_DESTINATION),
+  everyMinutes: z.number(MINUTES).min(0.01, MINUTES).max(1440, MINUTES).default(5),
+  keepDays: wholeNumber(1, 3650).default(7),
+});
+export type BackupConfig = Readonly<z.output<typeof backup>>;
+
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
 /** The schema of a section of numeric settings. @param table each setting's minimum, maximum and default */
@@ -222,6 +236,7 @@ export const clusterSchema = object('an object with cluster, servers and balance
   /** Shorthand for a `balancers` list with one entry, whose id is 1. */
   balancer: balancer.optional(),
   storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
+  backup: backup.optional(),
   maxBackupAgeHours: wholeNumber(0, 8760).default(48),
   scrubHours: z.number(HOURS).min(0.001, HOURS).max(8760, HOURS).default(24),
   keys: folder.default('keys'),
@@ -271,6 +286,8 @@ export interface ClusterConfig {
   /** The balancers, in the order in which the file lists them. */
   readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];
   readonly storage: 'disk' | 'memory';
+  /** The continuous backup. If `to` is a folder, its path is absolute. */
+  readonly backup?: BackupConfig | undefined;
   /** Admins are warned when the last backup is older than this; with 0, never. */
   readonly maxBackupAgeHours: number;
   /** The time in which each server reads all its files once, to find damage. */
@@ -289,6 +306,11 @@ export interface ClusterConfig {
   /** The nick for which `synod run` creates an invitation while the chat has no admin yet. */
   readonly firstNick?: string | undefined;
   readonly limits: Limits;
+}
+
+/** Whether a backup's address is that of a bucket, rather than a folder. */
+export function isBucket(to: string | undefined): boolean {
+  return to?.startsWith('s3://') ?? false;
 }
 
 /** The addresses to which clients connect. */

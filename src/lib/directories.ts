@@ -55,7 +55,7 @@ export async function syncDirectory(directory: string): Promise<void> {
 }
 
 /** Replaces a private file atomically, so that readers never see partial content. Creates its folder. @throws the system's error */
-export function replaceFile(file: string, text: string, { flush = false } = {}): void {
+export function replaceFile(file: string, text: string | Uint8Array, { flush = false } = {}): void {
   makeFolder(path.dirname(file));
   const next = `${file}.${randomBytes(4).toString('hex')}`;
   try {

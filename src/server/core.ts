@@ -11,10 +11,12 @@
 import type { Entry } from '../chat/api/commands';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/accounts/people';
 import { Files } from '../chat/features/files/uploads';
-import { HealthNotices, LastBackup } from '../chat/features/notifications/health-notices';
+import { backupHealthOf, HealthNotices, LastBackup } from '../chat/features/notifications/health-notices';
 import { ChatMachine } from '../chat/machine';
 import { isExempt, payerOf } from '../chat/rules/budgets';
 import { isGatewaySession } from '../chat/rules/feature';
+import type { BackupReport } from '../chat/values/backup-report';
+import { VERSION_0_5 } from '../chat/values/cluster';
 import type { Tip } from '../chat/values/epochs';
 import type { Refusal } from '../chat/values/refusals';
 import { unreachable } from '../lib/assert';
@@ -310,6 +312,10 @@ export class ServerCore {
     return this.take();
   }
 
+  proposeReport(report: BackupReport): readonly ServerEffect[] {
+    return this.context.chat.isEnabled(VERSION_0_5) ? this.proposeEntry({ type: 'backup-report', ...report }) : [];
+  }
+
   /** Proposes an entry once. The caller repeats it if the state does not show its effect. */
   proposeEntry(entry: Entry): readonly ServerEffect[] {
     this.propose([encodeEntry(entry)]);
@@ -506,6 +512,7 @@ export class ServerCore {
       admins: admins.size,
       healthNotices: this.context.chat.table(HealthNotices).rows(),
       incidents: this.incidents.open,
+      backups: backupHealthOf(this.context.chat, this.logClock.now.monotonicTime),
       rooms: roomsByKey.size,
       unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
     };

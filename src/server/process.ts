@@ -405,8 +405,8 @@ class ServerProcess implements RunningServer {
   private toTool({ requestId, message: request }: PeerEnvelope): Uint8Array {
     const message = this.onToolRequest(request);
     if (!message) return NO_ANSWER;
-    const { logId, logClock } = this.core;
-    return this.peerCodec.encodePeer({ from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message });
+    const { logId, logClock, tip } = this.core;
+    return this.peerCodec.encodePeer({ from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message, tip });
   }
 
   /** @returns the reply; undefined if the message is itself a reply */
@@ -420,8 +420,11 @@ class ServerProcess implements RunningServer {
       case 'MembersRequest':
         if (request.change) this.perform(this.core.proposeChange(request.change));
         return { type: 'MembersReply', report: this.core.memberReport() };
-      case 'IncidentsRequest':
-        return { type: 'IncidentsReply', incidents: this.core.figures().incidents };
+      case 'HealthRequest': {
+        if (request.report) this.perform(this.core.proposeReport(request.report));
+        const { incidents, backups } = this.core.figures();
+        return { type: 'HealthReply', incidents, backups };
+      }
       case 'RescueRequest':
         this.perform(this.core.proposeRescue(request.rescue));
         return { type: 'RescueReply', ...this.core.rescueReport(request.rescue) };

@@ -23,7 +23,7 @@ import {
 import { Rescue } from '../features/accounts/people';
 import { UploadedChunk } from '../features/files/uploads';
 import { type Messages, Say } from '../features/messages/messages';
-import { Announce, BackedUp } from '../features/notifications/health-notices';
+import { Announce, BackedUp, ReportBackup } from '../features/notifications/health-notices';
 import { ReportIncident } from '../features/notifications/incidents';
 import { Active } from '../features/notifications/push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
@@ -303,6 +303,7 @@ export const Entry = union(
   ReportIncident,
   /** After this round, every server writes a snapshot. A server proposes it if nobody can replace its damaged one. */
   typed('checkpoint', {}),
+  ReportBackup,
 );
 export type Entry = Of<typeof Entry>;
 

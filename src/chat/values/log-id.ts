@@ -21,6 +21,11 @@ export function isRestored(logId: string): boolean {
   return logId.endsWith('-');
 }
 
+/** Whether a log began from a backup or an import. */
+export function beganFromBackup(logId: string): boolean {
+  return logId.includes('-');
+}
+
 /** Whether the log ID is complete. */
 export function hasLogId(logId: string): boolean {
   return logId !== '' && !isRestored(logId);

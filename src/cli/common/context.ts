@@ -18,6 +18,7 @@ import type { Security } from '../../protocol/transport/security';
 import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { writeOutput } from './output';
+import { clearProgress } from './progress';
 
 /**
  * The default configuration: the three-server cluster that `npm start` runs. Only a source checkout has this file,
@@ -91,6 +92,7 @@ export function printResult(
 
 /** Prints an informational message on standard error. */
 export function tell(text: string): void {
+  clearProgress();
   announce('synod', 'info', text);
 }
 

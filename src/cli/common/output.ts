@@ -1,10 +1,12 @@
 /** Standard output. Node queues what a pipe cannot take yet, and an exit discards that queue. */
+import { clearProgress } from './progress';
 
 let lastWrite: Promise<unknown> = Promise.resolve();
 let onlyPrints = false;
 
 /** @returns a promise to await before writing much more. It also resolves on an error, which main.ts handles */
 export function writeOutput(text: string): Promise<unknown> {
+  clearProgress();
   lastWrite = new Promise((resolve) => process.stdout.write(text, resolve));
   return lastWrite;
 }

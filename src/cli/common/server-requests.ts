@@ -1,4 +1,6 @@
 /** Sends requests from a command directly to a running server. */
+import type { BackupReport } from '../../chat/values/backup-report';
+import { VERSION_0_5 } from '../../chat/values/cluster';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { Requester, Transport } from '../../protocol/transport/transport';
 import { createPeerCodec, type PeerEnvelope } from '../../protocol/wire/peer';
@@ -59,7 +61,7 @@ export async function requestFrom<Type extends PeerMessage['type']>(
   request: PeerMessage,
   replyType: Type,
 ) {
-  const servers = config.servers.filter(({ id }) => ids.includes(id));
+  const servers = ids.flatMap((id) => config.servers.filter((server) => server.id === id));
   const answers = await Promise.all(servers.map((one) => withServer(config, one, transport, (send) => send(request))));
   return answers
     .map((answer) => answer?.message)
@@ -70,4 +72,16 @@ export async function requestFrom<Type extends PeerMessage['type']>(
 export async function requestMembers(config: ClusterConfig, ids: readonly number[], transport: Connecting) {
   const replies = await requestFrom(config, transport, ids, { type: 'MembersRequest' }, 'MembersReply');
   return replies.map(({ report }) => report);
+}
+
+/** Servers of 0.4.0 are not asked, as they would log a bad message. @param report is recorded by each server that is asked */
+export async function requestHealth(
+  config: ClusterConfig,
+  ids: readonly number[],
+  transport: Connecting,
+  report?: BackupReport,
+) {
+  const members = await requestMembers(config, ids, transport);
+  const able = members.flatMap(({ id, speaks }) => (speaks >= VERSION_0_5 ? id : []));
+  return requestFrom(config, transport, able, { type: 'HealthRequest', report }, 'HealthReply');
 }

@@ -185,11 +185,12 @@ export function synod(args: readonly string[]): CommandLine {
  * Starts a process in its own process group. If it calls `exitWithParent`, it ends when this process does, for whatever
  * reason.
  * @param output where its output and errors go: a file descriptor, or to the same place as those of this process
+ * @param variables are added to its environment
  */
-export function spawnBound([program, ...args]: CommandLine, output: number | 'inherit'): ChildProcess {
+export function spawnBound([program, ...args]: CommandLine, output: number | 'inherit', variables = {}): ChildProcess {
   return spawn(program, args, {
     stdio: ['ignore', output, output, 'ipc'],
-    env: childEnv(),
+    env: { ...childEnv(), ...variables },
     detached: true,
   });
 }

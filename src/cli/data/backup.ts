@@ -1,39 +1,38 @@
 /** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` creates a cluster from one. */
 
 import { existsSync, readFileSync } from 'node:fs';
+import { FULL_BACKUP } from '../../chat/values/backup-report';
 import { originOf } from '../../chat/values/log-id';
 import { AUDIT_ROOM, isConversation } from '../../chat/values/names';
 import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';
 import { checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
-import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
-import type { ExitError } from '../../lib/exit';
-import { counted } from '../../lib/format';
-import { pause, thisMachine } from '../../lib/machine';
-import type { Transport } from '../../protocol/transport/transport';
+import { type ClusterConfig, hostOf, isBucket, type ServerConfig } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { counted, shellWord } from '../../lib/format';
+import { thisMachine } from '../../lib/machine';
 import { loadLog } from '../../store/data-folder/examine';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
-import { withBackup } from '../../tools/backup/folder';
+import { type Backup, withBackup } from '../../tools/backup/folder';
 import { copyCluster } from '../../tools/backup/from-cluster';
 import { copyStopped } from '../../tools/backup/from-data-folder';
 import { refuseUsedFolders, restoreBackup } from '../../tools/backup/restore';
-import { type ConfigFlags, configOf, idsOf, saveConfig, tell, transportOf } from '../common/context';
+import { type ConfigFlags, configOf, idsOf, saveConfig, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
-import { serverKeys } from '../common/security';
-import { requestFrom } from '../common/server-requests';
-import { keyFilesOf } from '../hosts/host-folders';
+import { showProgress } from '../common/progress';
+import { hostsIn, keyFilesOf } from '../hosts/host-folders';
 import { isOnThisHost } from '../maintain/verify';
+import { isOnDataDisk, recordBackup, withServers } from './backup-reports';
+import { type PointFlags, readOptionsOf, withSource } from './backup-source';
+import { recoverSetup } from './recovery';
 
 /**
  * A restore warns if the last fencing token (the increasing number issued with each lock) is this far ahead of the clock.
  * The tokens are timestamps, but a burst of lock grants can push them slightly ahead.
  */
 const CLOCK_SLACK_MS = 60_000;
-/** How often, and at which interval, the servers are told of a backup until one has recorded it. */
-const RECORD_TRIES = 20;
-const RECORD_MS = 100;
 
 export interface BackupFlags extends ConfigFlags {
   readonly withoutMajority?: boolean;
@@ -45,39 +44,25 @@ export interface BackupFlags extends ConfigFlags {
 export async function backup(folder: string, flags: BackupFlags): Promise<string> {
   const config = configOf(flags);
   await refuseOldData(config);
+  if (isBucket(folder))
+    throw usageError(`${folder}: not a folder; set it as backup.to in ${config.file}, and leave it out here`);
   if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
   if (flags.before !== undefined) {
     throw usageError('--before needs the data folder of a stopped server; name that server with --id');
   }
-  const transport = transportOf(config, serverKeys(config).security);
-  try {
+  return withServers(config, async (transport) => {
     const { withoutMajority = false } = flags;
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
     const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
-    const { snapshot, server, fetchedBytes, lost } = await withBackup(folder, 'write', (into) =>
-      copyCluster(into, options),
-    );
+    const copy = (into: Backup) => copyCluster(into, options);
+    const { snapshot, server, fetchedBytes, lost } = await withBackup(folder, 'write', copy, showProgress);
     if (lost) tell(`the backup has only placeholders for what no server could supply: ${lost}`);
+    const report = { subject: FULL_BACKUP, isOnDataDisk: isOnDataDisk(config, folder) };
     if (withoutMajority)
       tell(`the backup has only what server ${server} knows; later messages may have been acknowledged`);
-    else await recordBackup(config, transport, server, snapshot.round);
+    else await recordBackup(config, transport, { server, round: snapshot.round }, report);
     return summaryOf(folder, snapshot, `${megabytes(fetchedBytes)} from server ${server}`);
-  } finally {
-    await transport.close();
-  }
-}
-
-/** Records the backup in the log, for the check of its age. @param server the ID of the server that was copied */
-async function recordBackup(config: ClusterConfig, transport: Transport, server: number, round: number): Promise<void> {
-  const request = { type: 'StatusRequest', backedUp: round } as const;
-  for (let tries = 0; tries < RECORD_TRIES; tries += 1) {
-    // The other servers are tried only later, because a dead one would delay every backup.
-    const ids = tries < 2 ? [server] : config.servers.map(({ id }) => id);
-    const replies = await requestFrom(config, transport, ids, request, 'StatusReply');
-    if (replies.some(({ status }) => (status.backup?.round ?? 0) >= round)) return;
-    await pause(thisMachine, RECORD_MS);
-  }
-  tell('the backup is complete, but the cluster could not record it, and may warn that the last one is old');
+  });
 }
 
 async function backupStopped(folder: string, config: ClusterConfig, id: number, before?: number): Promise<string> {
@@ -88,9 +73,8 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
   try {
     const { log, damage } = await loadLog(storage);
     if (damage !== undefined) tell(`${dataDir}: the journal is damaged; the backup ends where the damage begins`);
-    const snapshot = await withBackup(folder, 'write', (into) =>
-      copyStopped(into, { id, dataDir, storage, log }, before),
-    );
+    const copy = (into: Backup) => copyStopped(into, { id, dataDir, storage, log }, before);
+    const snapshot = await withBackup(folder, 'write', copy, showProgress);
     if (config.servers.length > 1 && snapshot.round !== before) {
       tell(`the backup has only what server ${id} knows; another server may have later rounds`);
     }
@@ -109,23 +93,33 @@ function noServer(config: ClusterConfig, what: string): ExitError {
   return usageError(`${config.file}: no server ${what}; name one of ${idsOf(config)} with --id`);
 }
 
-interface RestoreFlags extends ConfigFlags {
+interface RestoreFlags extends ConfigFlags, PointFlags {
   readonly id?: number;
   readonly fenceAbove?: number;
 }
 
 /** @returns what to print */
-export async function restore(folder: string, flags: RestoreFlags): Promise<string> {
+export async function restore(source: string, flags: RestoreFlags): Promise<string> {
+  const isNew = await recoverSetup(source, flags);
   const config = configOf(flags);
+  if (isNew && hostsIn(config).length > 1) {
+    const deploy = `synod deploy --restore ${shellWord(source)} --config ${shellWord(config.file)}`;
+    throw new ExitError(
+      EXIT.failure,
+      `no data are restored yet; correct the hosts' names in ${config.file}, and run ${deploy}`,
+    );
+  }
   const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
   if (here.length === 0) throw noServer(config, flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`);
   const folders = here.map((server) => ({ dataDir: server.dataDir, identity: identityOf(config, server) }));
   await refuseUsedFolders(folders);
   refuseUnrestorable(config);
-  const snapshot = await withBackup(folder, 'read', (from) => restoreBackup(from, folders, flags.fenceAbove));
+  const snapshot = await withSource(source, readOptionsOf(flags), (from) =>
+    restoreBackup(from, folders, flags.fenceAbove),
+  );
   const { time, lastNumber, logId } = snapshot.chat;
   const messages = [
-    `${folder}: ${contentOf(snapshot)}`,
+    `${source}: ${contentOf(snapshot)}`,
     ...here.map(({ id, dataDir }) => `server ${id}: restored into ${dataDir}, from backup ${originOf(logId)}`),
   ];
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
@@ -160,7 +154,7 @@ export async function forgetMemberChanges({ file }: ClusterConfig): Promise<Clus
   return saveConfig(file, content);
 }
 
-/** Says which keys this host lacks, because a backup has none. @param gatewayKey the one of the backup's cluster */
+/** Says which keys this host lacks, because a backup in a folder has none. @param gatewayKey the one of the backup's cluster */
 function keyAdvice(config: ClusterConfig, here: readonly ServerConfig[], gatewayKey?: string): readonly string[] {
   const needed = new Set(here.flatMap(({ pub }) => keyFilesOf(config, hostOf(pub))));
   const missing = [...needed].filter((file) => !existsSync(file));

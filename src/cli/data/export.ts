@@ -1,15 +1,15 @@
 /** `synod export` prints a backup as JSON Lines. */
 
-import { withBackup } from '../../tools/backup/folder';
 import { exportBackup } from '../../tools/export/export';
 import { exitWhenReaderLeaves, writeOutput } from '../common/output';
+import { type PointFlags, readOptionsOf, withSource } from './backup-source';
 
 /** The size of the output buffer, in UTF-16 units. */
 const BUFFER_UNITS = 64 * 1024;
 
-export function exportChat(folder: string): Promise<void> {
+export function exportChat(source: string, flags: PointFlags): Promise<void> {
   exitWhenReaderLeaves();
-  return withBackup(folder, 'read', async (backup) => {
+  return withSource(source, readOptionsOf(flags), async (backup) => {
     let text = '';
     for await (const record of exportBackup(backup)) {
       text += `${JSON.stringify(record)}\n`;

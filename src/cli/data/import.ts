@@ -12,15 +12,8 @@ import { shellWord } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
 import { ownName } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
-import {
-  type Backup,
-  DOWNLOADS,
-  inFolder,
-  LABEL,
-  refuseOldFolder,
-  SCRATCH,
-  withBackup,
-} from '../../tools/backup/folder';
+import { inFolder } from '../../store/journal/failures';
+import { type Backup, DOWNLOADS, LABEL, refuseOldFolder, SCRATCH, withBackup } from '../../tools/backup/folder';
 import { restoreCluster } from '../../tools/backup/restore';
 import { inviteEverybody } from '../../tools/import/build/invitations';
 import type { ImportOptions } from '../../tools/import/build/new-chat';
@@ -32,6 +25,7 @@ import { type IdentityFlags, signerFor } from '../chat/identity';
 import { targetOf } from '../chat/target';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../common/context';
 import { usageError } from '../common/errors';
+import { showProgress } from '../common/progress';
 import { permitAll } from '../maintain/keygen';
 import { contentOf, refuseUnrestorable } from './backup';
 import { dataFoldersOf, giveToOwner, moveAway, usedFolders } from './import-folders';
@@ -71,7 +65,7 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
     return [];
   };
   if (flags.out !== undefined) {
-    const snapshot = await withBackup(folder, 'write', (backup) => importFiles(source, backup, options));
+    const snapshot = await withBackup(folder, 'write', (backup) => importFiles(source, backup, options), showProgress);
     const retry = finishDownloads(
       `delete ${path.join(folder, LABEL)} and run this again`,
       path.join(folder, DOWNLOADS),
@@ -80,19 +74,24 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
       'Begin the cluster from it with synod restore. Then synod invite --all makes links for those without a device.';
     return withReport(...retry, `${folder}: ${contentOf(snapshot)}`, next);
   }
-  return withBackup(folder, 'write', async (backup) => {
-    try {
-      await backup.clear();
-      const lines = await fillCluster(source, config, flags, backup, options);
-      return withReport(...finishDownloads('run this again before the start', folder), ...lines);
-    } finally {
-      remove(
-        folder,
-        readdirSync(folder).filter((name) => name !== DOWNLOADS),
-      );
-      if (readdirSync(folder).length === 0) rmdirSync(folder);
-    }
-  });
+  return withBackup(
+    folder,
+    'write',
+    async (backup) => {
+      try {
+        await backup.clear();
+        const lines = await fillCluster(source, config, flags, backup, options);
+        return withReport(...finishDownloads('run this again before the start', folder), ...lines);
+      } finally {
+        remove(
+          folder,
+          readdirSync(folder).filter((name) => name !== DOWNLOADS),
+        );
+        if (readdirSync(folder).length === 0) rmdirSync(folder);
+      }
+    },
+    showProgress,
+  );
 }
 
 /** Checks what an import into the cluster needs besides a valid source. @throws ExitError, StorageError */
@@ -122,7 +121,7 @@ async function fillCluster(
   const file = path.join(path.dirname(backup.folder), 'invitations.csv');
   tell('writing the data folders');
   const waysIn: string[] = [];
-  await restoreCluster(snapshot, backup.files, folders, () => {
+  await restoreCluster(snapshot, backup, folders, () => {
     const { csv, lines } = inviteEverybody(snapshot.chat, {
       device: options.me.key,
       baseLink,
@@ -152,6 +151,7 @@ function optionsOf(config: ClusterConfig, flags: ImportFlags, folder: string): I
   const token = process.env.SLACK_TOKEN?.trim();
   let dueMs = thisMachine.clock.monotonicMs() + PROGRESS_MS;
   const progress = (text: string) => {
+    if (process.stderr.isTTY) return showProgress(text);
     const nowMs = thisMachine.clock.monotonicMs();
     if (nowMs < dueMs) return;
     tell(text);

@@ -1,11 +1,13 @@
 /** The per-host folder that is copied to each host of a cluster. It holds the configuration, that host's keys and name, and the files that start it. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { BALANCER, CLIENT, keyFileOf, serverHolder } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
-import { type ClusterConfig, hostOf, isLoopbackHost, type Processes } from '../../config/schema';
+import { recoveryFileOf } from '../../config/keys/recovery-file';
+import { type ClusterConfig, hostOf, isBucket, isLoopbackHost, type Processes } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { ROOT } from '../../lib/version';
 import { caddyfileOf } from './caddyfile';
@@ -48,12 +50,13 @@ function hostFolderOf(config: ClusterConfig, host: string): string {
   return belongsHere(config)(`tcp://${host}`) && !existsSync(inner) ? top : inner;
 }
 
-/** The key files that a host needs: those of its processes, the client's, the gateway's secret, and the public keys. */
+/** The key files that a host needs: those of its processes, the client's, the recovery file, the gateway's secret, and the public keys. */
 export function keyFilesOf(config: ClusterConfig, host: string): readonly string[] {
   const servers = config.servers.filter(({ pub }) => hostOf(pub) === host).map(({ id }) => serverHolder(id));
   const hasBalancer = config.balancers.some((one) => hostOf(one.servers) === host);
   const secrets = [...servers, ...(hasBalancer ? [BALANCER] : []), CLIENT].map((one) => keyFileOf(config, one));
-  return [...secrets, gatewaySecretFile(config), publicKeysFile(config)];
+  const recovery = isBucket(config.backup?.to) ? [recoveryFileOf(config)] : [];
+  return [...secrets, ...recovery, gatewaySecretFile(config), publicKeysFile(config)];
 }
 
 /** Creates or refreshes the folder of a host from the configuration and the keys. @returns the folder */

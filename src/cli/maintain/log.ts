@@ -79,6 +79,7 @@ function entryOf(entry: Entry): string {
       return `incident ${entry.id}`;
     case 'checkpoint':
     case 'backed-up':
+    case 'backup-report':
     case 'sign-in-rules':
     case 'sweep':
     case 'erase':

@@ -22,12 +22,13 @@ import { JOURNAL } from '../../store/journal/journal';
 import { restoreOwner } from '../../store/journal/server-storage';
 import { moveAside } from '../../store/journal/set-aside';
 import { type Storage, StorageError } from '../../store/journal/storage';
-import { type Backup, withBackup } from '../../tools/backup/folder';
+import type { Backup } from '../../tools/backup/folder';
 import { usageOf } from '../../tools/backup/restore';
 import { identityOf, isMissing, noteIncident, openFolderOf, withoutOwner } from '../common/folders';
+import { type PointFlags, readOptionsOf, withSource } from '../data/backup-source';
 
-export interface RepairFlags {
-  /** The folder of a backup, from which damaged data are taken. */
+export interface RepairFlags extends PointFlags {
+  /** The folder or recovery file of a backup, from which damaged data are taken. */
   readonly from?: string;
   /** Whether to give up damaged messages without trying a backup. */
   readonly acceptLoss?: boolean;
@@ -57,7 +58,10 @@ export async function repair(
     return plan ? carryOut(plan, storage, dataDir) : [];
   };
   try {
-    return [...done, ...(await (flags.from === undefined ? repairWith() : withBackup(flags.from, 'read', repairWith)))];
+    return [
+      ...done,
+      ...(await (flags.from === undefined ? repairWith() : withSource(flags.from, readOptionsOf(flags), repairWith))),
+    ];
   } finally {
     await storage.close();
   }
@@ -68,6 +72,7 @@ export async function mendFromBackup(
   config: ClusterConfig,
   server: ServerConfig,
   from: string,
+  flags: PointFlags,
 ): Promise<readonly string[]> {
   // The other servers may be on other hosts, or still running.
   if (isMissing(server.dataDir) || (await usageOf(server.dataDir, identityOf(config, server))) === 'running') return [];
@@ -75,7 +80,7 @@ export async function mendFromBackup(
   try {
     const { snapshot } = await loadStored(storage);
     const mended = snapshot
-      ? await withBackup(from, 'read', ({ files }) => mendSegments(storage, snapshot, files))
+      ? await withSource(from, readOptionsOf(flags), ({ files }) => mendSegments(storage, snapshot, files))
       : [];
     return mended.map((name) => `server ${server.id}: ${name} is repaired from the backup`);
   } finally {

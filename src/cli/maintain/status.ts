@@ -1,7 +1,6 @@
 /** `synod status`: requests the state of all servers and balancers, and prints it with the checks that fail. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { healthFacts, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
@@ -26,7 +25,13 @@ import { usageError } from '../common/errors';
 import { checkDataFolders } from '../common/folders';
 import { exitWhenReaderLeaves } from '../common/output';
 import { type StatusKeys, statusKeys } from '../common/security';
-import { ANSWER_TIMEOUT_MS, type Connecting, requestFrom, requestMembers } from '../common/server-requests';
+import {
+  ANSWER_TIMEOUT_MS,
+  type Connecting,
+  requestFrom,
+  requestHealth,
+  requestMembers,
+} from '../common/server-requests';
 
 /** The polling interval of --watch. */
 const WATCH_MS = 1000;
@@ -105,20 +110,19 @@ export async function fetchReport(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/** Like `fetchReport`, with the incidents. Servers of 0.4.0 are not asked for them, as they would log a bad message. */
+/** Like `fetchReport`, with the incidents and the backups. */
 export async function fetchFullReport(
   config: ClusterConfig,
   transport: Connecting,
   keys: StatusKeys,
 ): Promise<ClusterReport> {
   const report = await fetchReport(config, transport, keys);
-  const answered = ofCommonLog(report.servers).map(({ id }) => id);
-  const ids = (await requestMembers(config, answered, transport)).flatMap(({ id, speaks }) =>
-    speaks >= VERSION_0_5 ? id : [],
-  );
-  const replies = await requestFrom(config, transport, ids, { type: 'IncidentsRequest' }, 'IncidentsReply');
+  const answered = ofCommonLog(report.servers)
+    .toSorted((a, b) => b.applied - a.applied)
+    .map(({ id }) => id);
+  const replies = await requestHealth(config, answered, transport);
   const byId = new Map(replies.flatMap((reply) => reply.incidents.map((one) => [one.id, one])));
-  return { ...report, incidents: replies.length > 0 ? [...byId.values()] : undefined };
+  return { ...report, incidents: replies.length > 0 ? [...byId.values()] : undefined, backups: replies[0]?.backups };
 }
 
 /** The IDs of the voting servers. The servers are asked only if the membership has ever changed. */

@@ -36,7 +36,7 @@ export async function verify(flags: VerifyFlags): Promise<number> {
   await checkDataFolders(config);
   for (const server of flags.repair ? config.servers : []) {
     if (config.servers.length === 1) repaired.push(...(await repair(config, server, flags)));
-    else if (flags.from !== undefined) repaired.push(...(await mendFromBackup(config, server, flags.from)));
+    else if (flags.from !== undefined) repaired.push(...(await mendFromBackup(config, server, flags.from, flags)));
   }
   const checked: CheckedFolder[] = [];
   for (const server of config.servers) checked.push(await check(config, server));

@@ -3,11 +3,12 @@
  * uses one process for all. A process that crashes or hangs is restarted. SIGHUP reloads.
  * As long as the chat has no admin, startup ends by printing an invitation link for the first one.
  */
+
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterConfig } from '../../config/schema';
+import type { BackupConfig, ClusterConfig } from '../../config/schema';
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { logOf } from '../../lib/log';
@@ -21,6 +22,7 @@ import { type EndingSignal, signalStatus } from '../common/lifetime';
 import { type CommandLine, Supervised, synod, watchOver } from '../common/supervise';
 import { hostsIn } from '../hosts/host-folders';
 import { refuseWrongHost } from '../hosts/host-names';
+import { keepBackingUp, takeS3Variables } from './backup-schedule';
 import { GatewayUser } from './gateway-user';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import { REPORTS, type Report } from './monitor';
@@ -64,6 +66,7 @@ class Host {
   private readonly gatewayUser: GatewayUser | undefined;
   /** A fingerprint of the configuration and installed version at the servers' last start. A reload uses it to detect changes. */
   private loaded: string;
+  private backup: BackupConfig | undefined;
   /** The exit status; set once shutdown has begun. */
   private status: number | undefined;
   private reloading = Promise.resolve();
@@ -73,6 +76,7 @@ class Host {
     this.wanted = partsOf(this.config, flags);
     this.gatewayUser = flags.gatewayUser === undefined ? undefined : new GatewayUser(flags.gatewayUser);
     this.loaded = stateOfFiles(this.config);
+    this.backup = this.config.backup;
   }
 
   async start(): Promise<void> {
@@ -80,6 +84,7 @@ class Host {
     // Hide the notify socket from the children: systemd would take one child's notifications as those of the whole service.
     delete process.env.NOTIFY_SOCKET;
     process.env[REPORTS] = '1';
+    const s3Variables = takeS3Variables();
     const inOneProcess = onlyServerOf(this.config, this.wanted);
     if (inOneProcess) this.add(ALL, commandOf('run', { ...this.flags, config: this.config.file, inOneProcess }));
     else this.addEach(this.config, this.wanted);
@@ -88,6 +93,7 @@ class Host {
       this.gatewayUser?.refresh();
     });
     await Promise.race([this.welcome(), sleep(READY_MS)]);
+    if (this.wanted.some(({ kind }) => kind === 'server')) this.scheduleBackups(s3Variables);
     if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
   }
 
@@ -105,6 +111,12 @@ class Host {
     );
   }
 
+  private scheduleBackups(variables: NodeJS.ProcessEnv): void {
+    const command = synod([...commandOf('backup', { config: this.config.file, log: this.flags.log }), '--scheduled']);
+    const wanted = () => (this.isEnding ? undefined : this.backup);
+    void keepBackingUp(wanted, this.gatewayUser?.confine(command, false) ?? command, variables);
+  }
+
   /** @throws before anything is stopped, if the configuration cannot be used */
   private async reloadNow(): Promise<void> {
     const config = configOf(this.flags);
@@ -114,6 +126,7 @@ class Host {
     const state = stateOfFiles(config);
     const hasChanged = state !== this.loaded;
     this.loaded = state;
+    this.backup = config.backup;
     const all = this.parts.get(ALL);
     if (!all) await this.reloadParts(config, wanted, hasChanged);
     else if (!onlyServerOf(config, wanted)) await this.split(all, config, wanted);

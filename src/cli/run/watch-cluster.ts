@@ -11,6 +11,9 @@ import { GatewayProbes } from '../../tools/monitor/web-probe';
 import { type Connecting, keepingRequesters } from '../common/server-requests';
 import { fetchReport, votersOf } from '../maintain/status';
 
+/** The admins of a new chat have this long to set up a backup before they get a notice. */
+const SETUP_MS = 3_600_000;
+
 export class ClusterWatch {
   /** The results of the latest run. */
   checks: readonly Check[] = [];
@@ -39,13 +42,14 @@ export class ClusterWatch {
 
   private async run(config: ClusterConfig, server: RunningServer, transport: Connecting): Promise<void> {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
-    this.checks = checksOf({ ...report, incidents: server.figures().incidents }, config, systemClock.wallMs());
+    const { healthNotices, admins, status, incidents, backups } = server.figures();
+    this.checks = checksOf({ ...report, incidents, backups }, config, systemClock.wallMs());
     // Without a leader nothing can be said, and this server may be the one that is cut off.
     if (report.leader === 0) return;
-    const { healthNotices, admins, status } = server.figures();
     const health = healthFacts(votersOf(report).length, report.members.length, report.leader).join('; ');
+    const isNew = !status.backup?.round && (status.backup?.ageMs ?? 0) < SETUP_MS;
     // An incident is told when the log records it.
-    const announced = this.checks.filter(({ subject }) => subject !== 'data');
+    const announced = this.checks.filter(({ subject, name }) => subject !== 'data' && !(isNew && name === 'backup'));
     const due = this.announcer.onChecks(announced, healthNotices, health);
     if (report.leader !== this.id) return;
     if (!status.backup) server.propose({ type: 'backed-up', round: 0 });

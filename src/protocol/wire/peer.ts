@@ -4,6 +4,7 @@
  */
 
 import { Rescue } from '../../chat/features/accounts/people';
+import { BackupHealth, BackupReport, MAX_BACKUP_SUBJECTS } from '../../chat/values/backup-report';
 import { MemberChange, Ticket } from '../../chat/values/cluster';
 import { Tip } from '../../chat/values/epochs';
 import { Incident } from '../../chat/values/incidents';
@@ -99,10 +100,16 @@ const StatusRequest = typed('StatusRequest', { backedUp: optional(count) });
 
 const StatusReply = typed('StatusReply', { status: ServerStatus });
 
-/** Asks for the incidents that no admin has acknowledged. Only a server that speaks version 20 can decode it. */
-const IncidentsRequest = typed('IncidentsRequest', {});
+/**
+ * Asks for the incidents that no admin has acknowledged, and for the state of the backups. The server proposes to record `report`.
+ * Only a server that speaks version 20 can decode it.
+ */
+const HealthRequest = typed('HealthRequest', { report: optional(BackupReport) });
 
-const IncidentsReply = typed('IncidentsReply', { incidents: listOf(Incident) });
+const HealthReply = typed('HealthReply', {
+  incidents: listOf(Incident),
+  backups: listOf(BackupHealth, MAX_BACKUP_SUBJECTS),
+});
 
 /**
  * A digest of the sender's chat state, sent to all servers every second. After the same rounds all of them must have the same
@@ -278,8 +285,8 @@ export const PeerMessage = union(
   RescueRequest,
   RescueReply,
   Typing,
-  IncidentsRequest,
-  IncidentsReply,
+  HealthRequest,
+  HealthReply,
 );
 
 export const PeerEnvelope = record({

@@ -12,8 +12,8 @@ const TOOL_MESSAGES = [
   'MembersReply',
   'RescueRequest',
   'RescueReply',
-  'IncidentsRequest',
-  'IncidentsReply',
+  'HealthRequest',
+  'HealthReply',
 ] as const;
 
 /** Whether the message is a tool's request, or the reply to one. */

@@ -1,6 +1,7 @@
 /** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
 
 import type { HealthNotice } from '../../chat/features/notifications/health-notices';
+import type { BackupHealth } from '../../chat/values/backup-report';
 import type { Incident } from '../../chat/values/incidents';
 import { Durations } from '../../lib/durations';
 import type { ServerSummary } from '../../protocol/wire/client';
@@ -31,6 +32,7 @@ export interface ServerFigures {
   readonly admins: number;
   readonly healthNotices: readonly HealthNotice[];
   readonly incidents: readonly Incident[];
+  readonly backups: readonly BackupHealth[];
   readonly rooms: number;
   /** How many events the search index lags behind. */
   readonly unindexed: number;

@@ -108,6 +108,12 @@ export function* partsOf(file: KeptFile): Work<readonly KeptFile[]> {
   return 'bad' in head ? [] : head.parts;
 }
 
+/** The parts and the segments that a snapshot lists. */
+export function* filesOf(file: KeptFile): Work<readonly KeptFile[] | Bad> {
+  const head = yield* headOf(file);
+  return 'bad' in head ? head : [...head.parts, ...head.segments];
+}
+
 /**
  * How the parts of a snapshot are read.
  * - `quick` checks only their checksums.

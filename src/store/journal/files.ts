@@ -377,8 +377,12 @@ async function hashOf(file: DiskFile, bytes: number, isUncached = false): Promis
   return hashText(hash);
 }
 
-function isContentOf(name: string, content: Buffer): boolean {
-  return name.endsWith(hashText(createHash('sha256').update(content)));
+export function isContentOf(name: string, content: Uint8Array): boolean {
+  return name.endsWith(hashOfContent(content));
+}
+
+export function hashOfContent(content: Uint8Array): string {
+  return hashText(createHash('sha256').update(content));
 }
 
 /** The hash as it appears in file names: truncated, in hexadecimal. */

@@ -115,7 +115,7 @@ export async function permitFounding(folder: string): Promise<void> {
 export async function openFiles(folder: string, mode: 'read' | 'write'): Promise<Storage> {
   const disk = new FolderDisk(folder, mode === 'read' ? 'r' : 'r+');
   // A copied folder may have no lock file, and a reader must not create one.
-  if (mode === 'read' && !fs.existsSync(path.join(folder, LOCK))) return new ServerStorage(disk, folder);
+  if (mode === 'read' && !fs.existsSync(path.join(folder, LOCK))) return openUnlocked(folder);
   const lock = lockFolder(folder, mode === 'read');
   try {
     if (mode === 'write') for (const kind of KINDS) await disk.makeFolder(kind);
@@ -124,6 +124,11 @@ export async function openFiles(folder: string, mode: 'read' | 'write'): Promise
     fs.closeSync(lock);
     throw systemFailure(folder, 'cannot be written', cause);
   }
+}
+
+/** Like `openFiles` to read, but without its lock, for files that a writer leaves in place. */
+export function openUnlocked(folder: string): Storage {
+  return new ServerStorage(new FolderDisk(folder, 'r'), folder);
 }
 
 /**

@@ -1,12 +1,13 @@
 /**
- * A backup is a folder with a snapshot and the segments that it lists, in the same format as on a server:
+ * A full backup is a folder with a snapshot and the segments that it lists, in the same format as on a server:
  *
  *   backup.json            names the current snapshot
  *   snapshots/, history/   immutable files (store/journal/files.ts)
  *   parts/                 the parts of a server's snapshot, only while a backup is being made from it
+ *   points/, indexes/      the current snapshot and those of the last day (points.ts), which 0.4.0 ignores
  *
- * `backup.json` is replaced once all new files are durable and verified, and old files are removed only after that. An
- * interrupted backup therefore always leaves a complete one: either the previous or the new.
+ * `backup.json` is replaced once all new files are durable and verified, and old files are removed only a day later. An
+ * interrupted backup, or a copy of the folder that overlaps a run, is therefore always complete.
  */
 
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,6 +19,8 @@ import { areSameLog } from '../../chat/values/log-id';
 import { parseJson } from '../../config/json';
 import { syncDirectory } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
+import { counted } from '../../lib/format';
+import { systemClock } from '../../lib/machine';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
 import { openStored } from '../../store/data-folder/load';
@@ -27,13 +30,15 @@ import { withoutDamage } from '../../store/history/damage';
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type SegmentInfo, writeSegment } from '../../store/history/segment';
-import { systemFailure } from '../../store/journal/failures';
+import { inFolder, systemFailure } from '../../store/journal/failures';
 import { finish } from '../../store/journal/file-tasks';
 import { KINDS } from '../../store/journal/files';
 import { FORMAT, LOCK, OLDEST_FORMAT, OWNER, refuseOldFormat } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { openFiles } from '../../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../../store/journal/storage';
+import { FolderDestination, INDEXES, POINTS, ROUNDS } from './destination';
+import { Points } from './points';
 
 /** The file whose presence marks a backup as complete. */
 export const LABEL = 'backup.json';
@@ -45,7 +50,17 @@ export const DOWNLOADS = 'synod-downloads.tmp';
 /** The file that records which log round is being replayed. If that round crashes the backup, the next run can report it. */
 export const APPLYING = 'applying';
 /** The entries that a folder may have before its first backup is complete. */
-const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, DOWNLOADS, APPLYING, 'lost+found'];
+const UNFINISHED: readonly string[] = [
+  ...KINDS,
+  POINTS,
+  INDEXES,
+  LOCK,
+  NEXT_LABEL,
+  SCRATCH,
+  DOWNLOADS,
+  APPLYING,
+  'lost+found',
+];
 
 const Label = z.object({
   format: z.int().max(FORMAT),
@@ -55,11 +70,15 @@ const Label = z.object({
 });
 type Label = z.infer<typeof Label>;
 
+/** Shows a person what a long task is doing. */
+export type Progress = (text: string) => void;
+
 /** Opens a backup for the duration of `use`. To write, the folder may also be empty or missing. @throws ExitError, StorageError */
 export async function withBackup<Result>(
   folder: string,
   mode: 'read' | 'write',
   use: (backup: Backup) => Promise<Result>,
+  progress?: Progress,
 ): Promise<Result> {
   await refuseOldFolder(folder);
   const entries = inFolder(folder, 'cannot be read', () => (existsSync(folder) ? readdirSync(folder) : []));
@@ -69,6 +88,8 @@ export async function withBackup<Result>(
       throw new ExitError(EXIT.data, `${folder}: is the data folder of a server, and is not a backup; ${advice}`);
     }
     if (mode === 'read') throw noBackup(folder);
+    if (entries.includes(ROUNDS))
+      throw new ExitError(EXIT.data, `${folder}: holds a continuous backup; name an empty folder for a full one`);
     const other = entries.find((entry) => !UNFINISHED.includes(entry));
     if (other) throw new ExitError(EXIT.data, `${folder}: holds ${other} and is not a backup; name an empty folder`);
   }
@@ -77,7 +98,7 @@ export async function withBackup<Result>(
     throw new ExitError(EXIT.locked, `${folder}: another command is using this backup; try again when it has ended`);
   });
   try {
-    return await use(new Backup(folder, files));
+    return await use(new Backup(folder, files, progress));
   } finally {
     await files.close();
   }
@@ -89,9 +110,16 @@ export async function refuseOldFolder(folder: string): Promise<void> {
 }
 
 export class Backup {
+  /**
+   * @param chosen the snapshot to read, instead of the one that backup.json names
+   * @param place where the user has the backup, if `folder` is a temporary copy
+   */
   constructor(
     readonly folder: string,
     readonly files: Storage,
+    readonly progress: Progress = () => {},
+    private readonly chosen?: KeptFile,
+    private readonly place = folder,
   ) {}
 
   /** Reads backup.json. @returns undefined if no backup was completed in this folder yet */
@@ -109,21 +137,21 @@ export class Backup {
 
   /** Deletes the backup, whether it is complete or not. */
   async clear(): Promise<void> {
-    rmSync(path.join(this.folder, LABEL), { force: true });
+    for (const name of [LABEL, POINTS]) rmSync(path.join(this.folder, name), { recursive: true, force: true });
     for (const kind of KINDS) await this.files.removeOthers(kind, new Set());
   }
 
   /** Loads the backup's snapshot, and verifies it and all its segments. */
   async load(): Promise<Snapshot> {
-    const label = this.label();
-    if (!label) throw noBackup(this.folder);
-    return (await this.check(label.snapshot)).snapshot;
+    const file = this.chosen ?? this.label()?.snapshot;
+    if (!file) throw noBackup(this.folder);
+    return (await this.check(file)).snapshot;
   }
 
   /** The backup's snapshot, without a look at its segments; undefined if there is none, or it is damaged. */
   async openSnapshot(): Promise<Snapshot | undefined> {
-    const label = this.label();
-    const snapshot = label && (await openStored(this.files, label.snapshot));
+    const file = this.chosen ?? this.label()?.snapshot;
+    const snapshot = file && (await openStored(this.files, file));
     return snapshot && !('bad' in snapshot) ? snapshot : undefined;
   }
 
@@ -156,16 +184,34 @@ export class Backup {
     return summaryOfLost(lostMessagesOf({ chat }, check));
   }
 
-  /** Erases deleted data and makes this state the current backup. @param round `chat` includes all rounds below this one */
+  /** Erases deleted data, and writes a snapshot. @param round `chat` includes all rounds below this one */
+  async keep(chat: ChatMachine, history: History, round: number): Promise<KeptFile> {
+    await this.flush(history);
+    await eraseAll(this.files, chat, history);
+    return keepSnapshot(this.files, chat, history.segments, round);
+  }
+
+  /** Like `keep`, and makes this state the current backup. */
   async commit(chat: ChatMachine, history: History, round: number): Promise<Snapshot> {
     const { folder, files } = this;
-    await this.flush(history);
-    await eraseAll(files, chat, history);
-    const { snapshot, lost } = await this.check(await keepSnapshot(files, chat, history.segments, round));
+    const { snapshot, lost } = await this.check(await this.keep(chat, history, round));
     if (lost.length > 0) await this.refuseNewLoss(lost);
+    const points = await Points.open(new FolderDestination(folder));
+    // A backup of 0.4.0 has no point, but a copy of it may be under way too.
+    const earlier = points.all.length === 0 && (await this.openSnapshot());
+    if (earlier) await addPoint(points, earlier);
+    await addPoint(points, snapshot);
+    await this.writeLabel(chat, round, snapshot.file);
+    const needed = await points.prune(systemClock.wallMs(), 0);
+    for (const kind of KINDS) await files.removeOthers(kind, needed);
+    return snapshot;
+  }
+
+  async writeLabel(chat: ChatMachine, round: number, snapshot: KeptFile): Promise<void> {
+    const { folder } = this;
     // Until the log has enabled this version, the previous one must be able to restore the backup: it is the way back.
     const format = chat.isEnabled(PROTOCOL_VERSION) ? FORMAT : OLDEST_FORMAT;
-    const label: Label = { format, logId: chat.logId, round, snapshot: snapshot.file };
+    const label: Label = { format, logId: chat.logId, round, snapshot };
     try {
       writeFileSync(path.join(folder, NEXT_LABEL), `${JSON.stringify(label)}\n`, { flush: true });
       renameSync(path.join(folder, NEXT_LABEL), path.join(folder, LABEL));
@@ -173,9 +219,6 @@ export class Backup {
     } catch (cause) {
       throw systemFailure(folder, 'cannot be written', cause);
     }
-    const needed = new Set([snapshot.file, ...snapshot.segments].map(({ name }) => name));
-    for (const kind of KINDS) await files.removeOthers(kind, needed);
-    return snapshot;
   }
 
   /** @throws ExitError if the present backup has messages for which the next one would have only these placeholders */
@@ -190,9 +233,10 @@ export class Backup {
 
   private async check(file: KeptFile): Promise<{ snapshot: Snapshot; lost: HistoryCheck['lost'] }> {
     const damage = (what: string) =>
-      new ExitError(EXIT.data, `${this.folder}: ${what}; run synod backup again, or use another backup`);
+      new ExitError(EXIT.data, `${this.place}: ${what}; run synod backup again, or use another backup`);
     const snapshot = await openStored(this.files, file);
     if ('bad' in snapshot) throw damage(`${file.name} cannot be used: ${snapshot.bad}`);
+    this.progress(`checking ${counted(snapshot.segments.length, 'file')}`);
     const { damaged, holes, problems, lost } = await finish(checkSegments(snapshot), this.files);
     const [problem] = [
       ...damaged.map(({ name }) => `${name} is missing or damaged`),
@@ -202,6 +246,11 @@ export class Backup {
     if (problem) throw damage(problem);
     return { snapshot, lost };
   }
+}
+
+async function addPoint(points: Points, { chat, round, file, segments }: Snapshot): Promise<void> {
+  const index = await points.putIndex({ snapshot: file, files: segments.map(({ name }) => name) });
+  await points.add(systemClock.wallMs(), { logId: chat.logId, generation: 0, round, index, rounds: [] });
 }
 
 /** Rewrites the segments without any deleted data. All events must already be in segments. */
@@ -223,15 +272,6 @@ export function keepSnapshot(
 ): Promise<KeptFile> {
   const head = { round, position: chat.position, size: 0, segments };
   return files.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
-}
-
-/** Runs a file system call and converts its errors. @throws StorageError */
-export function inFolder<Result>(place: string, failure: string, act: () => Result): Result {
-  try {
-    return act();
-  } catch (cause) {
-    throw systemFailure(place, failure, cause);
-  }
 }
 
 function noBackup(folder: string): ExitError {

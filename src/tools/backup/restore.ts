@@ -22,7 +22,7 @@ import { keepSegment, readSegment } from '../../store/history/segment';
 import { finish } from '../../store/journal/file-tasks';
 import { createStorage, isFree, openFiles, openStorage } from '../../store/journal/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../../store/journal/storage';
-import { type Backup, keepSnapshot } from './folder';
+import { type Backup, keepSnapshot, type Progress } from './folder';
 
 /**
  * Fills unused data folders from a backup.
@@ -34,7 +34,7 @@ export async function restoreBackup(backup: Backup, folders: readonly DataFolder
   snapshot.chat.lastNumber = Math.max(snapshot.chat.lastNumber, fenceAbove);
   recordBackup(snapshot.chat, snapshot.round);
   await refuseUsedFolders(folders);
-  await restoreCluster(snapshot, backup.files, folders);
+  await restoreCluster(snapshot, backup, folders);
   return snapshot;
 }
 
@@ -80,7 +80,7 @@ export interface DataFolder {
  */
 export function restoreCluster(
   snapshot: Snapshot,
-  files: Storage,
+  { files, progress }: Backup,
   folders: readonly DataFolder[],
   amend?: () => void,
 ): Promise<void> {
@@ -88,7 +88,7 @@ export function restoreCluster(
   const open = (storages: readonly Storage[]): Promise<void> => {
     const next = folders[storages.length];
     if (next) return createStorage(next.dataDir, next.identity, (storage) => open([...storages, storage]));
-    return restoreInto(storages, snapshot, files, (folders[0] as DataFolder).identity, amend);
+    return restoreInto(storages, snapshot, files, (folders[0] as DataFolder).identity, amend, progress);
   };
   return open([]);
 }
@@ -103,11 +103,13 @@ export async function restoreInto(
   files: Storage,
   identity: StorageIdentity,
   amend?: () => void,
+  progress?: Progress,
 ): Promise<void> {
   leaveOldCluster(snapshot, identity);
   amend?.();
   const { chat, round, segments } = snapshot;
-  for (const info of segments) {
+  for (const [at, info] of segments.entries()) {
+    progress?.(`restoring file ${at + 1} of ${segments.length}`);
     const blocks = await finish(readSegment(info), files);
     for (const storage of storages) await finish(keepSegment(info, blocks), storage);
   }

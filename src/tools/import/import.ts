@@ -26,6 +26,7 @@ import { hasSlackLink, type SlackLinks } from './slack/links';
 const EVENT_BYTES = 64;
 
 const SORTED_AT_ONCE = 8 * 1024 * 1024;
+const PROGRESS_RECORDS = 10_000;
 
 interface Source {
   readonly catalogue: Catalogue;
@@ -102,7 +103,10 @@ async function collect(input: string, source: Source, options: ImportOptions, so
   const targets: Targets = new Map();
   let last: { readonly room: string; readonly id: number | undefined; readonly key: number } | undefined;
   for await (const photo of slack?.photos() ?? []) sorter?.add(0, photo);
+  let done = 0;
   for (const record of records) {
+    done += 1;
+    if (done % PROGRESS_RECORDS === 0) options.progress(`reading record ${done}`);
     catalogue.add(record, input);
     if (record.type === 'photo' || record.type === 'chat') sorter?.add(0, record);
     if (record.type !== 'message' && record.type !== 'event' && record.type !== 'chunk') continue;

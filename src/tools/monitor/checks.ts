@@ -2,9 +2,17 @@
  * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
  * and the health notices to the admins all show its results.
  */
+import { type BackupHealth, FULL_BACKUP, RESTORE_TEST } from '../../chat/values/backup-report';
 import { adviceOn, INCIDENT_KINDS, type Incident } from '../../chat/values/incidents';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
-import { type ClusterConfig, hostOf, hostUrlOf, isLoopbackHost } from '../../config/schema';
+import {
+  type BackupConfig,
+  type ClusterConfig,
+  hostOf,
+  hostUrlOf,
+  isBucket,
+  isLoopbackHost,
+} from '../../config/schema';
 import { balancerName, baseUrlOf, formatBytes, formatDuration } from '../../lib/format';
 import type { BalancerInfo } from '../../protocol/wire/frames';
 import type { Probe, ServerStatus } from '../../protocol/wire/peer';
@@ -19,6 +27,9 @@ const MIN_FREE_BYTES = 1024 ** 3;
  */
 const SOON_MS = 14 * 86_400_000;
 const SOON_SHARE = 1 / 5;
+/** A continuous backup is late after this many intervals without a success, and the time that a slow run takes. */
+const MISSED_BACKUPS = 3;
+const SLOW_RUN_MS = 60_000;
 
 /** A server's state. Only the ID is known if it did not answer, or if no request was sent because a key is missing. */
 export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-queried' };
@@ -43,6 +54,8 @@ export interface ClusterReport {
   readonly balancer: BalancerReport;
   /** What has happened to the disks, and is not acknowledged. Undefined if no server has said. */
   readonly incidents?: readonly Incident[] | undefined;
+  /** The latest results of the backups. Undefined if no server has said. */
+  readonly backups?: readonly BackupHealth[] | undefined;
 }
 
 export interface Check extends Finding {
@@ -64,7 +77,7 @@ export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: nu
     ...answered(report.servers).flatMap((server) => ofDisk(server, config)),
     ...ofIncidents(report),
     ...ofCertificates(probes, config, nowMs),
-    ...ofBackup(report, config),
+    ...ofBackups(report, config),
   ];
 }
 
@@ -247,7 +260,7 @@ function ofValidity(name: string, leftMs: number, lifetimeMs: number): Verdict {
   return leftMs <= Math.min(SOON_MS, SOON_SHARE * lifetimeMs) ? warning(text, advice) : ok(text);
 }
 
-// ---- Disks and backups ----------------------------------------------------------------------------------------------
+// ---- Disks ----------------------------------------------------------------------------------------------------------
 
 function ofDisk({ id, disk }: ServerStatus, config: ClusterConfig): readonly Check[] {
   if (!disk) return [];
@@ -275,15 +288,55 @@ function ofIncidents({ incidents }: ClusterReport): readonly Check[] {
   });
 }
 
-function ofBackup(report: ClusterReport, { storage, maxBackupAgeHours }: ClusterConfig): readonly Check[] {
+// ---- Backups --------------------------------------------------------------------------------------------------------
+
+/** The subject under which a host reports its continuous backup. All hosts share a bucket, but each has its own folder. */
+export function backupSubjectOf({ to }: BackupConfig, host: string): string {
+  return isBucket(to) ? to : placed(to, host);
+}
+
+function ofBackups(report: ClusterReport, config: ClusterConfig): readonly Check[] {
+  const { backup, storage, maxBackupAgeHours } = config;
   const newest = newestOf(report);
-  if (!newest || storage === 'memory' || maxBackupAgeHours === 0) return [];
-  const { round = 0, ageMs = 0 } = newest.backup ?? {};
-  const leftMs = maxBackupAgeHours * 3_600_000 - ageMs;
-  const check = { subject: 'backup', name: 'backup' } as const;
-  const text = round > 0 ? `the last backup is ${formatDuration(ageMs)} old` : 'the chat has never been backed up';
-  const advice = 'run synod backup FOLDER every day, and keep the folder on another host';
-  if (leftMs <= 0) return [{ ...check, ...warning(text, advice) }];
-  if (round > 0) return [{ ...check, ...ok(text) }];
-  return [{ ...check, ...ok(`there is no backup yet; the first is due in ${formatDuration(leftMs)}`), advice }];
+  if (!newest || (!backup && (storage === 'memory' || maxBackupAgeHours === 0))) return [];
+  const healthOf = (subject: string) => report.backups?.find((one) => one.subject === subject);
+  const verdicts = new Map<string, Verdict>();
+  if (backup && report.backups) {
+    for (const { id, uptimeMs } of answered(report.servers).toSorted((a, b) => a.uptimeMs - b.uptimeMs)) {
+      const subject = backupSubjectOf(backup, hostOfServer(config, id));
+      verdicts.set(`the backup to ${subject}`, ofContinuous(subject, healthOf(subject), backup, uptimeMs));
+    }
+  } else {
+    verdicts.set('backup', ofFullBackup(newest, healthOf(FULL_BACKUP), maxBackupAgeHours));
+  }
+  const test = healthOf(RESTORE_TEST);
+  if (test || backup) verdicts.set('restore test', ofRestoreTest(test));
+  return Array.from(verdicts, ([name, verdict]) => ({ subject: 'backup', name, ...verdict }));
+}
+
+const SET_BACKUP = 'set backup.to in cluster.json to a bucket, or to a folder on another disk';
+
+function ofContinuous(subject: string, health: BackupHealth | undefined, backup: BackupConfig, uptimeMs: number) {
+  const { problem: failure, isOnDataDisk, successAgeMs } = health ?? {};
+  const name = `the backup to ${subject}`;
+  const age = successAgeMs === undefined ? 'has not succeeded yet' : `is ${formatDuration(successAgeMs)} old`;
+  if (failure) return warning(`${name} ${age}, and its last run failed`, failure);
+  if (isOnDataDisk) return warning(`${name} is on the same disk as the data`, SET_BACKUP);
+  const isLate =
+    Math.min(successAgeMs ?? uptimeMs, uptimeMs) > MISSED_BACKUPS * backup.everyMinutes * 60_000 + SLOW_RUN_MS;
+  return isLate ? warning(`${name} ${age}`, 'only synod run makes these backups; read its log') : ok(`${name} ${age}`);
+}
+
+function ofFullBackup({ backup }: ServerStatus, health: BackupHealth | undefined, maxAgeHours: number): Verdict {
+  if (!backup?.round) return warning('the chat has never been backed up', SET_BACKUP);
+  const text = `the last backup is ${formatDuration(backup.ageMs)} old`;
+  if (health?.isOnDataDisk) return warning(`${text}, and on the same disk as the data`, SET_BACKUP);
+  return backup.ageMs < maxAgeHours * 3_600_000 ? ok(text) : warning(text, SET_BACKUP);
+}
+
+function ofRestoreTest(health: BackupHealth | undefined): Verdict {
+  const ageMs = health?.successAgeMs;
+  const last = ageMs === undefined ? 'has not succeeded yet' : `last succeeded ${formatDuration(ageMs)} ago`;
+  const text = `synod backup --check ${last}`;
+  return health?.problem ? warning(`${text}, and its last run failed`, health.problem) : ok(text);
 }

@@ -10,6 +10,8 @@ import { tellAdmins } from '../../rules/notices';
 import { onlyAdminsMay } from '../../rules/preconditions';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
+import { type BackupHealth, type BackupReport, MAX_BACKUP_SUBJECTS, REPORT_FIELDS } from '../../values/backup-report';
+import { VERSION_0_5 } from '../../values/cluster';
 import { INCIDENT_PREFIX } from '../../values/incidents';
 import { shorten } from '../../values/text';
 import { openIncidents } from './incidents';
@@ -41,6 +43,16 @@ export const LastBackup = singleRow('lastBackup', record({ round: count, at: cou
   time: 0,
 });
 
+export const ReportBackup = typed('backup-report', REPORT_FIELDS);
+
+/** `at`, `succeededAt`: on the log's monotonic clock; 0 for never. Only the holder of a server's key can add rows. */
+const BackupReports = table('backupReports', {
+  row: record({ ...REPORT_FIELDS, at: count, succeededAt: count }),
+  key: ({ subject }) => subject,
+  bounds: () => ({ rows: MAX_BACKUP_SUBJECTS }),
+  since: VERSION_0_5,
+});
+
 /** Members can cause no rows: only servers add them, one for each host or subject. */
 export const HealthNotices = table('alerts', {
   row: HealthNotice,
@@ -51,6 +63,22 @@ export const HealthNotices = table('alerts', {
 export function recordBackup(state: ChatState, round: number): void {
   const last = state.table(LastBackup);
   if (last.size === 0 || round > last.of().round) last.put({ round, at: state.monotonicTime, time: state.time });
+}
+
+export function applyBackupReport(state: ChatState, { subject, problem, isOnDataDisk }: BackupReport): void {
+  const [reports, at] = [state.table(BackupReports), state.monotonicTime];
+  const [oldest] = reports.rows().toSorted((a, b) => a.at - b.at);
+  if (oldest && !reports.has(subject) && reports.size >= MAX_BACKUP_SUBJECTS) reports.delete(oldest.subject);
+  const succeededAt = problem === '' ? at : (reports.get(subject)?.succeededAt ?? 0);
+  reports.put({ subject, problem, isOnDataDisk, at, succeededAt });
+}
+
+/** @param now the log's monotonic clock */
+export function backupHealthOf(state: ChatState, now: number): readonly BackupHealth[] {
+  const reports = state.table(BackupReports).rows();
+  return reports.map(({ subject, problem, isOnDataDisk, succeededAt }) => {
+    return { subject, problem, isOnDataDisk, successAgeMs: succeededAt ? Math.max(0, now - succeededAt) : undefined };
+  });
 }
 
 export function applyAnnounce(application: Application, entry: Announce): void {
@@ -85,4 +113,4 @@ const health = query('health', {
     rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),
 });
 
-export const healthNotices = feature({ queries: [health], tables: [HealthNotices, LastBackup] });
+export const healthNotices = feature({ queries: [health], tables: [HealthNotices, LastBackup, BackupReports] });

@@ -1,9 +1,10 @@
 /** Downloads files and photos from Slack into a folder, where a later run finds those that are complete. */
+
 import { createHash } from 'node:crypto';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { makeFolder } from '../../../lib/directories';
-import { inFolder } from '../../backup/folder';
+import { inFolder } from '../../../store/journal/failures';
 import { type ArchiveFile, fileOnDisk } from './archive';
 
 /** Only these origins get the token. */

@@ -64,7 +64,7 @@ test('after an interrupted import no server can start, and all folders count as 
   const folders = members.map((server) => ({ dataDir: newFolder(), identity: { cluster: 'c', server, members } }));
   const { folder } = await imported(FILES);
   const restore = (amend: () => void) =>
-    withBackup(folder, 'read', async (backup) => restoreCluster(await backup.load(), backup.files, folders, amend));
+    withBackup(folder, 'read', async (backup) => restoreCluster(await backup.load(), backup, folders, amend));
   await restore(() => {});
   await expect(
     restore(() => {

@@ -1,0 +1,22 @@
+/** What a backup, or a test of restoring it, reports to the servers (ADR 73). */
+import { count, flag, type Of, optional, record, textTo } from '../../lib/schema';
+
+/** The subjects of `synod backup FOLDER` and `synod backup --check`. That of a continuous backup is its address. */
+export const FULL_BACKUP = 'full';
+export const RESTORE_TEST = 'check';
+
+export const MAX_REPORT_UNITS = 1024;
+export const MAX_BACKUP_SUBJECTS = 16;
+
+/** `problem`: why the run failed, and what to do; empty if it succeeded. */
+export const REPORT_FIELDS = {
+  subject: textTo(MAX_REPORT_UNITS),
+  problem: textTo(MAX_REPORT_UNITS),
+  isOnDataDisk: flag,
+};
+export const BackupReport = record(REPORT_FIELDS);
+export type BackupReport = Of<typeof BackupReport>;
+
+/** The latest report of a subject, and the time since its last success, if it had one. */
+export const BackupHealth = record({ ...REPORT_FIELDS, successAgeMs: optional(count) });
+export type BackupHealth = Of<typeof BackupHealth>;

@@ -1,0 +1,63 @@
+/** Tells the servers how a backup has ended, for the checks. */
+import { statSync } from 'node:fs';
+import { type BackupReport, MAX_REPORT_UNITS } from '../../chat/values/backup-report';
+import { clipped } from '../../chat/values/text';
+import type { ClusterConfig } from '../../config/schema';
+import { attempt } from '../../lib/attempt';
+import { pause, thisMachine } from '../../lib/machine';
+import type { Transport } from '../../protocol/transport/transport';
+import { tell, transportOf } from '../common/context';
+import { toExitError } from '../common/errors';
+import { serverKeys } from '../common/security';
+import { requestFrom, requestHealth } from '../common/server-requests';
+
+/** How often, and at which interval, the servers are told of a backup until one has recorded it. */
+const RECORD_TRIES = 20;
+const RECORD_MS = 100;
+
+/** @throws ConfigError if this host has no server's key */
+export async function withServers<Result>(config: ClusterConfig, use: (transport: Transport) => Promise<Result>) {
+  const transport = transportOf(config, serverKeys(config).security);
+  try {
+    return await use(transport);
+  } finally {
+    await transport.close();
+  }
+}
+
+/** Records a successful backup in the log. @param server the ID of the server that was copied */
+export async function recordBackup(
+  config: ClusterConfig,
+  transport: Transport,
+  { server, round }: { readonly server: number; readonly round: number },
+  report: Omit<BackupReport, 'problem'>,
+): Promise<void> {
+  await requestHealth(config, [server], transport, { ...report, problem: '' });
+  const request = { type: 'StatusRequest', backedUp: round } as const;
+  for (let tries = 0; tries < RECORD_TRIES; tries += 1) {
+    // The other servers are tried only later, because a dead one would delay every backup.
+    const ids = tries < 2 ? [server] : config.servers.map(({ id }) => id);
+    const replies = await requestFrom(config, transport, ids, request, 'StatusReply');
+    if (replies.some(({ status }) => (status.backup?.round ?? 0) >= round)) return;
+    await pause(thisMachine, tries === 0 ? RECORD_MS / 10 : RECORD_MS);
+  }
+  tell('the backup is complete, but the cluster could not record it, and may warn that the last one is old');
+}
+
+/** @param error why the run has failed; undefined if it has not */
+export async function recordResult(config: ClusterConfig, transport: Transport, subject: string, error?: unknown) {
+  const problem = error === undefined ? '' : (toExitError(error)?.message ?? String(error));
+  const report = { subject, problem: clipped(problem, MAX_REPORT_UNITS), isOnDataDisk: false };
+  await requestHealth(
+    config,
+    config.servers.map(({ id }) => id),
+    transport,
+    report,
+  );
+}
+
+/** Whether a folder is in the file system of a data folder on this host. */
+export function isOnDataDisk({ servers }: ClusterConfig, folder: string): boolean {
+  const deviceOf = (name: string) => attempt(() => statSync(name).dev);
+  return deviceOf(folder) !== undefined && servers.some(({ dataDir }) => deviceOf(dataDir) === deviceOf(folder));
+}

@@ -1,0 +1,117 @@
+/** `synod backup` without a folder adds a point to the continuous backup. `synod run` calls it at each interval. */
+
+import { RESTORE_TEST } from '../../chat/values/backup-report';
+import { type BackupConfig, type ClusterConfig, isBucket } from '../../config/schema';
+import { counted, formatBytes } from '../../lib/format';
+import { thisMachine } from '../../lib/machine';
+import type { Transport } from '../../protocol/transport/transport';
+import type { ServerStatus } from '../../protocol/wire/peer';
+import { addPoint } from '../../tools/backup/continuous';
+import { type Destination, FolderDestination } from '../../tools/backup/destination';
+import { expiredOf, Points } from '../../tools/backup/points';
+import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
+import { configOf, print, tell } from '../common/context';
+import { usageError } from '../common/errors';
+import { showProgress } from '../common/progress';
+import { requestFrom, requestHealth } from '../common/server-requests';
+import { exitWithParent } from '../common/supervise';
+import { belongsHere } from '../hosts/host-folders';
+import type { BackupFlags } from './backup';
+import { isOnDataDisk, recordBackup, recordResult, withServers } from './backup-reports';
+import { bucketOf } from './backup-source';
+import { recoveryOf, setupOf } from './recovery';
+
+/** On average, each object in a bucket is read back once in this time. Providers charge for that, unlike a disk. */
+const BUCKET_SCRUB_HOURS = 30 * 24;
+
+export interface ContinuousFlags extends BackupFlags {
+  /** Whether `synod run` has started this process. */
+  readonly scheduled?: boolean;
+}
+
+/** @throws ExitError if there is none */
+export function backupConfigOf({ backup, file }: ClusterConfig): BackupConfig {
+  if (backup) return backup;
+  throw usageError(`${file}: has no backup.to; set that, or name a folder: synod backup FOLDER`);
+}
+
+/** @throws ExitError, ConfigError */
+export async function destinationOf(config: ClusterConfig): Promise<Destination> {
+  const recovery = await recoveryOf(config);
+  if (recovery) return bucketOf(recovery);
+  const folder = new FolderDestination(backupConfigOf(config).to);
+  await folder.refuseOtherContent();
+  return folder;
+}
+
+/** @throws ExitError, ConfigError, StorageError */
+export function continueBackup(flags: ContinuousFlags): Promise<void> {
+  if (flags.withoutMajority || flags.id || flags.before)
+    throw usageError('these options are for a full backup; name a folder');
+  const config = configOf(flags);
+  const backup = backupConfigOf(config);
+  const isHere = belongsHere(config);
+  const local = config.servers.flatMap(({ id, pub }) => (isHere(pub) ? id : []));
+  if (local[0] === undefined && !isBucket(backup.to))
+    throw usageError(`${backup.to}: is a folder on each server's host; run this there, or name a folder`);
+  const subject = backupSubjectOf(backup, local[0] === undefined ? '' : hostOfServer(config, local[0]));
+  if (flags.scheduled) exitWithParent();
+  return withServers(config, async (transport) => {
+    if (flags.scheduled && isBucket(backup.to) && !(await isWriter(config, transport, local))) return;
+    try {
+      const summary = await run(config, transport, { subject, local, isScheduled: flags.scheduled === true });
+      if (!flags.scheduled) print(summary);
+    } catch (error) {
+      await recordResult(config, transport, subject, error);
+      throw error;
+    }
+  });
+}
+
+/** The host of the first follower writes to the bucket, because the leader has the most to do. */
+async function isWriter(config: ClusterConfig, transport: Transport, local: readonly number[]): Promise<boolean> {
+  const ids = config.servers.map(({ id }) => id);
+  const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');
+  const firstIn = (wanted: ServerStatus['state']) => replies.find(({ status }) => status.state === wanted)?.status.id;
+  return local.includes(firstIn('follower') ?? firstIn('leader') ?? 0);
+}
+
+interface Run {
+  readonly subject: string;
+  /** The IDs of the servers on this host. */
+  readonly local: readonly number[];
+  readonly isScheduled: boolean;
+}
+
+async function run(config: ClusterConfig, transport: Transport, { subject, local, isScheduled }: Run): Promise<string> {
+  const { to, everyMinutes, keepDays } = backupConfigOf(config);
+  const points = await Points.open(await destinationOf(config));
+  const health = await requestHealth(
+    config,
+    config.servers.map(({ id }) => id),
+    transport,
+  );
+  const hasFailedTest = health[0]?.backups.some((one) => one.subject === RESTORE_TEST && one.problem !== '');
+  const scrubMinutes = 60 * (isBucket(to) ? BUCKET_SCRUB_HOURS : config.scrubHours);
+  const { point, tail, repaired } = await addPoint(points, {
+    cluster: config.cluster,
+    servers: new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)])),
+    local,
+    machine: thisMachine,
+    withoutMajority: false,
+    owner: config.access.gatewayKey,
+    setup: isBucket(to) ? setupOf(config) : undefined,
+    checkedShare: isScheduled ? everyMinutes / scrubMinutes : Number(hasFailedTest === true),
+    progress: showProgress,
+  });
+  if (repaired > 0) tell(`${to}: found ${counted(repaired, 'damaged object')}, and replaced them`);
+  const { id: server, applied: round } = tail.status;
+  await recordBackup(config, transport, { server, round }, { subject, isOnDataDisk: isOnDataDisk(config, to) });
+  // Until an admin has acknowledged a loss, the old points may have the only copy of what is lost.
+  const mayPrune =
+    health.length > 0 && health.every(({ incidents }) => incidents.every(({ kind }) => kind === 'repair'));
+  if (mayPrune && expiredOf(points.all, tail.wallMs, keepDays).length > 0) await points.prune(tail.wallMs, keepDays);
+  const timeOf = (at: number) => new Date(points.all.at(at)?.timeMs ?? 0).toISOString();
+  const added = point ? `added the point ${timeOf(-1)}` : `nothing has changed since ${timeOf(-1)}`;
+  return `${to}: ${added}; wrote ${formatBytes(points.writtenBytes)}. The oldest point is ${timeOf(0)}`;
+}

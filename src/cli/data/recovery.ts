@@ -1,0 +1,102 @@
+/** The recovery file, and what a backup in a bucket has beside the chat: the configuration and the keys that all hosts share. */
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import { gatewaySecretFile } from '../../config/keys/gateway-secret';
+import { makeKeyFor } from '../../config/keys/generate';
+import { BALANCER, CLIENT, keyFileOf, partsOf, serverHolder } from '../../config/keys/holders';
+import { publicKeysFile } from '../../config/keys/public-keys';
+import {
+  formatRecovery,
+  type Recovery,
+  readRecovery,
+  recoveryFileOf,
+  S3_SETTINGS,
+} from '../../config/keys/recovery-file';
+import { createSecretFile } from '../../config/keys/text-file';
+import { checkConfig } from '../../config/load';
+import { type ClusterConfig, isBucket } from '../../config/schema';
+import { replaceFile } from '../../lib/directories';
+import { EXIT, ExitError } from '../../lib/exit';
+import { inFolder } from '../../store/journal/failures';
+import { Points } from '../../tools/backup/points';
+import { choosePoint, noPoint, type ReadOptions } from '../../tools/backup/reading';
+import { type ConfigFlags, tell } from '../common/context';
+import { FILE, KEYS } from '../hosts/host-folders';
+import { bucketOf, isRecoveryFile, type PointFlags, readOptionsOf } from './backup-source';
+
+/** The content of `cluster.json`, and the text of each file for the folder `keys`. */
+const Setup = z.object({ config: z.looseObject({}), keys: z.record(z.string().regex(/^\w[\w.-]*$/), z.string()) });
+const CLIENT_SECRET = 'oidc.secret';
+
+/**
+ * Reads the recovery file, if the backup goes to a bucket. In a folder with all keys, it is created or given a new address first.
+ * Any other folder is that of one of several hosts, which must not have different files.
+ * @throws ConfigError, StorageError
+ */
+export async function recoveryOf(config: ClusterConfig): Promise<Recovery | undefined> {
+  const [file, to = ''] = [recoveryFileOf(config), config.backup?.to];
+  if (!isBucket(to)) return undefined;
+  const hasAllKeys = config.servers.every(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
+  const earlier = hasAllKeys && !existsSync(file) ? undefined : readRecovery(file);
+  if (earlier?.to === to) return earlier;
+  if (!hasAllKeys) throw new ExitError(EXIT.config, `${file}: is for ${earlier?.to}; run synod deploy, or correct it`);
+  const given = S3_SETTINGS.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []));
+  const identity = earlier?.identity ?? (await (await import('../../tools/backup/bucket')).newIdentity());
+  const text = formatRecovery({ file, to, identity, settings: { ...earlier?.settings, ...Object.fromEntries(given) } });
+  inFolder(file, 'cannot be written', () =>
+    earlier ? replaceFile(file, text, { flush: true }) : createSecretFile(file, text),
+  );
+  tell(`wrote ${file}. Copy it to a safe place away from the hosts NOW: without it, nobody can read the backup`);
+  return readRecovery(file);
+}
+
+/** The servers' secret keys are left out: each host has only its own, and a restore can make new ones. */
+export function setupOf(config: ClusterConfig): Uint8Array {
+  const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readFileSync(config.file, 'utf8'));
+  const shared = [BALANCER, CLIENT].map((holder) => keyFileOf(config, holder));
+  const files = new Map(
+    [...shared, gatewaySecretFile(config), publicKeysFile(config)].map((file) => [path.basename(file), file]),
+  );
+  if (config.signIn) {
+    files.set(CLIENT_SECRET, config.signIn.oidc.clientSecretFile);
+    content.signIn.oidc.clientSecretFile = `${KEYS}/${CLIENT_SECRET}`;
+  }
+  const keys = [...files].flatMap(([name, file]) => (existsSync(file) ? [[name, readFileSync(file, 'utf8')]] : []));
+  const servers = content.servers.filter(({ id }: { id: number }) => config.members?.includes(id) ?? true);
+  return Buffer.from(JSON.stringify({ config: { ...content, servers, keys: KEYS }, keys: Object.fromEntries(keys) }));
+}
+
+/** @throws ExitError */
+export async function readSetup(points: Points, options: ReadOptions): Promise<z.infer<typeof Setup>> {
+  const chosen = await choosePoint(points, { ...options, warn: () => {} });
+  if (!chosen) throw noPoint(points, options);
+  const content = await points.read(chosen.manifest.setup ?? '');
+  if (content) return Setup.parse(JSON.parse(Buffer.from(content).toString()));
+  const advice = 'run synod backup again, or give --at an earlier time';
+  throw new ExitError(EXIT.data, `${points.destination.place}: its copy of the keys is damaged; ${advice}`);
+}
+
+/**
+ * If --config names a folder without a configuration, and `source` is a recovery file, fills that folder from the bucket.
+ * @returns whether it did @throws ExitError, ConfigError, StorageError
+ */
+export async function recoverSetup(source: string, flags: ConfigFlags & PointFlags): Promise<boolean> {
+  const named = flags.config ?? process.env.SYNOD_CONFIG;
+  if (!named || !isRecoveryFile(source)) return false;
+  const file = named.endsWith('.json') || isRecoveryFile(named) ? named : path.join(named, FILE);
+  if (existsSync(file)) return false;
+  const recovery = readRecovery(source);
+  const setup = await readSetup(await Points.open(await bucketOf(recovery)), readOptionsOf(flags));
+  const config = checkConfig(file, setup.config);
+  const write = (name: string, text: string) =>
+    inFolder(name, 'cannot be written', () => replaceFile(name, text, { flush: true }));
+  if (existsSync(publicKeysFile(config)))
+    throw new ExitError(EXIT.failure, `${config.keys}: has keys already; name a new folder with --config`);
+  for (const [name, text] of Object.entries(setup.keys)) write(path.join(config.keys, name), text);
+  write(recoveryFileOf(config), formatRecovery(recovery));
+  for (const holder of partsOf(config)) if (!existsSync(keyFileOf(config, holder))) await makeKeyFor(config, holder);
+  write(file, `${JSON.stringify(setup.config, null, 2)}\n`);
+  tell(`restored ${file} and its keys`);
+  return true;
+}

@@ -1,0 +1,43 @@
+/**
+ * The recovery file has all that is needed to read a backup in a bucket. It is an age identity file, so `age --decrypt --identity`
+ * takes it too. Its comments have the bucket's address and credentials.
+ */
+import path from 'node:path';
+import { ConfigError } from '../problems';
+import { type ClusterConfig, isBucket } from '../schema';
+import { textOf } from './text-file';
+
+export const S3_SETTINGS = ['AWS_ENDPOINT_URL', 'AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] as const;
+
+export interface Recovery {
+  readonly file: string;
+  /** `s3://BUCKET/PREFIX` */
+  readonly to: string;
+  /** The secret key, `AGE-SECRET-KEY-1…`. */
+  readonly identity: string;
+  readonly settings: { readonly [Name in (typeof S3_SETTINGS)[number]]?: string | undefined };
+}
+
+export function recoveryFileOf({ keys }: Pick<ClusterConfig, 'keys'>): string {
+  return path.join(keys, 'recovery.key');
+}
+
+/** @throws ConfigError */
+export function readRecovery(file: string): Recovery {
+  const text = textOf(file, 'run synod keygen where all keys are, and copy it from there');
+  const settingOf = (name: string) => new RegExp(`^# *${name} *= *(\\S+)`, 'm').exec(text)?.[1];
+  const [to = '', identity] = [settingOf('to'), /^AGE-SECRET-KEY-1[0-9A-Z]{58}(?=\s*$)/m.exec(text)?.[0]];
+  if (!isBucket(to) || !identity)
+    throw new ConfigError([`${file}: not a recovery file; name a copy of keys/recovery.key, or a backup's folder`]);
+  return { file, to, identity, settings: Object.fromEntries(S3_SETTINGS.map((name) => [name, settingOf(name)])) };
+}
+
+export function formatRecovery({ to, identity, settings }: Recovery): string {
+  return [
+    '# The recovery file of a Synod chat. Whoever has it can read the backup, with all messages and keys.',
+    '# Keep a copy away from the hosts. To restore: synod restore THIS-FILE --config NEW-FOLDER',
+    `# to=${to}`,
+    ...S3_SETTINGS.map((name) => `# ${name}=${settings[name] ?? ''}`),
+    `${identity}\n`,
+  ].join('\n');
+}

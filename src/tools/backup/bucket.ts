@@ -1,0 +1,142 @@
+/** A backup in an S3-compatible bucket. Every object is an age file (age-encryption.org/v1), and its key reveals nothing of it. */
+
+import { createHmac } from 'node:crypto';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  PutObjectCommand,
+  paginateListObjectsV2,
+  S3Client,
+  S3ServiceException,
+} from '@aws-sdk/client-s3';
+import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
+import type { Recovery } from '../../config/keys/recovery-file';
+import { EXIT, ExitError } from '../../lib/exit';
+import { excerpt } from '../../lib/format';
+import { type Destination, POINTS } from './destination';
+
+const CONNECT_MS = 10_000;
+/** A request fails when its connection has been silent for this long. */
+const SILENT_MS = 60_000;
+/** Other keys under the prefix are not ours, and are never removed. */
+const OWN_KEY = /^(points\/[\dTZ.-]+|objects\/[\da-f]{64})$/;
+
+export function newIdentity(): Promise<string> {
+  return generateX25519Identity();
+}
+
+export class Bucket implements Destination {
+  readonly place: string;
+  private readonly client: S3Client;
+  private readonly bucket: string;
+  private readonly prefix: string;
+  private readonly endpoint: string | undefined;
+  /** Where the credentials come from, for messages. */
+  private readonly origin: string;
+
+  /** The environment comes before the recovery file. With credentials in neither, AWS's profiles and roles are tried. */
+  constructor(private readonly recovery: Recovery) {
+    const { env } = process;
+    const [bucket = '', ...folders] = recovery.to.slice('s3://'.length).split('/').filter(Boolean);
+    const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey = '', ...saved } = recovery.settings;
+    const credentials = accessKeyId && !env.AWS_ACCESS_KEY_ID ? { accessKeyId, secretAccessKey } : undefined;
+    this.place = recovery.to;
+    this.bucket = bucket;
+    this.prefix = folders.map((folder) => `${folder}/`).join('');
+    this.endpoint = env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL || saved.AWS_ENDPOINT_URL;
+    this.origin = credentials ? recovery.file : 'the environment';
+    // Otherwise each run prints ten lines about the versions of Node that a future SDK will need.
+    env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
+    this.client = new S3Client({
+      ...(credentials && { credentials }),
+      // Few servers other than Amazon's have a DNS name for each bucket.
+      ...(this.endpoint && { endpoint: this.endpoint, forcePathStyle: true }),
+      region: env.AWS_REGION || env.AWS_DEFAULT_REGION || saved.AWS_REGION || 'us-east-1',
+      followRegionRedirects: true,
+      // The signature covers each body's SHA-256, and age authenticates it. Some servers refuse further checksums.
+      requestChecksumCalculation: 'WHEN_REQUIRED',
+      responseChecksumValidation: 'WHEN_REQUIRED',
+      requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENT_MS },
+    });
+  }
+
+  keyOf(name: string): string {
+    if (name.startsWith(`${POINTS}/`)) return name;
+    return `objects/${createHmac('sha256', this.recovery.identity).update(name).digest('hex')}`;
+  }
+
+  list(): Promise<Map<string, number>> {
+    const { client, bucket, prefix } = this;
+    return this.trying(async () => {
+      const stored = new Map<string, number>();
+      for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: prefix })) {
+        for (const { Key = '', LastModified } of Contents) {
+          const key = Key.slice(prefix.length);
+          if (OWN_KEY.test(key)) stored.set(key, LastModified?.getTime() ?? 0);
+        }
+      }
+      return stored;
+    });
+  }
+
+  async read(name: string): Promise<Uint8Array | undefined> {
+    const encrypted = await this.trying(async () => {
+      const answer = await this.client.send(new GetObjectCommand(this.addressOf(this.keyOf(name)))).catch((error) => {
+        if (error.name !== 'NoSuchKey') throw error;
+      });
+      return answer?.Body?.transformToByteArray();
+    });
+    const decrypter = new Decrypter();
+    decrypter.addIdentity(this.recovery.identity);
+    return encrypted && decrypter.decrypt(encrypted).catch(() => undefined);
+  }
+
+  async write(name: string, content: Uint8Array): Promise<void> {
+    const encrypter = new Encrypter();
+    encrypter.addRecipient(await identityToRecipient(this.recovery.identity));
+    const request = { ...this.addressOf(this.keyOf(name)), Body: await encrypter.encrypt(content) };
+    await this.trying(() => this.client.send(new PutObjectCommand(request)));
+  }
+
+  async remove(key: string): Promise<void> {
+    await this.trying(() => this.client.send(new DeleteObjectCommand(this.addressOf(key))));
+  }
+
+  private addressOf(key: string) {
+    return { Bucket: this.bucket, Key: this.prefix + key };
+  }
+
+  private async trying<Result>(request: () => Promise<Result>): Promise<Result> {
+    try {
+      return await request();
+    } catch (cause) {
+      const [status, problem] = this.explain(cause as NodeJS.ErrnoException);
+      throw new ExitError(status, `${this.place}: ${problem}`, { cause });
+    }
+  }
+
+  private explain(error: NodeJS.ErrnoException): [status: number, problem: string] {
+    const { name, code = name, message } = error;
+    if (name === 'CredentialsProviderError') {
+      const where = `in the environment, or in ${this.recovery.file}`;
+      return [EXIT.config, `no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY ${where}`];
+    }
+    const status = (error as Partial<S3ServiceException>).$metadata?.httpStatusCode;
+    if (status === undefined) {
+      const server = this.endpoint ?? 'Amazon S3';
+      return [EXIT.unreachable, `${server} cannot be reached (${code}); check the network and AWS_ENDPOINT_URL`];
+    }
+    if (!(error instanceof S3ServiceException))
+      return [EXIT.config, `the answer (HTTP ${status}) is not that of an S3 server; check AWS_ENDPOINT_URL`];
+    const answer = excerpt(`HTTP ${status} ${name}: ${message}`.replace(/\s+/g, ' '));
+    if (name === 'NoSuchBucket') return [EXIT.config, 'there is no such bucket; create it, or correct backup.to'];
+    if (status === 507 || /quota|storage.?full|cap.exceeded/i.test(name + message))
+      return [EXIT.disk, `the bucket is full (${answer}); raise its quota, or lower backup.keepDays`];
+    if (status === 401 || status === 403)
+      return [EXIT.config, `access is refused (${answer}); check the credentials in ${this.origin}, and their rights`];
+    return [
+      EXIT.unreachable,
+      `the request failed (${answer}); check the bucket's server, its free space and AWS_REGION`,
+    ];
+  }
+}

@@ -1,0 +1,167 @@
+/** Adds a point to a continuous backup (ADR 73). It copies what the destination lacks, and neither loads nor replays anything. */
+
+import { Epochs } from '../../chat/values/epochs';
+import { beganFromBackup } from '../../chat/values/log-id';
+import { EXIT, ExitError } from '../../lib/exit';
+import { formatBytes } from '../../lib/format';
+import { freshRandom } from '../../lib/machine';
+import { decodeBatch } from '../../protocol/wire/batch';
+import { pack } from '../../protocol/wire/msgpack';
+import { filesOf } from '../../store/data-folder/snapshot-file';
+import { isSegment } from '../../store/history/copying';
+import { finish } from '../../store/journal/file-tasks';
+import { isContentOf } from '../../store/journal/files';
+import { memoryStorage } from '../../store/journal/server-storage';
+import type { KeptFile } from '../../store/journal/storage';
+import { ROUNDS } from './destination';
+import type { Progress } from './folder';
+import { DAMAGED, type Manifest, nameOf, type Point, type Points } from './points';
+import { type CopyOptions, fromAnyServer, isMarker, type LogTail, type Source, SourceError } from './source';
+
+export interface PointOptions extends CopyOptions {
+  /** The gateways' public key. */
+  readonly owner: string | undefined;
+  /** The configuration and the keys, if the destination is encrypted. */
+  readonly setup: Uint8Array | undefined;
+  /** The probability with which each object that is there already is read back. */
+  readonly checkedShare: number;
+  readonly progress: Progress;
+}
+
+export interface Added {
+  /** Undefined if nothing has changed since the newest point. */
+  readonly point: Point | undefined;
+  readonly tail: LogTail;
+  /** How many objects were damaged in the destination, and were written again. */
+  readonly repaired: number;
+}
+
+/** @throws ExitError; all earlier points then remain valid */
+export function addPoint(points: Points, options: PointOptions): Promise<Added> {
+  const upload = new Upload(points, options);
+  return fromAnyServer(options, (source, others) => upload.from(source, others));
+}
+
+class Upload {
+  private repaired = 0;
+
+  constructor(
+    private readonly points: Points,
+    private readonly options: PointOptions,
+  ) {}
+
+  async from(source: Source, others: readonly Source[]): Promise<Added> {
+    const { points, options } = this;
+    const { file: snapshot, round: first } = await source.latestSnapshot();
+    const files = snapshot ? await listedIn(snapshot, source) : [];
+    const tail = await source.tailFrom(first);
+    const { newest, generation } = await placeAmong(points, tail, options.owner);
+    const names: string[] = [];
+    for (const [at, file] of files.entries()) {
+      options.progress(`copying file ${at + 1} of ${files.length}, ${formatBytes(points.writtenBytes)} written`);
+      const name = await this.putFile(file, source, others);
+      // An erasure has probably replaced the segment.
+      if (name !== file.name && (await source.latestSnapshot()).round !== first)
+        throw new SourceError('replaces its files faster than the backup can copy them');
+      names.push(name);
+    }
+    const index = await points.putIndex({ snapshot, files: names });
+    const setup = options.setup && (await this.put('setup', options.setup));
+    const isIdle =
+      newest?.index === index && newest.setup === setup && isQuiet(tail.values.slice(newest.round - first));
+    const isIntact = isIdle && (await Promise.all(newest.rounds.map((name) => this.isStored(name)))).every(Boolean);
+    if (isIntact) return { point: undefined, tail, repaired: this.repaired };
+    const rounds: string[] = [];
+    for (const piece of piecesOf(tail.values)) rounds.push(await this.put(ROUNDS, pack(piece)));
+    const { logId, applied: round, digest } = tail.status;
+    const manifest = { logId, generation, owner: options.owner, round, tip: tail.tip, index, rounds, digest, setup };
+    return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired };
+  }
+
+  /** @returns the object's name */
+  private async put(kind: string, content: Uint8Array): Promise<string> {
+    const name = nameOf(kind, content);
+    if (!(await this.isStored(name))) await this.points.write(name, content);
+    return name;
+  }
+
+  /** If no server has a whole copy of a segment, its intact blocks are stored under another name. @returns the object's name */
+  private async putFile(file: KeptFile, source: Source, others: readonly Source[]): Promise<string> {
+    if (await this.isStored(file.name)) return file.name;
+    const memory = memoryStorage();
+    if (!isSegment(file)) await source.fetch(file, memory);
+    else for (const server of [source, ...others]) if (await server.fetchIfIntact(file, memory)) break;
+    const content = await memory.readRange(file.name, 0, file.bytes).catch(() => new Uint8Array());
+    const name = isContentOf(file.name, content) ? file.name : file.name + DAMAGED;
+    if (name === file.name || !this.points.has(name)) await this.points.write(name, content);
+    return name;
+  }
+
+  private async isStored(name: string): Promise<boolean> {
+    const { points, options } = this;
+    if (!points.has(name)) return false;
+    if (freshRandom(options.machine).next() >= options.checkedShare || (await points.read(name))) return true;
+    points.forget(name);
+    this.repaired += 1;
+    return false;
+  }
+}
+
+/** A snapshot's file, its parts and its segments. They come in this order, because a server keeps segments the longest. */
+async function listedIn(snapshot: KeptFile, source: Source): Promise<readonly KeptFile[]> {
+  const memory = memoryStorage();
+  await source.fetch(snapshot, memory);
+  const files = await finish(filesOf(snapshot), memory);
+  if ('bad' in files) throw new SourceError(`has a snapshot that this version cannot read (${files.bad})`);
+  return [snapshot, ...files];
+}
+
+/** Divides values into pieces whose lengths are powers of two. A longer list then has mostly the same pieces. */
+export function* piecesOf<Value>(values: readonly Value[]): Iterable<readonly Value[]> {
+  for (let start = 0; start < values.length; ) {
+    const end = start + 2 ** Math.floor(Math.log2(values.length - start));
+    yield values.slice(start, end);
+    start = end;
+  }
+}
+
+/** Whether rounds have nothing but what backups add to the log. */
+function isQuiet(values: readonly Uint8Array[]): boolean {
+  const batches = values.map((value) => decodeBatch(value));
+  const entries = batches.flatMap((batch) => ('bad' in batch ? [] : batch.entries));
+  return entries.every((entry) => isMarker(entry) || entry.type === 'backed-up' || entry.type === 'backup-report');
+}
+
+/**
+ * Checks that a log may add to a backup, whose old points then expire.
+ * @returns the log's generation, and the newest point if it is of this log
+ * @throws ExitError if the backup has messages that the log lacks, unless the log was restored on purpose
+ */
+async function placeAmong(points: Points, tail: LogTail, owner: string | undefined) {
+  const { logId } = tail.status;
+  const refusal = (what: string) =>
+    new ExitError(EXIT.data, `${points.destination.place}: ${what}; keep it, and set backup.to to another place`);
+  let newest: Manifest | undefined;
+  for (const point of points.all.toReversed()) {
+    const manifest = await points.manifestOf(point);
+    newest ??= manifest;
+    if (!newest || manifest?.logId !== logId) continue;
+    if (manifest.generation > newest.generation)
+      throw refusal('the chat from which this one was restored still runs, and writes its backup there');
+    if (isRolledBack(tail, manifest))
+      throw refusal('the backup there has messages that the chat has lost in a rollback');
+    const isNewest = point.name === points.all.at(-1)?.name;
+    return { newest: isNewest ? manifest : undefined, generation: manifest.generation };
+  }
+  if (points.all.length === 0) return { newest: undefined, generation: 0 };
+  if (!newest) throw refusal("holds another chat's backup, or one that was made with another recovery file");
+  if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another chat's backup");
+  return { newest: undefined, generation: newest.generation + 1 };
+}
+
+function isRolledBack({ status, tip }: LogTail, earlier: Manifest): boolean {
+  if (earlier.round > status.applied) return true;
+  if (!tip || !earlier.tip) return false;
+  const hasOtherEpoch = new Epochs([tip.epoch]).forksFrom(earlier.tip, tip.position);
+  return earlier.tip.position > tip.position || hasOtherEpoch === true;
+}

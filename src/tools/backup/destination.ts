@@ -1,0 +1,94 @@
+/** Where a backup's objects are kept: a folder, or a bucket (bucket.ts). An object's name is its kind, a slash, and a file name. */
+
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { replaceFile, syncDirectory } from '../../lib/directories';
+import { EXIT, ExitError } from '../../lib/exit';
+import { errorCode } from '../../lib/files';
+import { isUnreadable } from '../../store/journal/disk';
+import { KINDS } from '../../store/journal/files';
+
+export const POINTS = 'points';
+export const INDEXES = 'indexes';
+export const ROUNDS = 'rounds';
+const FOLDERS: readonly string[] = [...KINDS, POINTS, INDEXES, ROUNDS];
+
+/** Each method throws an `ExitError` if the destination cannot be used. */
+export interface Destination {
+  /** The address, for messages. */
+  readonly place: string;
+  /** The key under which an object is stored. That of a point is its name. */
+  keyOf(name: string): string;
+  /** The keys of all objects, and when each was written, in milliseconds since 1970. */
+  list(): Promise<Map<string, number>>;
+  /** @returns undefined if the object is missing or unreadable */
+  read(name: string): Promise<Uint8Array | undefined>;
+  /** Writes an object atomically, and resolves once it is durable. */
+  write(name: string, content: Uint8Array): Promise<void>;
+  remove(key: string): Promise<void>;
+}
+
+export class FolderDestination implements Destination {
+  constructor(readonly place: string) {}
+
+  /** Keeps a continuous backup from deleting files that are not its own, such as those of a server. @throws ExitError */
+  async refuseOtherContent(): Promise<void> {
+    const entries = await this.trying('cannot be read', () => entriesOf(this.place));
+    const other = entries.find((entry) => !FOLDERS.includes(entry) && entry !== 'lost+found' && !entry.startsWith('.'));
+    if (other) throw new ExitError(EXIT.data, `${this.place}: holds ${other}; set backup.to to a folder of its own`);
+  }
+
+  keyOf(name: string): string {
+    return name;
+  }
+
+  list(): Promise<Map<string, number>> {
+    return this.trying('cannot be read', () => {
+      const names = FOLDERS.flatMap((kind) => entriesOf(this.pathOf(kind)).map((name) => `${kind}/${name}`));
+      // Another writer may remove a file meanwhile.
+      const timeOf = (name: string) => statSync(this.pathOf(name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+      return new Map(names.map((name) => [name, timeOf(name)]));
+    });
+  }
+
+  read(name: string): Promise<Uint8Array | undefined> {
+    return this.trying('cannot be read', () => {
+      try {
+        return readFileSync(this.pathOf(name));
+      } catch (error) {
+        if (errorCode(error) === 'ENOENT' || isUnreadable(error)) return undefined;
+        throw error;
+      }
+    });
+  }
+
+  write(name: string, content: Uint8Array): Promise<void> {
+    return this.trying('cannot be written', () => {
+      replaceFile(this.pathOf(name), content, { flush: true });
+      return syncDirectory(path.dirname(this.pathOf(name)));
+    });
+  }
+
+  remove(key: string): Promise<void> {
+    return this.trying('cannot be written', () => rmSync(this.pathOf(key), { force: true }));
+  }
+
+  pathOf(name: string): string {
+    return path.resolve(this.place, name);
+  }
+
+  private async trying<Result>(failure: string, act: () => Result | Promise<Result>): Promise<Result> {
+    try {
+      return await act();
+    } catch (cause) {
+      const code = errorCode(cause);
+      const isFull = code === 'ENOSPC' || code === 'EDQUOT';
+      const advice = isFull ? 'free space there' : 'check that it is mounted, and its owner and mode';
+      throw new ExitError(EXIT.disk, `${this.place}: ${failure} (${code}); ${advice}`, { cause });
+    }
+  }
+}
+
+function entriesOf(folder: string): readonly string[] {
+  return existsSync(folder) ? readdirSync(folder) : [];
+}

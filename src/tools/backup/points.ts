@@ -1,0 +1,178 @@
+/**
+ * The points in time to which a backup can be restored (ADR 73):
+ *
+ *   points/TIME     a manifest, which names the following objects. It is written last and removed first
+ *   indexes/HASH    the list of a snapshot's files, which changes only with the snapshot
+ *   snapshots/, parts/, history/   these files, as a server has them
+ *   rounds/HASH     a piece of the log after the snapshot
+ *   setup/HASH      in a bucket: the configuration and the keys
+ */
+
+import * as z from 'zod';
+import { attempt } from '../../lib/attempt';
+import { EXIT, ExitError } from '../../lib/exit';
+import { hashOfContent, isContentOf } from '../../store/journal/files';
+import { FORMAT } from '../../store/journal/folder';
+import { type Destination, INDEXES, POINTS } from './destination';
+
+const HOUR_MS = 3_600_000;
+/** For this long a point stays after the next one, and an object that no point names. A copy of the backup may take as long. */
+const DAY_MS = 24 * HOUR_MS;
+const POINT_NAME = /^points\/(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
+
+/** Ends the name of a segment of which no server had a whole copy. */
+export const DAMAGED = '.damaged';
+
+/** An object's name, which becomes part of a path. */
+const Name = z.string().regex(/^[a-z]+\/[\w-]+(\.damaged)?$/);
+
+const Index = z.object({ snapshot: z.object({ name: Name, bytes: z.int() }).optional(), files: z.array(Name) });
+export type Index = z.infer<typeof Index>;
+
+const Manifest = z.object({
+  format: z.int(),
+  logId: z.string(),
+  /** How many logs have written here before this one. Each restore begins another. */
+  generation: z.int(),
+  /** The gateways' public key, which a restore does not change. It tells this chat from others. */
+  owner: z.string().optional(),
+  /** The point has all rounds below this one. */
+  round: z.int(),
+  tip: z.object({ position: z.int(), epoch: z.object({ id: z.string(), from: z.int() }) }).optional(),
+  index: Name,
+  /** Empty in a full backup, whose snapshot is at `round`. */
+  rounds: z.array(Name),
+  /** The digest of the state after these rounds. */
+  digest: z.string().optional(),
+  setup: Name.optional(),
+});
+export type Manifest = z.infer<typeof Manifest>;
+
+export interface Point {
+  readonly name: string;
+  readonly timeMs: number;
+}
+
+/**
+ * The points that are no longer needed. One stays if it was the newest at any time in the last day, or at a midnight (UTC) in the
+ * last `keepDays`. The result changes only once an hour, because removing a point means reading all others.
+ * @param points oldest first
+ */
+export function expiredOf(points: readonly Point[], nowMs: number, keepDays: number): readonly Point[] {
+  const hourMs = Math.floor(nowMs / HOUR_MS) * HOUR_MS;
+  return points.filter(({ timeMs }, at) => {
+    const replacedMs = points[at + 1]?.timeMs ?? Number.POSITIVE_INFINITY;
+    if (replacedMs > hourMs - DAY_MS) return false;
+    const lastMidnightMs = Math.floor((replacedMs - 1) / DAY_MS) * DAY_MS;
+    return lastMidnightMs < timeMs || lastMidnightMs < hourMs - keepDays * DAY_MS;
+  });
+}
+
+export function nameOf(kind: string, content: Uint8Array): string {
+  return `${kind}/${hashOfContent(content)}`;
+}
+
+/** The names of all objects that a point needs. */
+export function objectsOf({ index, rounds, setup }: Manifest, listed: Index | undefined): readonly string[] {
+  const { snapshot, files = [] } = listed ?? {};
+  return [index, ...rounds, ...(setup ? [setup] : []), ...(snapshot ? [snapshot.name] : []), ...files];
+}
+
+/** The content of a destination. Each method throws what the destination throws. */
+export class Points {
+  /** The size of all objects that were written through this instance. */
+  writtenBytes = 0;
+  private readonly indexes = new Map<string, Index | undefined>();
+
+  private constructor(
+    readonly destination: Destination,
+    private readonly stored: Map<string, number>,
+  ) {}
+
+  static async open(destination: Destination): Promise<Points> {
+    return new Points(destination, await destination.list());
+  }
+
+  /** Oldest first. */
+  get all(): readonly Point[] {
+    const names = [...this.stored.keys()].filter((key) => POINT_NAME.test(key)).sort();
+    return names.map((name) => ({ name, timeMs: Date.parse(name.replace(POINT_NAME, '$1:$2:$3')) }));
+  }
+
+  /** Takes a damaged object for missing, so that it is written again. */
+  forget(name: string): void {
+    this.stored.delete(this.destination.keyOf(name));
+  }
+
+  has(name: string): boolean {
+    return this.stored.has(this.destination.keyOf(name));
+  }
+
+  /** @returns undefined if the object is missing, or does not match its name */
+  async read(name: string): Promise<Uint8Array | undefined> {
+    const content = await this.destination.read(name);
+    return content && isContentOf(name, content) ? content : undefined;
+  }
+
+  async write(name: string, content: Uint8Array): Promise<void> {
+    await this.destination.write(name, content);
+    this.stored.set(this.destination.keyOf(name), Number.POSITIVE_INFINITY);
+    this.writtenBytes += content.length;
+  }
+
+  /** @returns undefined if it is damaged, or encrypted for somebody else @throws ExitError if it is of a later version */
+  async manifestOf({ name }: Point): Promise<Manifest | undefined> {
+    const [text = '', hash] = Buffer.from((await this.destination.read(name)) ?? [])
+      .toString()
+      .split('\n');
+    if (hash !== hashOfContent(Buffer.from(name + text))) return undefined;
+    const { data } = Manifest.safeParse(JSON.parse(text));
+    if (data && data.format <= FORMAT) return data;
+    throw new ExitError(EXIT.data, `${this.destination.place}: is of a later version of Synod; use that version`);
+  }
+
+  /** @returns undefined if it is missing or damaged */
+  async indexOf({ index }: Manifest): Promise<Index | undefined> {
+    if (!this.indexes.has(index)) {
+      const text = Buffer.from((await this.read(index)) ?? []).toString();
+      this.indexes.set(index, Index.safeParse(attempt(() => JSON.parse(text))).data);
+    }
+    return this.indexes.get(index);
+  }
+
+  /** Writes an index, unless an intact copy is there. @returns its name */
+  async putIndex(index: Index): Promise<string> {
+    const content = Buffer.from(JSON.stringify(Index.parse(index)));
+    const name = nameOf(INDEXES, content);
+    if (!this.has(name) || !(await this.read(name))) await this.write(name, content);
+    return name;
+  }
+
+  /** Adds a point, whose objects must be written. It becomes the newest even if the clock has gone back. */
+  async add(nowMs: number, manifest: Omit<Manifest, 'format'>): Promise<Point> {
+    const timeMs = Math.max(Math.floor(nowMs), (this.all.at(-1)?.timeMs ?? 0) + 1);
+    const name = `${POINTS}/${new Date(timeMs).toISOString().replaceAll(':', '-')}`;
+    const text = JSON.stringify({ format: FORMAT, ...manifest });
+    await this.write(name, Buffer.from(`${text}\n${hashOfContent(Buffer.from(name + text))}\n`));
+    return { name, timeMs };
+  }
+
+  /** Removes the expired points, and then the old objects that no point needs. @returns the keys of those that are needed */
+  async prune(nowMs: number, keepDays: number): Promise<ReadonlySet<string>> {
+    const { destination, stored } = this;
+    for (const { name } of expiredOf(this.all, nowMs, keepDays)) {
+      await destination.remove(name);
+      stored.delete(name);
+    }
+    const needed = new Set<string>();
+    for (const point of this.all) {
+      const manifest = await this.manifestOf(point);
+      const names = manifest ? objectsOf(manifest, await this.indexOf(manifest)) : [];
+      for (const name of [point.name, ...names]) needed.add(destination.keyOf(name));
+    }
+    // A younger object may belong to a point that another host is writing.
+    for (const [key, writtenMs] of stored)
+      if (!needed.has(key) && writtenMs < nowMs - DAY_MS) await destination.remove(key);
+    return needed;
+  }
+}
