@@ -31,6 +31,8 @@ export interface ClusterSettings {
   readonly textBytes?: number;
   /** Turns off rate limits for everybody, including bots, whose keys are not known beforehand. */
   readonly isUnlimited?: boolean;
+  /** The executable of another version. */
+  readonly bin?: string;
 }
 
 export class BenchCluster extends RealCluster {
@@ -68,8 +70,10 @@ export class BenchCluster extends RealCluster {
     storage,
     textBytes = 0,
     isUnlimited,
+    bin,
   }: ClusterSettings): Promise<BenchCluster> {
     const cluster = new BenchCluster();
+    cluster.bin = bin ?? cluster.bin;
     const people = Array.from({ length: PEOPLE }, newSigner);
     // The first client's key is the same in every run, so that generated data can be used again.
     people[1] = signerOfKey(keyOfSeed(new Uint8Array(KEY_BYTES)));

@@ -307,7 +307,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   msgpackr: ['protocol/wire/'],
   'fs-native-extensions': ['store/journal/'],
   yauzl: ['tools/import/read/archive.ts'],
-  zod: ['config/', 'tools/', 'cli/data/recovery.ts'],
+  zod: ['config/', 'tools/', 'cli/hosts/recovery.ts'],
   '@aws-sdk/client-s3': ['tools/backup/bucket.ts'],
   'age-encryption': ['tools/backup/bucket.ts'],
   'neo-blessed': ['terminal/'],

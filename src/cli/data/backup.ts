@@ -18,15 +18,15 @@ import { type Backup, withBackup } from '../../tools/backup/folder';
 import { copyCluster } from '../../tools/backup/from-cluster';
 import { copyStopped } from '../../tools/backup/from-data-folder';
 import { refuseUsedFolders, restoreBackup } from '../../tools/backup/restore';
+import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { type ConfigFlags, configOf, idsOf, saveConfig, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
 import { showProgress } from '../common/progress';
 import { hostsIn, keyFilesOf } from '../hosts/host-folders';
+import { recoverSetup } from '../hosts/recovery';
 import { isOnThisHost } from '../maintain/verify';
 import { isOnDataDisk, recordBackup, withServers } from './backup-reports';
-import { type PointFlags, readOptionsOf, withSource } from './backup-source';
-import { recoverSetup } from './recovery';
 
 /**
  * A restore warns if the last fencing token (the increasing number issued with each lock) is this far ahead of the clock.

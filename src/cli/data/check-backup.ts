@@ -8,13 +8,13 @@ import { type Destination, FolderDestination } from '../../tools/backup/destinat
 import { Points } from '../../tools/backup/points';
 import { withScratch } from '../../tools/backup/reading';
 import { restoreBackup } from '../../tools/backup/restore';
+import { destinationAt, withSource } from '../common/backup-source';
 import { type ConfigFlags, configOf } from '../common/context';
 import { showProgress } from '../common/progress';
+import { readSetup } from '../hosts/recovery';
 import { contentOf } from './backup';
 import { recordResult, withServers } from './backup-reports';
-import { destinationAt, withSource } from './backup-source';
 import { destinationOf } from './continuous-backup';
-import { readSetup } from './recovery';
 
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 

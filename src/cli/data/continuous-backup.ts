@@ -10,16 +10,16 @@ import { addPoint } from '../../tools/backup/continuous';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
 import { expiredOf, Points } from '../../tools/backup/points';
 import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
+import { bucketOf } from '../common/backup-source';
 import { configOf, print, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { showProgress } from '../common/progress';
 import { requestFrom, requestHealth } from '../common/server-requests';
 import { exitWithParent } from '../common/supervise';
 import { belongsHere } from '../hosts/host-folders';
+import { recoveryOf, setupOf } from '../hosts/recovery';
 import type { BackupFlags } from './backup';
 import { isOnDataDisk, recordBackup, recordResult, withServers } from './backup-reports';
-import { bucketOf } from './backup-source';
-import { recoveryOf, setupOf } from './recovery';
 
 /** On average, each object in a bucket is read back once in this time. Providers charge for that, unlike a disk. */
 const BUCKET_SCRUB_HOURS = 30 * 24;

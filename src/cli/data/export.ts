@@ -1,8 +1,8 @@
 /** `synod export` prints a backup as JSON Lines. */
 
 import { exportBackup } from '../../tools/export/export';
+import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { exitWhenReaderLeaves, writeOutput } from '../common/output';
-import { type PointFlags, readOptionsOf, withSource } from './backup-source';
 
 /** The size of the output buffer, in UTF-16 units. */
 const BUFFER_UNITS = 64 * 1024;

@@ -1,5 +1,4 @@
 /** Finds the data folders that an import fills, and protects the data that they may hold. */
-
 import { spawnSync } from 'node:child_process';
 import { existsSync, renameSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -7,7 +6,7 @@ import { loadConfig } from '../../config/load';
 import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
-import { inFolder } from '../../store/journal/failures';
+import { inFolder } from '../../tools/backup/folder';
 import { type DataFolder, usageOf } from '../../tools/backup/restore';
 import { serverOf, tell } from '../common/context';
 import { usageError } from '../common/errors';

@@ -12,8 +12,15 @@ import { shellWord } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
 import { ownName } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
-import { inFolder } from '../../store/journal/failures';
-import { type Backup, DOWNLOADS, LABEL, refuseOldFolder, SCRATCH, withBackup } from '../../tools/backup/folder';
+import {
+  type Backup,
+  DOWNLOADS,
+  inFolder,
+  LABEL,
+  refuseOldFolder,
+  SCRATCH,
+  withBackup,
+} from '../../tools/backup/folder';
 import { restoreCluster } from '../../tools/backup/restore';
 import { inviteEverybody } from '../../tools/import/build/invitations';
 import type { ImportOptions } from '../../tools/import/build/new-chat';

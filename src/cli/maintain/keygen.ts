@@ -24,7 +24,7 @@ export interface KeygenFlags extends ConfigFlags {
 export async function keygen(flags: KeygenFlags): Promise<string> {
   const config = configOf(flags);
   const summary = await change(config, flags);
-  if (config.backup) await (await import('../data/recovery')).recoveryOf(config);
+  if (config.backup) await (await import('../hosts/recovery')).recoveryOf(config);
   if (flags.for || flags.remove || flags.addresses || config.backup) await updateHostFolders(config);
   return summary;
 }

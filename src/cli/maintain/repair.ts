@@ -24,8 +24,8 @@ import { moveAside } from '../../store/journal/set-aside';
 import { type Storage, StorageError } from '../../store/journal/storage';
 import type { Backup } from '../../tools/backup/folder';
 import { usageOf } from '../../tools/backup/restore';
+import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { identityOf, isMissing, noteIncident, openFolderOf, withoutOwner } from '../common/folders';
-import { type PointFlags, readOptionsOf, withSource } from '../data/backup-source';
 
 export interface RepairFlags extends PointFlags {
   /** The folder or recovery file of a backup, from which damaged data are taken. */

@@ -20,12 +20,3 @@ export function systemFailure(path: string, what: string, cause: unknown, code?:
   if (trouble !== undefined) return new StorageError(kind, `${path}: ${what} (${system}): ${trouble}`, { cause });
   return failure(kind, path, `${what} (${system})`, { cause });
 }
-
-/** Runs a file system call and converts its errors. @throws StorageError */
-export function inFolder<Result>(place: string, failure: string, act: () => Result): Result {
-  try {
-    return act();
-  } catch (cause) {
-    throw systemFailure(place, failure, cause);
-  }
-}

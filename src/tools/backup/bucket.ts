@@ -10,14 +10,15 @@ import {
   S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { clipped } from '../../chat/values/text';
 import type { Recovery } from '../../config/keys/recovery-file';
 import { EXIT, ExitError } from '../../lib/exit';
-import { excerpt } from '../../lib/format';
 import { type Destination, POINTS } from './destination';
 
 const CONNECT_MS = 10_000;
 /** A request fails when its connection has been silent for this long. */
 const SILENT_MS = 60_000;
+const MAX_QUOTED_UNITS = 200;
 /** Other keys under the prefix are not ours, and are never removed. */
 const OWN_KEY = /^(points\/[\dTZ.-]+|objects\/[\da-f]{64})$/;
 
@@ -128,7 +129,7 @@ export class Bucket implements Destination {
     }
     if (!(error instanceof S3ServiceException))
       return [EXIT.config, `the answer (HTTP ${status}) is not that of an S3 server; check AWS_ENDPOINT_URL`];
-    const answer = excerpt(`HTTP ${status} ${name}: ${message}`.replace(/\s+/g, ' '));
+    const answer = clipped(`HTTP ${status} ${name}: ${message}`.replace(/[^!-~]+/g, ' '), MAX_QUOTED_UNITS);
     if (name === 'NoSuchBucket') return [EXIT.config, 'there is no such bucket; create it, or correct backup.to'];
     if (status === 507 || /quota|storage.?full|cap.exceeded/i.test(name + message))
       return [EXIT.disk, `the bucket is full (${answer}); raise its quota, or lower backup.keepDays`];
@@ -136,7 +137,7 @@ export class Bucket implements Destination {
       return [EXIT.config, `access is refused (${answer}); check the credentials in ${this.origin}, and their rights`];
     return [
       EXIT.unreachable,
-      `the request failed (${answer}); check the bucket's server, its free space and AWS_REGION`,
+      `the request failed (${answer}); check the bucket's server, its free space, and AWS_ENDPOINT_URL`,
     ];
   }
 }

@@ -30,7 +30,7 @@ import { withoutDamage } from '../../store/history/damage';
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type SegmentInfo, writeSegment } from '../../store/history/segment';
-import { inFolder, systemFailure } from '../../store/journal/failures';
+import { systemFailure } from '../../store/journal/failures';
 import { finish } from '../../store/journal/file-tasks';
 import { KINDS } from '../../store/journal/files';
 import { FORMAT, LOCK, OLDEST_FORMAT, OWNER, refuseOldFormat } from '../../store/journal/folder';
@@ -272,6 +272,15 @@ export function keepSnapshot(
 ): Promise<KeptFile> {
   const head = { round, position: chat.position, size: 0, segments };
   return files.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+}
+
+/** Runs a file system call and converts its errors. @throws StorageError */
+export function inFolder<Result>(place: string, failure: string, act: () => Result): Result {
+  try {
+    return act();
+  } catch (cause) {
+    throw systemFailure(place, failure, cause);
+  }
 }
 
 function noBackup(folder: string): ExitError {

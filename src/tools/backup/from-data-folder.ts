@@ -17,9 +17,8 @@ import { RoundError } from '../../server/state/round-error';
 import { openStored } from '../../store/data-folder/load';
 import { historyOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import { copyFile } from '../../store/history/copying';
-import { inFolder } from '../../store/journal/failures';
 import type { Storage } from '../../store/journal/storage';
-import { APPLYING, type Backup } from './folder';
+import { APPLYING, type Backup, inFolder } from './folder';
 
 const OTHER_SERVER = 'use the folder of another server';
 

@@ -1,5 +1,6 @@
 import {
   type Announce,
+  backupHealthOf,
   FORGET_MS,
   HealthNotices,
   LastBackup,
@@ -7,6 +8,7 @@ import {
 import { listOwnRooms } from '../../../src/chat/features/notifications/read-markers';
 import { mayRead } from '../../../src/chat/rules/visibility';
 import { asPerson } from '../../../src/chat/values/actor';
+import { MAX_BACKUP_SUBJECTS } from '../../../src/chat/values/backup-report';
 import { keyFor } from '../../support/people';
 import { ALICE, BOB, id, restored, World } from './world';
 
@@ -79,4 +81,18 @@ test('a snapshot keeps the time of the last backup, and a duplicate backup repor
     world.apply({ type: 'backed-up', round });
   }
   expect(restored(world.state).table(LastBackup).of()).toEqual({ round: 7, at: 2000, time: 2000 });
+});
+
+test('a failed backup keeps the time of its last success, and a new subject displaces the one that reported longest ago', () => {
+  const world = chat();
+  const report = (subject: string, problem = '') => {
+    world.timeMs += 1000;
+    world.apply({ type: 'backup-report', subject, problem, isOnDataDisk: false });
+  };
+  for (let at = 0; at < MAX_BACKUP_SUBJECTS; at += 1) report(`${at}`);
+  report('0', 'full');
+  report('new');
+  const health = backupHealthOf(restored(world.state), world.state.monotonicTime);
+  expect(health.map(({ subject }) => subject)).not.toContain('1');
+  expect(health).toContainEqual({ subject: '0', problem: 'full', isOnDataDisk: false, successAgeMs: 17_000 });
 });

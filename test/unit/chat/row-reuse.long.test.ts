@@ -84,6 +84,10 @@ function logOf(seed: number): readonly Round[] {
     roundOf(1, [addPasskey(1), addPasskey(2)]),
     roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
     ...[1, 2].map((round) => ({ ms: 1, entries: [{ type: 'backed-up', round } as const] })),
+    ...['', 'a failure'].map((problem) => ({
+      ms: 1,
+      entries: [{ type: 'backup-report', subject: 'full', problem, isOnDataDisk: false } as const],
+    })),
     ...['robot', 'bob'].map((who) => roundOf(1, [{ type: 'erase-person', who, confirmed: true }])),
     roundOf(1, [{ type: 'retain', room, ageMs: 1, confirmed: true }]),
     { ms: 86_400_000, entries: [{ type: 'sweep' }] },

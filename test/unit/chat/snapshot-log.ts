@@ -208,6 +208,12 @@ const made: fc.Arbitrary<Made> = fc.oneof(
     arbitrary: fc.oneof(
       fc.record({ type: fc.constant('backed-up' as const), round: fc.nat(3) }),
       fc.record({
+        type: fc.constant('backup-report' as const),
+        subject: fc.constantFrom('full', 'check'),
+        problem: fc.constantFrom('', 'a failure'),
+        isOnDataDisk: fc.boolean(),
+      }),
+      fc.record({
         type: fc.constant('announce' as const),
         key: fc.constantFrom('disks', 'tls'),
         after: fc.constant(0),

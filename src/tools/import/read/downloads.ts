@@ -1,10 +1,9 @@
 /** Downloads files and photos from Slack into a folder, where a later run finds those that are complete. */
-
 import { createHash } from 'node:crypto';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { makeFolder } from '../../../lib/directories';
-import { inFolder } from '../../../store/journal/failures';
+import { inFolder } from '../../backup/folder';
 import { type ArchiveFile, fileOnDisk } from './archive';
 
 /** Only these origins get the token. */

@@ -1,12 +1,11 @@
 /** Reads the files of an import, and sorts more lines than fit in memory. */
-
 import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { lowest } from '../../../lib/binary-search';
 import { makeFolder } from '../../../lib/directories';
 import { errorCode } from '../../../lib/files';
-import { inFolder } from '../../../store/journal/failures';
+import { inFolder } from '../../backup/folder';
 import { badInput } from '../../export/records';
 
 const READ_BYTES = 64 * 1024;

@@ -1,9 +1,12 @@
 /** Backups in temporary folders. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { History } from '../../../../src/store/history/history';
+import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { withBackup } from '../../../../src/tools/backup/folder';
+import { type ReadOptions, withPoint } from '../../../../src/tools/backup/reading';
 import { exportBackup } from '../../../../src/tools/export/export';
 import type { WrittenRecord } from '../../../../src/tools/export/records';
 import type { World } from '../../chat/world';
@@ -27,16 +30,33 @@ export function backupOf({ state, runs, round }: World): Promise<string> {
   });
 }
 
-export function exported(folder: string): Promise<readonly WrittenRecord[]> {
-  return withBackup(folder, 'read', async (backup) => {
-    const records: WrittenRecord[] = [];
-    for await (const record of exportBackup(backup)) records.push(record);
-    return records;
-  });
+/** Copies of a backup, in each of which the first entries in one order or its reverse are from `before`. */
+export function* mixturesOf(before: string, after: string): Iterable<string> {
+  const names = readdirSync(before).sort();
+  for (const order of [names, names.toReversed()]) {
+    for (let count = 1; count < order.length; count += 1) {
+      const mixed = newFolder();
+      for (const [at, name] of order.entries())
+        cpSync(path.join(at < count ? before : after, name), path.join(mixed, name), { recursive: true });
+      yield mixed;
+    }
+  }
 }
 
-export async function messagesIn(folder: string) {
-  return (await exported(folder)).filter((record) => record.type === 'message');
+export function exported(folder: string, options?: Partial<ReadOptions>): Promise<readonly WrittenRecord[]> {
+  return withPoint(
+    new FolderDestination(folder),
+    { progress: () => {}, warn: () => {}, ...options },
+    async (backup) => {
+      const records: WrittenRecord[] = [];
+      for await (const record of exportBackup(backup)) records.push(record);
+      return records;
+    },
+  );
+}
+
+export async function messagesIn(folder: string, options?: Partial<ReadOptions>) {
+  return (await exported(folder, options)).filter((record) => record.type === 'message');
 }
 
 export function damage(folder: string, name = ''): void {

@@ -1,17 +1,19 @@
 /** Backups of real servers in this process. The tests change what these are asked, and what they answer. */
-import { readdirSync, writeFileSync } from 'node:fs';
+
+import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Client } from '../../../../src/client/session/client';
 import { EXIT } from '../../../../src/lib/exit';
 import { freshRandom, type Machine, systemClock, systemTimers, thisMachine } from '../../../../src/lib/machine';
 import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
+import { History } from '../../../../src/store/history/history';
 import { withBackup } from '../../../../src/tools/backup/folder';
 import { copyCluster } from '../../../../src/tools/backup/from-cluster';
 import { PATIENCE_MS } from '../../../support/harness/until';
 import { say, World } from '../../chat/world';
 import { createTestTransport } from '../../protocol/transport/limits';
 import { LocalCluster } from '../../server/local-cluster';
-import { backupOf, damage, load, messagesIn, newFolder } from './folders';
+import { backupOf, damage, load, messagesIn, mixturesOf, newFolder } from './folders';
 
 type Message = PeerEnvelope['message'];
 /** Stands between the backup and a server. undefined: no answer. */
@@ -73,7 +75,7 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
 
 const textsIn = async (folder: string) => (await messagesIn(folder)).map(({ text }) => text);
 
-test('an incremental backup fetches only new or damaged history segments, and deletes unneeded files', async () => {
+test('an incremental backup fetches only new or damaged history segments, and deletes unneeded files after a day', async () => {
   const folder = newFolder();
   // A small early checkpoint has one segment, which the first full checkpoint replaces. Only the segments after that stay.
   let earlier = await copy(folder);
@@ -89,8 +91,22 @@ test('an incremental backup fetches only new or damaged history segments, and de
   });
   expect([first, ...others].filter((name) => requested.includes(name as string))).toEqual([first]);
   expect(await textsIn(folder)).toEqual(posted);
+  const now = jest.spyOn(systemClock, 'wallMs').mockReturnValue(Date.now() + 26 * 3_600_000);
+  const { chat, segments, round, position } = snapshot;
+  await withBackup(folder, 'write', (backup) => backup.commit(chat, new History(segments, position), round));
+  now.mockRestore();
   expect(readdirSync(path.join(folder, 'history'))).toHaveLength(snapshot.segments.length);
   expect(readdirSync(path.join(folder, 'snapshots'))).toHaveLength(1);
+});
+
+test('a copy of a full backup can be read, whichever of its entries were copied before the next run', async () => {
+  const [folder, before] = [newFolder(), newFolder()];
+  await copy(folder);
+  cpSync(folder, before, { recursive: true });
+  const earlier = [...posted];
+  await post(40);
+  await copy(folder);
+  for (const mixed of mixturesOf(before, folder)) expect([earlier, posted]).toContainEqual(await textsIn(mixed));
 });
 
 test('a backup that is interrupted at any point leaves the previous one intact', async () => {

@@ -1,3 +1,4 @@
+import { type BackupHealth, FULL_BACKUP, RESTORE_TEST } from '../../../../src/chat/values/backup-report';
 import { checkLine } from '../../../../src/cli/maintain/status';
 import type { BalancerReport, ClusterReport } from '../../../../src/tools/monitor/checks';
 import { fails } from '../../../../src/tools/monitor/findings';
@@ -25,6 +26,7 @@ function failing(...of: Parameters<typeof checked>): readonly string[] {
     .map(({ level, text }) => `${level}: ${text}`);
 }
 
+const SUCCESS = { subject: 's3://chat', problem: '', isOnDataDisk: false, successAgeMs: 1000 };
 const SERVING = { cluster: 'ours', pid: 7, phase: 'serving', clients: 0, uptimeMs: 1, connected: [1, 2, 3] } as const;
 
 function withBalancer(second: BalancerReport, rest = report()): ClusterReport {
@@ -95,7 +97,11 @@ test.each<[string, ClusterReport]>([
     withAll({}, ({ url, isLocal }) => url === CHAT && !isLocal && { certificate: expiringIn(10) }),
   ],
   ['the last backup is 3 days old', withAll({ backup: { round: 400, ageMs: 3 * DAY_MS } })],
-  ['the chat has never been backed up', withAll({ backup: { round: 0, ageMs: 2 * DAY_MS } })],
+  ['the chat has never been backed up', withAll({ backup: { round: 0, ageMs: 1 } })],
+  [
+    'the last backup is 1 h old, and on the same disk as the data',
+    report({ backups: [{ ...SUCCESS, subject: FULL_BACKUP, isOnDataDisk: true }] }),
+  ],
 ])('the health warning "%s" does not fail status --check', (text, found) => {
   expect(failing(found)).toEqual([`warning: ${text}`]);
   const line = `SYNOD OK - ours: all 3 servers are up and in step, server 1 leads; warning: ${text}`;
@@ -117,7 +123,6 @@ test.each<[string, ClusterReport]>([
     'a certificate of twelve hours is due for renewal',
     withAll({}, () => ({ certificate: { fromMs: NOW_MS - DAY_MS / 3, untilMs: NOW_MS + DAY_MS / 6 } })),
   ],
-  ['a cluster of one day has no backup', withAll({ backup: { round: 0, ageMs: DAY_MS } })],
 ])('the health checks raise no alarm if %s', (_, found) => expect(failing(found)).toEqual([]));
 
 test('if hosts cannot reach their public URLs, a dead gateway is still detected by a probe from its own host', () => {
@@ -127,6 +132,27 @@ test('if hosts cannot reach their public URLs, a dead gateway is still detected 
 
 test.each([{ storage: 'memory' }, { maxBackupAgeHours: 0 }] as const)('backups are not checked with %j', (config) => {
   expect(failing(withAll({ backup: { round: 0, ageMs: 9 * DAY_MS } }), config)).toEqual([]);
+});
+
+test.each<[string, readonly BackupHealth[], readonly string[]]>([
+  ['s3://chat', [SUCCESS], []],
+  ['s3://chat', [], ['the backup to s3://chat has not succeeded yet']],
+  ['s3://chat', [{ ...SUCCESS, successAgeMs: 1_800_000 }], ['the backup to s3://chat is 30 min old']],
+  ['s3://chat', [{ ...SUCCESS, problem: 'full' }], ['the backup to s3://chat is 1 s old, and its last run failed']],
+  [
+    's3://chat',
+    [SUCCESS, { ...SUCCESS, subject: RESTORE_TEST, problem: 'damaged' }],
+    ['synod backup --check last succeeded 1 s ago, and its last run failed'],
+  ],
+  [
+    '/mnt',
+    [1, 2, 3].map((id) => ({ ...SUCCESS, subject: `/mnt on node${id}`, isOnDataDisk: id === 2 })),
+    ['the backup to /mnt on node2 is on the same disk as the data'],
+  ],
+])('a continuous backup to %s with the reports %j has the warnings %j', (to, backups, warnings) => {
+  const found = { ...withAll({ uptimeMs: DAY_MS }), backups };
+  const backup = { to, everyMinutes: 5, keepDays: 7 };
+  expect(failing(found, { backup })).toEqual(warnings.map((text) => `warning: ${text}`));
 });
 
 test('a dead server is not listed again for each balancer that misses it', () => {

@@ -1,4 +1,5 @@
 /** The recovery file, and what a backup in a bucket has beside the chat: the configuration and the keys that all hosts share. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
@@ -18,12 +19,12 @@ import { checkConfig } from '../../config/load';
 import { type ClusterConfig, isBucket } from '../../config/schema';
 import { replaceFile } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
-import { inFolder } from '../../store/journal/failures';
+import { inFolder } from '../../tools/backup/folder';
 import { Points } from '../../tools/backup/points';
 import { choosePoint, noPoint, type ReadOptions } from '../../tools/backup/reading';
+import { bucketOf, isRecoveryFile, type PointFlags, readOptionsOf } from '../common/backup-source';
 import { type ConfigFlags, tell } from '../common/context';
-import { FILE, KEYS } from '../hosts/host-folders';
-import { bucketOf, isRecoveryFile, type PointFlags, readOptionsOf } from './backup-source';
+import { FILE, KEYS } from './host-folders';
 
 /** The content of `cluster.json`, and the text of each file for the folder `keys`. */
 const Setup = z.object({ config: z.looseObject({}), keys: z.record(z.string().regex(/^\w[\w.-]*$/), z.string()) });

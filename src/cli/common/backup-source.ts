@@ -6,9 +6,9 @@ import { attempt } from '../../lib/attempt';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
 import type { Backup } from '../../tools/backup/folder';
 import { type ReadOptions, withPoint } from '../../tools/backup/reading';
-import { tell } from '../common/context';
-import { usageError } from '../common/errors';
-import { showProgress } from '../common/progress';
+import { tell } from './context';
+import { usageError } from './errors';
+import { showProgress } from './progress';
 
 export interface PointFlags {
   /** Use no point after this time, in milliseconds since 1970. */

@@ -1,0 +1,123 @@
+/** `synod run` with a continuous backup to a bucket. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { freePorts } from '../support/harness/ports';
+import { until } from '../support/harness/until';
+import { FakeBucket } from './bucket';
+
+const SECRET = 'the password is swordfish';
+const hosts = new Map<string, { child: ChildProcess; log: string }>();
+let [folder, bucket, s3] = ['', new FakeBucket(), {} as NodeJS.ProcessEnv];
+const at = (...names: string[]) => path.join(folder, ...names);
+
+beforeEach(async () => {
+  [folder, bucket] = [mkdtempSync(path.join(tmpdir(), 'synod-bucket-')), new FakeBucket()];
+  s3 = await bucket.start();
+});
+
+afterEach(async () => {
+  await Promise.all([...hosts.keys()].map(stop));
+  bucket.stop();
+  rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
+});
+
+function attempt(config: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
+  return synod([...args, '--config', at(config)], '', { ...process.env, TMPDIR: folder, ...env });
+}
+
+async function must(...args: Parameters<typeof attempt>): Promise<string> {
+  const { status, stdout, stderr } = await attempt(...args);
+  expect([status, status === 0 ? '' : stderr]).toEqual([0, '']);
+  return stdout;
+}
+
+async function init(everyMinutes: number, ...flags: readonly string[]): Promise<void> {
+  await synod(['init', ...flags, '--open', '--base-port', String(await freePorts(12)), '--out', at('mine')]);
+  const content = JSON.parse(readFileSync(at('mine/cluster.json'), 'utf8'));
+  const backup = { to: 's3://bucket/chat', everyMinutes };
+  writeFileSync(at('mine/cluster.json'), JSON.stringify({ ...content, backup }));
+}
+
+function start(config: string, env: NodeJS.ProcessEnv = {}) {
+  const child = spawn(process.execPath, [BIN, 'run', '--config', at(config)], { env: { ...process.env, ...env } });
+  const host = { child, log: '' };
+  child.stderr.on('data', (text) => {
+    host.log += text;
+  });
+  hosts.set(config, host);
+  return host;
+}
+
+async function stop(config: string): Promise<void> {
+  const { child } = hosts.get(config) as { child: ChildProcess };
+  hosts.delete(config);
+  if (child.kill('SIGTERM')) await once(child, 'exit');
+}
+
+async function backupChecks(config: string): Promise<string> {
+  const { checks } = JSON.parse(await must(config, ['status', '--json']));
+  return JSON.stringify(checks.filter(({ subject }: { subject: string }) => subject === 'backup'));
+}
+
+test('the bucket and the recovery file restore a lost host with its keys, and the restored chat continues there', async () => {
+  await init(1440, '--servers', '1');
+  start('mine', s3);
+  await until('the first backup', () => bucket.points > 0);
+  await must('mine', ['post', '--nick', 'ann', SECRET]);
+
+  bucket.refusal = [403, 'AccessDenied'];
+  const refused = await attempt('mine', ['backup']);
+  expect(refused).toMatchObject({
+    status: 78,
+    stderr: expect.stringMatching(/^.*credentials in \S+recovery.key.*\n$/),
+  });
+  await until('the warning', async () => (await backupChecks('mine')).includes('its last run failed'));
+  bucket.refusal = [400, 'QuotaExceeded'];
+  expect(await attempt('mine', ['backup'])).toMatchObject({ status: 74, stderr: expect.stringContaining('is full') });
+  bucket.refusal = undefined;
+  await must('mine', ['backup']);
+  for (const [key, content] of bucket.objects) {
+    expect(key).toMatch(/^chat\/(points\/[\dTZ.-]+|objects\/[\da-f]{64})$/);
+    expect(content.toString('latin1')).toMatch(/^age-encryption.org\/v1\n/);
+    expect(content.includes(SECRET)).toBe(false);
+  }
+
+  for (const [key, content] of bucket.objects)
+    if (key.includes('objects')) bucket.objects.set(key, content.subarray(0, -1));
+  expect(await attempt('mine', ['backup', '--check'])).toMatchObject({ status: 65 });
+  await until('the warning', async () => (await backupChecks('mine')).includes('--check has not succeeded yet, and'));
+  await must('mine', ['backup']);
+  expect(await must('mine', ['backup', '--check'])).toContain('restored and verified 1 person');
+  await until('the end of the warnings', async () => !(await backupChecks('mine')).includes('warning'));
+
+  const gatewaySecret = readFileSync(at('mine/keys/gateway.secret'));
+  copyFileSync(at('mine/keys/recovery.key'), at('saved.key'));
+  await stop('mine');
+  rmSync(at('mine'), { recursive: true, maxRetries: 10 });
+  await must('new', ['restore', at('saved.key')]);
+  expect(readFileSync(at('new/keys/gateway.secret'))).toEqual(gatewaySecret);
+  const points = bucket.points;
+  start('new');
+  await until('a backup of the restored chat', () => bucket.points > points);
+  expect(await must('new', ['history', '--room', 'lobby'])).toContain(SECRET);
+  expect(readdirSync(folder).sort()).toEqual(['new', 'saved.key']);
+});
+
+test('of three hosts one writes to the bucket, and another takes over when it is gone', async () => {
+  const names = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
+  await init(0.05, '--hosts', names.join());
+  await must('mine', ['keygen'], s3);
+  for (const name of names) start(`mine/${name}`);
+  await until('the first backup', () => bucket.points > 0);
+  const { servers } = JSON.parse(await must('mine', ['status', '--json']));
+  const writer = servers.findIndex(({ state }: { state: string }) => state !== 'leader');
+  await stop(`mine/${names[writer]}`);
+  await must('mine', ['post', '--nick', 'ann', SECRET]);
+  const exported = async () => (await synod(['export', at('mine/keys/recovery.key')])).stdout;
+  await until('the post in the backup', async () => (await exported()).includes(SECRET));
+});

@@ -1,0 +1,60 @@
+/** As much of S3 as a backup uses: one bucket, addressed by path, without a check of signatures. */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+
+/** Small, so that a listing has several pages. */
+const PAGE_KEYS = 5;
+
+type Answer = readonly [status: number, body: string | Buffer];
+
+export class FakeBucket {
+  readonly objects = new Map<string, Buffer>();
+  /** If set, each write gets this status and error code. */
+  refusal: readonly [status: number, code: string] | undefined;
+  private readonly server = createServer(async (request, response) => {
+    const body = await buffer(request).catch(() => undefined);
+    if (!body) return;
+    const [status, content] = this.answer(request, body);
+    response.writeHead(status).end(content);
+  });
+
+  /** @returns the environment that leads to this bucket */
+  async start(): Promise<NodeJS.ProcessEnv> {
+    await once(this.server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = this.server.address() as AddressInfo;
+    return { AWS_ENDPOINT_URL: `http://127.0.0.1:${port}`, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+  }
+
+  stop(): void {
+    this.server.close().closeAllConnections();
+  }
+
+  get points(): number {
+    return [...this.objects.keys()].filter((key) => key.includes('/points/')).length;
+  }
+
+  private answer({ method, url = '' }: IncomingMessage, body: Buffer): Answer {
+    const { pathname, searchParams } = new URL(url, 'http://bucket');
+    const key = pathname.split('/').slice(2).join('/');
+    const error = (status: number, code: string) =>
+      [status, `<Error><Code>${code}</Code><Message>no</Message></Error>`] as const;
+    if (key === '') return [200, this.page(searchParams)];
+    if (method === 'GET')
+      return this.objects.has(key) ? [200, this.objects.get(key) as Buffer] : error(404, 'NoSuchKey');
+    if (this.refusal) return error(...this.refusal);
+    if (method === 'PUT') this.objects.set(key, body);
+    else this.objects.delete(key);
+    return [200, ''];
+  }
+
+  private page(query: URLSearchParams): string {
+    const [prefix, after] = [query.get('prefix') ?? '', query.get('continuation-token') ?? ''];
+    const keys = [...this.objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
+    const modified = `<LastModified>${new Date().toISOString()}</LastModified>`;
+    const contents = keys.slice(0, PAGE_KEYS).map((key) => `<Contents><Key>${key}</Key>${modified}</Contents>`);
+    const next = keys.length > PAGE_KEYS ? `<NextContinuationToken>${keys[PAGE_KEYS - 1]}</NextContinuationToken>` : '';
+    return `<ListBucketResult>${contents.join('')}${next}</ListBucketResult>`;
+  }
+}

@@ -1,0 +1,223 @@
+/** Continuous backups of real servers in this process, into a folder. */
+import { cpSync, readdirSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import type { Client } from '../../../../src/client/session/client';
+import { freshRandom, systemTimers, thisMachine } from '../../../../src/lib/machine';
+import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
+import { addPoint, type PointOptions } from '../../../../src/tools/backup/continuous';
+import { FolderDestination } from '../../../../src/tools/backup/destination';
+import { withBackup } from '../../../../src/tools/backup/folder';
+import { type Manifest, type Point, Points } from '../../../../src/tools/backup/points';
+import type { ReadOptions } from '../../../../src/tools/backup/reading';
+import { PATIENCE_MS } from '../../../support/harness/until';
+import { say, World } from '../../chat/world';
+import { createTestTransport } from '../../protocol/transport/limits';
+import { LocalCluster } from '../../server/local-cluster';
+import { backupOf, damage, messagesIn, mixturesOf, newFolder } from './folders';
+
+const DAY_MS = 86_400_000;
+const codec = createPeerCodec('test');
+const transport = createTestTransport();
+const posted: string[] = [];
+let cluster: LocalCluster;
+let client: Client;
+
+beforeAll(async () => {
+  const noLoss = () => ({ random: freshRandom(), loss: 0, reorder: 0, late: 0 });
+  cluster = await LocalCluster.start(3, noLoss, undefined, { snapshotBytes: 65_536 });
+  client = cluster.client('alice', () => {});
+  client.post({ type: 'join', room: 'lobby' });
+  for (const count of [20, 20, 20]) await post(count);
+});
+afterAll(() => Promise.all([cluster.stop(), transport.close()]));
+
+/** About twenty messages fill a segment. */
+async function post(count: number): Promise<void> {
+  for (let left = count; left > 0; left -= 1) {
+    posted.push(`${posted.length} ${'x'.repeat(3000)}`);
+    client.post(say('lobby', posted.at(-1) as string));
+  }
+  await cluster.until('all is acknowledged', () => client.state.unconfirmed === 0);
+}
+
+interface Run extends Partial<PointOptions> {
+  /** Changes a server's answers. */
+  readonly change?: (answer: PeerEnvelope, server: number) => PeerEnvelope;
+  /** The run is killed before it writes more objects than this. */
+  readonly writes?: number;
+}
+
+async function backUp(folder: string, { change = (answer) => answer, writes = Infinity, ...options }: Run = {}) {
+  const servers = new Map(
+    cluster.config.servers.map(({ id, rep }) => {
+      const requester = transport.connectRequester(rep);
+      const sendRequest = async (payload: Uint8Array) => {
+        const bytes = await requester.sendRequest(payload, PATIENCE_MS);
+        return bytes?.length ? codec.encodePeer(change(codec.decodePeer(bytes) as PeerEnvelope, id)) : bytes;
+      };
+      return [id, { sendRequest }];
+    }),
+  );
+  const written: string[] = [];
+  const destination = new (class extends FolderDestination {
+    override write(name: string, content: Uint8Array) {
+      return written.push(name) > writes ? Promise.reject('killed') : super.write(name, content);
+    }
+  })(folder);
+  const machine = {
+    ...thisMachine,
+    timers: { ...systemTimers, after: (ms: number, act: () => void) => systemTimers.after(ms / 50, act) },
+  };
+  const defaults = { owner: 'ours', setup: undefined, checkedShare: 0, progress: () => {}, withoutMajority: false };
+  const points = await Points.open(destination);
+  return { ...(await addPoint(points, { cluster: 'test', servers, machine, ...defaults, ...options })), written };
+}
+
+/** Runs backups until the servers have written their last snapshot. */
+async function settled(folder: string): Promise<void> {
+  while ((await backUp(folder)).point);
+}
+
+const textsIn = async (folder: string, options?: Partial<ReadOptions>) =>
+  (await messagesIn(folder, options)).map(({ text }) => text);
+const pointsIn = (folder: string) => Points.open(new FolderDestination(folder));
+const firstSegmentIn = (folder: string) => `history/${readdirSync(path.join(folder, 'history')).sort()[0]}`;
+
+/** Adds a point like the newest, as another log would have. */
+async function addLike(folder: string, change: (newest: Manifest) => Partial<Manifest>): Promise<void> {
+  const points = await pointsIn(folder);
+  const newest = (await points.manifestOf(points.all.at(-1) as Point)) as Manifest;
+  await points.add(Date.now(), { ...newest, ...change(newest) });
+}
+
+/** Makes the servers' log look like one that began from a backup. */
+function asRestored(answer: PeerEnvelope): PeerEnvelope {
+  const { message } = answer;
+  if (message.type !== 'StatusReply') return answer;
+  const logId = `${'0'.repeat(16)}-${message.status.logId}`;
+  return { ...answer, message: { ...message, status: { ...message.status, logId } } };
+}
+
+test('a run writes only what is new, nothing for an idle chat, and each point can be read', async () => {
+  const folder = newFolder();
+  await settled(folder);
+  const [earlier, atMs] = [[...posted], (await pointsIn(folder)).all.at(-1)?.timeMs];
+  expect((await backUp(folder)).written).toEqual([]);
+  const first = firstSegmentIn(folder);
+  await post(1);
+  const { written } = await backUp(folder);
+  expect(written).not.toContain(first);
+  expect(written.at(-1)).toMatch(/^points/);
+  expect(await textsIn(folder)).toEqual(posted);
+  expect(await textsIn(folder, { atMs })).toEqual(earlier);
+  await expect(textsIn(folder, { atMs: 1 })).rejects.toThrow('give --at a later time');
+});
+
+test('a run that is killed between two writes leaves the previous point, and the next one continues', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  const earlier = [...posted];
+  await post(30);
+  for (let writes = 0; (await backUp(folder, { writes }).catch(String)) === 'killed'; writes += 1)
+    expect(await textsIn(folder)).toEqual(earlier);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test('a copy can be read, whichever of its folders were copied before the next run', async () => {
+  const [folder, before] = [newFolder(), newFolder()];
+  await backUp(folder);
+  cpSync(folder, before, { recursive: true });
+  const earlier = [...posted];
+  await post(30);
+  await backUp(folder);
+  for (const mixed of mixturesOf(before, folder)) expect([earlier, posted]).toContainEqual(await textsIn(mixed));
+});
+
+test('two writers at once leave points that can be read', async () => {
+  const folder = newFolder();
+  await Promise.all([backUp(folder, { local: [1] }), post(30), backUp(folder, { local: [2] })]);
+  for (const { timeMs: atMs } of (await pointsIn(folder)).all) {
+    const texts = await textsIn(folder, { atMs });
+    expect(texts).toEqual(posted.slice(0, texts.length));
+  }
+});
+
+test('pruning removes what only expired points need, and spares the young objects of another writer', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  await post(30);
+  await settled(folder);
+  await (await pointsIn(folder)).write('rounds/young', Buffer.of(1));
+  await (await pointsIn(folder)).prune(Date.now(), 1);
+  expect(readdirSync(path.join(folder, 'rounds'))).toContain('young');
+  await (await pointsIn(folder)).prune(Date.now() + 3 * DAY_MS, 1);
+  expect(readdirSync(path.join(folder, 'rounds'))).not.toContain('young');
+  for (const kind of ['points', 'indexes', 'snapshots']) expect(readdirSync(path.join(folder, kind))).toHaveLength(1);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test('a missing object is written again at once, and a damaged one when it is read back', async () => {
+  const folder = newFolder();
+  await settled(folder);
+  rmSync(path.join(folder, 'rounds'), { recursive: true });
+  damage(folder, firstSegmentIn(folder));
+  expect((await backUp(folder)).repaired).toBe(0);
+  await expect(textsIn(folder)).rejects.toThrow('is missing or damaged');
+  expect((await backUp(folder, { checkedShare: 1 })).repaired).toBe(1);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test('a block that no server has costs only its messages, and only until a server has it again', async () => {
+  const [folder, other] = [newFolder(), newFolder()];
+  await settled(other);
+  const lost = firstSegmentIn(other);
+  const flip = (answer: PeerEnvelope) => {
+    const { message } = answer;
+    if (message.type !== 'FileChunk' || message.name !== lost || message.offset > 0) return answer;
+    return { ...answer, message: { ...message, bytes: message.bytes.map((byte, at) => (at === 100 ? ~byte : byte)) } };
+  };
+  await backUp(other, { change: flip, checkedShare: 1 });
+  expect(await textsIn(other)).toEqual(posted);
+  await backUp(folder, { change: flip });
+  const warn = jest.fn();
+  expect((await textsIn(folder, { warn })).slice(-20)).toEqual(posted.slice(-20));
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('has only placeholders'));
+  await backUp(folder, { change: (answer, server) => (server === 1 ? flip(answer) : answer), local: [1] });
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test.each<[string, (newest: Manifest) => Partial<Manifest>]>([
+  ['has more rounds', ({ round }) => ({ round: round + 1000 })],
+  ['has another epoch', ({ tip }) => ({ tip: tip && { ...tip, epoch: { ...tip.epoch, id: 'other' } } })],
+])('a chat that was rolled back does not add to a backup that %s', async (_, change) => {
+  const folder = newFolder();
+  await backUp(folder);
+  await addLike(folder, change);
+  await expect(backUp(folder)).rejects.toThrow('has lost in a rollback');
+});
+
+test("a new chat, or one restored from elsewhere, does not add to another chat's backup", async () => {
+  const folder = newFolder();
+  await backUp(folder, { change: asRestored, owner: 'theirs' });
+  await expect(backUp(folder, { owner: 'theirs' })).rejects.toThrow("holds another chat's backup");
+  const other = newFolder();
+  await backUp(other, { owner: 'theirs' });
+  await expect(backUp(other, { change: asRestored })).rejects.toThrow("holds another chat's backup");
+});
+
+test('a restored chat continues in its backup, but stops if the original still writes there', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  for (const _ of [1, 2]) await backUp(folder, { change: asRestored });
+  expect((await backUp(folder)).point).toBeDefined();
+  await expect(backUp(folder, { change: asRestored })).rejects.toThrow('from which this one was restored still runs');
+});
+
+test('full and continuous backups do not share a folder', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  await expect(withBackup(folder, 'write', async () => {})).rejects.toThrow('holds a continuous backup');
+  await expect(new FolderDestination(await backupOf(new World())).refuseOtherContent()).rejects.toThrow(
+    'holds backup.json',
+  );
+});

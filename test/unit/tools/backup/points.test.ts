@@ -1,0 +1,37 @@
+import fc from 'fast-check';
+import { piecesOf } from '../../../../src/tools/backup/continuous';
+import { expiredOf, type Point } from '../../../../src/tools/backup/points';
+
+const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+
+const newestAt = (points: readonly Point[], ms: number) => points.findLast(({ timeMs }) => timeMs <= ms);
+
+test('however often points are pruned, those of the last day and of each kept midnight stay, and others go', () => {
+  const gaps = fc.array(fc.oneof(fc.integer({ min: 1, max: 180 }), fc.integer({ min: 1, max: 5000 })), {
+    size: 'medium',
+  });
+  const property = fc.property(gaps, fc.integer({ min: 1, max: 7 }), (minutes, keepDays) => {
+    const all: Point[] = [];
+    let kept: readonly Point[] = [];
+    let nowMs = 100 * DAY_MS;
+    for (const gap of minutes) {
+      nowMs += gap * MINUTE_MS;
+      all.push({ name: `${nowMs}`, timeMs: nowMs });
+      const present = [...kept, ...all.slice(-1)];
+      const expired = expiredOf(present, nowMs, keepDays);
+      kept = present.filter((point) => !expired.includes(point));
+    }
+    const midnights = Array.from({ length: keepDays }, (_, day) => (Math.floor(nowMs / DAY_MS) - day) * DAY_MS);
+    const moments = [nowMs - DAY_MS, ...all.map(({ timeMs }) => timeMs).filter((ms) => ms > nowMs - DAY_MS)];
+    for (const ms of [...midnights, ...moments]) expect(newestAt(kept, ms)).toBe(newestAt(all, ms));
+    const replacedBefore = (ms: number) => kept.filter((point) => (all[all.indexOf(point) + 1]?.timeMs ?? nowMs) < ms);
+    expect(replacedBefore(nowMs - DAY_MS - HOUR_MS).length).toBeLessThanOrEqual(keepDays);
+    expect(replacedBefore(nowMs - keepDays * DAY_MS - HOUR_MS)).toEqual([]);
+  });
+  fc.assert(property);
+});
+
+test('a log that grows is divided into few pieces, and keeps its large ones', () => {
+  const lengthsOf = (rounds: number) => Array.from(piecesOf(Array.from({ length: rounds })), ({ length }) => length);
+  expect([0, 1000, 1010].map(lengthsOf)).toEqual([[], [512, 256, 128, 64, 32, 8], [512, 256, 128, 64, 32, 16, 2]]);
+});
