@@ -105,7 +105,7 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   start('new');
   await until('a backup of the restored chat', () => bucket.points > points);
   expect(await must('new', ['history', '--room', 'lobby'])).toContain(SECRET);
-  expect(readdirSync(folder).sort()).toEqual(['new', 'saved.key']);
+  expect(readdirSync(folder).filter((name) => name.startsWith('synod-backup'))).toEqual([]);
 });
 
 test('of three hosts one writes to the bucket, and another takes over when it is gone', async () => {

@@ -1,5 +1,7 @@
 /** `synod backup` without a folder adds a point to the continuous backup. `synod run` calls it at each interval. */
 
+import { statSync } from 'node:fs';
+import { attempt } from '../../lib/attempt';
 import { RESTORE_TEST } from '../../chat/values/backup-report';
 import { type BackupConfig, type ClusterConfig, isBucket } from '../../config/schema';
 import { counted, formatBytes } from '../../lib/format';
@@ -76,6 +78,15 @@ async function isWriter(config: ClusterConfig, transport: Transport, local: read
   return local.includes(firstIn('follower') ?? firstIn('leader') ?? 0);
 }
 
+/** Otherwise root would leave files that the service cannot read, and would follow links that the service has made. */
+function becomeOwnerOf(folder: string): void {
+  const owner = attempt(() => statSync(folder));
+  if (!owner || owner.uid === 0 || process.getuid?.() !== 0) return;
+  process.setgroups?.([]);
+  process.setgid?.(owner.gid);
+  process.setuid?.(owner.uid);
+}
+
 interface Run {
   readonly subject: string;
   /** The IDs of the servers on this host. */
@@ -85,6 +96,7 @@ interface Run {
 
 async function run(config: ClusterConfig, transport: Transport, { subject, local, isScheduled }: Run): Promise<string> {
   const { to, everyMinutes, keepDays } = backupConfigOf(config);
+  if (!isBucket(to)) becomeOwnerOf(to);
   const points = await Points.open(await destinationOf(config));
   const health = await requestHealth(
     config,

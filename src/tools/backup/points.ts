@@ -165,11 +165,15 @@ export class Points {
       stored.delete(name);
     }
     const needed = new Set<string>();
+    let isAllKnown = true;
     for (const point of this.all) {
       const manifest = await this.manifestOf(point);
+      isAllKnown &&= manifest !== undefined;
       const names = manifest ? objectsOf(manifest, await this.indexOf(manifest)) : [];
       for (const name of [point.name, ...names]) needed.add(destination.keyOf(name));
     }
+    // A point that cannot be read may be another chat's, and may need any object.
+    if (!isAllKnown) return needed;
     // A younger object may belong to a point that another host is writing.
     for (const [key, writtenMs] of stored)
       if (!needed.has(key) && writtenMs < nowMs - DAY_MS) await destination.remove(key);

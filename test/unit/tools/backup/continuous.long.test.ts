@@ -1,4 +1,5 @@
 /** Continuous backups of real servers in this process, into a folder. */
+import { type Requester } from '../../../../src/protocol/transport/transport';
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Client } from '../../../../src/client/session/client';
@@ -48,9 +49,11 @@ interface Run extends Partial<PointOptions> {
 }
 
 async function backUp(folder: string, { change = (answer) => answer, writes = Infinity, ...options }: Run = {}) {
+  const requesters: Requester[] = [];
   const servers = new Map(
     cluster.config.servers.map(({ id, rep }) => {
       const requester = transport.connectRequester(rep);
+      requesters.push(requester);
       const sendRequest = async (payload: Uint8Array) => {
         const bytes = await requester.sendRequest(payload, PATIENCE_MS);
         return bytes?.length ? codec.encodePeer(change(codec.decodePeer(bytes) as PeerEnvelope, id)) : bytes;
@@ -70,7 +73,11 @@ async function backUp(folder: string, { change = (answer) => answer, writes = In
   };
   const defaults = { owner: 'ours', setup: undefined, checkedShare: 0, progress: () => {}, withoutMajority: false };
   const points = await Points.open(destination);
-  return { ...(await addPoint(points, { cluster: 'test', servers, machine, ...defaults, ...options })), written };
+  try {
+    return { ...(await addPoint(points, { cluster: 'test', servers, machine, ...defaults, ...options })), written };
+  } finally {
+    for (const requester of requesters) requester.close();
+  }
 }
 
 /** Runs backups until the servers have written their last snapshot. */

@@ -99,7 +99,7 @@ test.each<[string, ClusterReport]>([
   ['the last backup is 3 days old', withAll({ backup: { round: 400, ageMs: 3 * DAY_MS } })],
   ['the chat has never been backed up', withAll({ backup: { round: 0, ageMs: 1 } })],
   [
-    'the last backup is 1 h old, and on the same disk as the data',
+    'the last backup is 60 min old, and on the same disk as the data',
     report({ backups: [{ ...SUCCESS, subject: FULL_BACKUP, isOnDataDisk: true }] }),
   ],
 ])('the health warning "%s" does not fail status --check', (text, found) => {
