@@ -192,7 +192,7 @@ export class ServerCore {
     this.scrubber = new Scrubber(this.context, this.checkpoints, this.incidents, stored.scrubbed ?? '');
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
     this.uploads = new Uploads(this.context, this.checkpoints);
-    this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, stored);
+    this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, this.incidents, stored);
     this.sync = new Sync(this.context);
     this.presence = new PresenceUpdates(this.context);
     const pushes = new PushRequests(this.context);

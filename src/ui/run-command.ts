@@ -271,6 +271,8 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (command.type === 'later') next = { ...next, onAck: { id, notice: laterConfirmation(command) } };
   if (command.type === 'away') next = { ...next, onAck: { id, notice: statusConfirmation(model, command) } };
+  if (command.type === 'acknowledge-incidents')
+    next = { ...next, onAck: { id, notice: 'the incidents are acknowledged' } };
   // Taking part in a previewed room joins it.
   const room = command.type === 'say' || command.type === 'react' ? command.room : '';
   const join = findRoom(roomAsCurrent(model), room)?.preview

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { incidentsIn, isAboutLastCopy } from '../../src/chat/values/incidents';
 import { targetOf } from '../../src/cli/chat/target';
 import { connect } from '../../src/client/library';
 import { identityFile, makeIdentityForLink } from '../../src/config/keys/identity';
@@ -74,6 +75,9 @@ test('a backup under load has all acknowledged posts, and clients and a stale se
   await cluster.signal('server 3', 'SIGTERM');
   cluster.startServer(3);
   await cluster.untilEqual();
+  // What only server 3 had must outlive erasures.
+  const incidents = incidentsIn(readFileSync(path.join(cluster.dataDir(3), 'incidents'), 'utf8'));
+  expect(incidents.filter(isAboutLastCopy)).toMatchObject([{ text: expect.stringContaining('server-3/damaged') }]);
 
   expect(await run(single, 'restore', backup)).toContain('without its gateway.secret, IRC passwords');
   single.startAll();

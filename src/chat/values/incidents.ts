@@ -15,6 +15,19 @@ export const INCIDENT_FIELDS = { id: textTo(128), kind: oneOf(INCIDENT_KINDS), t
 export const Incident = record(INCIDENT_FIELDS);
 export type Incident = Of<typeof Incident>;
 
+/** How the ID of an incident begins whose server has set aside what may be a last copy. */
+const LAST_COPY = 'last copy ';
+
+/** An incident that keeps erasures away from the data that its server has set aside, until it is acknowledged (ADR 37). */
+export function lastCopyIncident(id: string, kind: Incident['kind'], text: string, folder: string): Incident {
+  const kept = `The last copy may be in ${folder}, which may also have deleted messages`;
+  return { id: LAST_COPY + id, kind, text: `${text}. ${kept}. Once this is acknowledged, an erasure deletes it` };
+}
+
+export function isAboutLastCopy({ id }: Incident): boolean {
+  return id.startsWith(LAST_COPY);
+}
+
 export function adviceOn(kind: Incident['kind']): string {
   return kind === 'repair'
     ? 'check that disk, and replace it if this happens again'

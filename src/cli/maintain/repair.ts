@@ -2,8 +2,7 @@
 
 import path from 'node:path';
 import type { Entry } from '../../chat/api/commands';
-import { Digest } from '../../chat/values/digest';
-import { formatSpan, UNDONE } from '../../chat/values/incidents';
+import { formatSpan, type Incident, lastCopyIncident, UNDONE } from '../../chat/values/incidents';
 import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
@@ -14,13 +13,19 @@ import { systemClock, thisMachine } from '../../lib/machine';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { type LostMessages, summaryOfLost } from '../../store/data-folder/examine';
 import { loadStored } from '../../store/data-folder/load';
-import { mendSegments, planRepair, type Repair } from '../../store/data-folder/repair';
+import {
+  countInBackup,
+  mendSegments,
+  planRepair,
+  type Repair,
+  type RepairSource,
+} from '../../store/data-folder/repair';
 import type { Replayed } from '../../store/data-folder/replay';
 import { ownerOf, SEARCH } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { JOURNAL } from '../../store/journal/journal';
 import { restoreOwner } from '../../store/journal/server-storage';
-import { moveAside } from '../../store/journal/set-aside';
+import { moveAside, nextAside } from '../../store/journal/set-aside';
 import { type Storage, StorageError } from '../../store/journal/storage';
 import { type Backup, withBackup } from '../../tools/backup/folder';
 import { usageOf } from '../../tools/backup/restore';
@@ -51,8 +56,7 @@ export async function repair(
     return openFolderOf(config, server);
   });
   const repairWith = async (backup?: Backup) => {
-    const snapshot = backup && ((await backup.openSnapshot()) ?? (await backup.load()));
-    const plan = await planRepair(storage, foundingEntry(config), snapshot && { files: backup.files, snapshot });
+    const plan = await planRepair(storage, foundingEntry(config), backup && (await sourceOf(backup)));
     if (plan && !flags.acceptLoss) refuseNeedlessLoss(dataDir, plan, backup !== undefined);
     return plan ? carryOut(plan, storage, dataDir) : [];
   };
@@ -74,13 +78,26 @@ export async function mendFromBackup(
   const storage = await openFolderOf(config, server);
   try {
     const { snapshot } = await loadStored(storage);
-    const mended = snapshot
-      ? await withBackup(from, 'read', ({ files }) => mendSegments(storage, snapshot, files))
-      : [];
-    return mended.map((name) => `server ${server.id}: ${name} is repaired from the backup`);
+    if (!snapshot) return [];
+    return await withBackup(from, 'read', async (backup) => {
+      const mended = await mendSegments(storage, snapshot, backup.files);
+      // All servers must have identical files, so one server cannot write a new segment with these messages.
+      const left = await countInBackup(storage, snapshot, await sourceOf(backup));
+      const what = `the backup has ${counted(left, 'damaged message')} in other files, which cannot repair this one`;
+      return [
+        ...mended.map((name) => `${name} is repaired from the backup`),
+        ...(left > 0
+          ? [`${what}; unless another server has them, keep that backup, and read it with synod export`]
+          : []),
+      ].map((line) => `server ${server.id}: ${line}`);
+    });
   } finally {
     await storage.close();
   }
+}
+
+async function sourceOf(backup: Backup): Promise<RepairSource> {
+  return { files: backup.files, snapshot: (await backup.openSnapshot()) ?? (await backup.load()) };
 }
 
 function foundingEntry({ access }: ClusterConfig): Entry {
@@ -112,20 +129,18 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
           `the journal was damaged; what was posted ${formatSpan(keptUntilMs, systemClock.wallMs())} may be lost. ${UNDONE}`,
         ]),
   ];
+  const aside = await nextAside(disk, dataDir);
+  const folder = path.join(dataDir, aside);
   // Save the messages and the report first, because a repair that is interrupted may find nothing wrong when it is run again.
-  const saved = replayed ? saveUnapplied(dataDir, replayed) : [];
-  const text = losses.join('. ') || 'synod verify --repair has restored damaged files, and nothing is lost';
-  await noteIncident(disk, {
-    id: `verify ${losses.length > 0 ? new Digest().text(text).hex() : systemClock.wallMs()}`,
-    kind: losses.length > 0 ? 'loss' : 'repair',
-    text,
-  });
+  await noteIncident(disk, incidentOf(losses, folder));
+  const saved = replayed ? saveUnapplied(folder, replayed) : [];
   // The events after a lost round have new positions.
   if (replayed) await disk.remove(SEARCH);
   const unneeded = await plan.apply();
   const files = [...(await storage.names('snapshots')), ...(await storage.names('history'))];
   const old = [...(replacesJournal ? journal : []), ...files.filter((name) => unneeded.includes(name))];
-  const aside = old.length > 0 && (await moveAside(disk, dataDir, old, [JOURNAL, 'snapshots', 'history']));
+  if (old.length > 0) await moveAside(disk, aside, old, [JOURNAL, 'snapshots', 'history']);
+  const until = losses.length > 0 ? '; copy what you need before you acknowledge the loss' : '';
   return [
     ...lost.map(formatLost),
     ...(losses.length > 0 ? losses : ['nothing is lost: all that was in the damaged files could be restored']),
@@ -133,8 +148,15 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
       ? ['messages from the backup may lack later edits, and some that were deleted since may be back']
       : []),
     ...saved,
-    ...(aside ? [`what was damaged is in ${dataDir}/${aside} now`] : []),
+    ...(old.length > 0 ? [`what was damaged is in ${folder} now${until}`] : []),
   ];
+}
+
+/** @param folder where the damaged files are set aside */
+function incidentOf(losses: readonly string[], folder: string): Incident {
+  const id = `verify ${systemClock.wallMs()}`;
+  if (losses.length > 0) return lastCopyIncident(id, 'loss', losses.join('. '), folder);
+  return { id, kind: 'repair', text: 'synod verify --repair has restored damaged files, and nothing is lost' };
 }
 
 function formatReplayed(replayed: Replayed): string {
@@ -159,8 +181,8 @@ function recoveredName({ untilMs }: Replayed): string {
   return `recovered-${Math.floor(untilMs / 1000)}`;
 }
 
-/** Writes the messages as input for `synod chat --json`, to a file that no erasure deletes. @returns what to tell the operator */
-function saveUnapplied(dataDir: string, replayed: Replayed): readonly string[] {
+/** Writes the messages as input for `synod chat --json`. @returns what to tell the operator */
+function saveUnapplied(folder: string, replayed: Replayed): readonly string[] {
   const { unapplied } = replayed;
   if (unapplied.length === 0) return [];
   const name = recoveredName(replayed);
@@ -172,11 +194,11 @@ function saveUnapplied(dataDir: string, replayed: Replayed): readonly string[] {
   const options = unapplied.every(({ isPublic }) => isPublic)
     ? []
     : [{ type: 'set-room-option', room: name, option: 'invite-only' }];
-  const file = path.join(dataDir, `${name}.jsonl`);
+  const file = path.join(folder, `${name}.jsonl`);
   replaceFile(file, [...joins, ...options, ...posts].map((line) => `${JSON.stringify(line)}\n`).join(''), {
     flush: true,
   });
-  const steps = `Read the file, post them as quotes with synod chat --json < ${shellWord(file)}, and delete it`;
+  const steps = `Read the file, and post them as quotes with synod chat --json < ${shellWord(file)}`;
   return [`${counted(posts.length, 'later message')} could not be applied. ${steps}`];
 }
 

@@ -8,6 +8,7 @@
  */
 
 import path from 'node:path';
+import { lastCopyIncident } from '../../chat/values/incidents';
 import {
   gatewayKeyOf,
   gatewaySecretFile,
@@ -27,8 +28,8 @@ import { HistoryError } from '../../store/history/bytes';
 import { isOfServer, ownerOf, PERMIT, SEARCH } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { memoryStorage, openStorage, restoreOwner } from '../../store/journal/server-storage';
-import { setAside } from '../../store/journal/set-aside';
-import { ADVICE, failure, StorageError } from '../../store/journal/storage';
+import { nextAside, setAside } from '../../store/journal/set-aside';
+import { failure, StorageError } from '../../store/journal/storage';
 import { indexInThread } from '../../store/search/thread';
 import { checkHost, portsUsedBy } from '../../tools/monitor/checkup';
 import { DiskProbe } from '../../tools/monitor/disk';
@@ -208,17 +209,23 @@ async function repair(
     const when = `this server can repair itself once ${needed} other servers are up and voting; now ${healthy} are`;
     const otherwise =
       'If they cannot be, continue from an intact one with synod backup --without-majority (docs/how-to/recover.md)';
-    throw new ExitError(EXIT.data, `${damage.message.replace(`; ${ADVICE.corrupt}`, '')}; ${when}. ${otherwise}`, {
-      cause: damage,
-    });
+    const problem = damage instanceof StorageError ? damage.problem : damage.message;
+    throw new ExitError(EXIT.data, `${problem}; ${when}. ${otherwise}`, { cause: damage });
   }
-  const isOnlyJournal = damage instanceof StorageError && damage.code === 'corrupt';
-  const aside = await setAside(disk, dataDir, !isOnlyJournal).catch((error) => {
+  const code = damage instanceof StorageError && damage.code;
+  const moveData = async () => {
+    // The incident comes first, so that no crash leaves the data of a fork to the next erasure.
+    if (code === 'differs') await noteFork(disk, id, path.join(dataDir, await nextAside(disk, dataDir)));
+    return setAside(disk, dataDir, code !== 'corrupt');
+  };
+  const aside = await moveData().catch((error) => {
     log.error(damage.message);
     throw error;
   });
   log.warn(`${damage.message}; moved it to ${dataDir}/${aside}, and getting what is missing from the other servers`);
-  if (isOnlyJournal || damage instanceof HistoryError) return;
-  const text = `server ${id} had another history than the majority, as after a revert. What only it had is in ${dataDir}/${aside}, until the next erasure`;
-  await noteIncident(disk, { id: `fork ${id} ${systemClock.wallMs()}`, kind: 'revert', text });
+}
+
+function noteFork(disk: FolderDisk, id: number, folder: string): Promise<void> {
+  const text = `server ${id} had another history than the majority, as after a revert. What only it had is not in the chat`;
+  return noteIncident(disk, lastCopyIncident(`${id} ${systemClock.wallMs()}`, 'revert', text, folder));
 }

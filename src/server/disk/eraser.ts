@@ -15,6 +15,7 @@ import { call } from '../../store/journal/file-tasks';
 import type { Indexer } from '../search/indexer';
 import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
+import type { IncidentReports } from './incident-reports';
 
 export class Eraser {
   /** The latest erasure of deleted content that this server has completed on its disk. */
@@ -22,6 +23,8 @@ export class Eraser {
   /** For each server, the position up to which it is known to have erased all deleted content. */
   readonly positions = new Map<number, number>();
   private isFinishing = false;
+  /** Whether `finished` has spared a last copy, and must be repeated once its incident is acknowledged. */
+  private hasSpared = false;
   private proposeAtMs = 0;
   /** The deadline for truncating the log even if a peer still needs it; undefined if no erasure is waiting. */
   private cutAtMs: number | undefined;
@@ -30,6 +33,7 @@ export class Eraser {
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly indexer: Indexer,
+    private readonly incidents: IncidentReports,
     { snapshot, erased }: StoredServer,
   ) {
     const last = snapshot?.chat.lastErasure;
@@ -40,9 +44,10 @@ export class Eraser {
     const { context, checkpoints, finished } = this;
     this.maybePropose(nowMs);
     checkpoints.cleanUp(nowMs);
-    if (checkpoints.cleanedUp.round > finished.round) this.maybeFinish(checkpoints.cleanedUp, nowMs);
+    const isDue = checkpoints.cleanedUp.round > finished.round || (this.hasSpared && !this.incidents.hasLastCopy);
+    if (isDue) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
-    const isErased = latest?.isErased && !hasUnerased && latest.lastErasure.round === finished.round;
+    const isErased = latest?.isErased && !hasUnerased && !this.hasSpared && latest.lastErasure.round === finished.round;
     if (isErased && this.indexer.hasErased(finished.round)) this.positions.set(context.options.id, finished.position);
   }
 
@@ -70,14 +75,16 @@ export class Eraser {
     if (committed < erasure.round || (isNeeded && nowMs < this.cutAtMs)) return;
     cut(erasure.round);
     this.isFinishing = true;
+    const { hasLastCopy } = this.incidents;
     // An incomplete erasure stores a different marker, so that the server resumes it after a restart.
-    const mark = this.checkpoints.hasUnerased ? `in part: ${markOf(erasure)}` : markOf(erasure);
+    const mark = this.checkpoints.hasUnerased || hasLastCopy ? `in part: ${markOf(erasure)}` : markOf(erasure);
     files.run(
-      () => call('erase', erasure.round, mark),
+      () => call('erase', erasure.round, mark, hasLastCopy),
       (isDone) => {
         this.isFinishing = false;
         if (!isDone) return;
         this.finished = erasure;
+        this.hasSpared = hasLastCopy;
         this.cutAtMs = undefined;
       },
     );

@@ -6,7 +6,14 @@ import type { Applied } from '../../chat/state/applied';
 import { VERSION_0_5 } from '../../chat/values/cluster';
 import { Digest } from '../../chat/values/digest';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
-import { encodeIncident, formatSpan, type Incident, incidentsIn, UNDONE } from '../../chat/values/incidents';
+import {
+  encodeIncident,
+  formatSpan,
+  type Incident,
+  incidentsIn,
+  isAboutLastCopy,
+  UNDONE,
+} from '../../chat/values/incidents';
 import type { HardState } from '../../paxos/effects';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
@@ -23,7 +30,10 @@ const GAP_MS = 10_000;
 const REVERT_OF_ALL = 'revert of all ';
 
 export class IncidentReports {
-  /** The incidents that the log does not have yet. */
+  /**
+   * The incidents that the log does not have yet. Those about a last copy stay until they are acknowledged, because after a restart
+   * an erasure may resume before the state has them again.
+   */
   private pending: readonly Incident[];
   /** The note `incidents` on the disk, which keeps `pending` over a restart. */
   private note: string;
@@ -62,6 +72,11 @@ export class IncidentReports {
   get open(): readonly Incident[] {
     const { chat, logClock } = this.context;
     return [...openIncidents(chat, logClock.now.monotonicTime), ...this.unlogged()];
+  }
+
+  /** Whether erasures must spare the data that this server has set aside. */
+  get hasLastCopy(): boolean {
+    return this.pending.some(isAboutLastCopy);
   }
 
   /** The admins hear of the first repair of a day. @param what the rest of a sentence about this server */
@@ -121,12 +136,15 @@ export class IncidentReports {
     this.dueMs = nowMs + options.limits.server.retryMs;
     this.watchGap(nowMs);
     if (this.survey === 'due') this.surveyLoss();
-    this.pending = this.unlogged();
+    const logged = chat.table(Incidents);
+    this.pending = this.pending.filter((one) =>
+      isAboutLastCopy(one) ? !logged.get(one.id)?.isAcknowledged : !logged.has(one.id),
+    );
     const note = this.pending.map(encodeIncident).join('');
     if (note !== this.note) files.runOnce(call('writeNote', 'incidents', note || undefined), () => {});
     this.note = note;
     if (!chat.isEnabled(VERSION_0_5)) return;
-    const entries: Entry[] = this.pending.map((incident) => ({ type: 'incident', ...incident }));
+    const entries: Entry[] = this.unlogged().map((incident) => ({ type: 'incident', ...incident }));
     // If this entry is lost, the scrubber finds the file again.
     if (this.wantsCheckpoint) entries.push({ type: 'checkpoint' });
     this.wantsCheckpoint = false;

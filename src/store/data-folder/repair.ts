@@ -193,6 +193,13 @@ export async function mendSegments(
   return mended;
 }
 
+/** How many of the messages that are damaged in a snapshot's segments a backup has, in whichever files. */
+export async function countInBackup(storage: Storage, snapshot: Snapshot, backup: RepairSource): Promise<number> {
+  if (!areSameLog(snapshot.chat, backup.snapshot.chat)) return 0;
+  const check = await finish(checkSegments(snapshot), storage);
+  return lostIn(check) - lostIn(await borrowFrom(backup, { snapshot, check }, storage));
+}
+
 /**
  * Without a snapshot of its own, a folder is known by a segment or a session that it has in common with the backup.
  * @throws StorageError unless the backup is of this chat
@@ -226,7 +233,7 @@ async function startFrom({ files, snapshot }: RepairSource, log: StoredState, st
 
 async function borrowFrom(
   other: RepairSource | undefined,
-  { snapshot, check }: Start,
+  { snapshot, check }: Pick<Start, 'snapshot' | 'check'>,
   storage: Storage,
 ): Promise<Borrowed> {
   const holes = check?.holes ?? [];
@@ -250,7 +257,7 @@ function bestOf(starts: readonly Start[]): Start | undefined {
   return starts.toSorted((a, b) => b.end - a.end || lostIn(a.check) - lostIn(b.check))[0];
 }
 
-function lostIn(check: HistoryCheck | undefined): number {
+function lostIn(check: Pick<HistoryCheck, 'holes'> | undefined): number {
   return (check?.holes ?? []).reduce((messages, { from, to }) => messages + to - from + 1, 0);
 }
 

@@ -10,7 +10,7 @@
  *   erased       identifies the last completed erasure (ADR 37)
  *   founding-permit   allows a server without data to begin a new chat, and is deleted once the log has an ID (ADR 72)
  *   scrubbed     the last file that the scrubber has read
- *   incidents    what a repair has found while the server was stopped, until that is in the log
+ *   incidents    what a repair has found while the server was stopped, until that is in the log or acknowledged
  *   damaged/     damaged data that was set aside (set-aside.ts)
  *
  * A crash during creation leaves the folder new or "creating". Both are safe: the server has made no Paxos promise yet.
@@ -163,7 +163,8 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
 function otherFormat(place: string, format: number): StorageError {
   const what =
     format > FORMAT
-      ? 'which is newer than this version of Synod; install the newer version again'
+      ? 'which is newer than this version of Synod; install the newer version again. ' +
+        `If none has ever run here, ${OWNER} is damaged: delete it, and the server writes it again`
       : "which is too old for this version of Synod; run the old version's synod backup and synod export, " +
         'then synod import of this one (docs/how-to/upgrade.md)';
   return new StorageError('foreign', `${place}: holds data of format ${format}, ${what}`);

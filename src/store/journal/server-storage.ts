@@ -204,13 +204,13 @@ class ServerStorage extends KeptFiles implements Storage {
     if (this.phase === 'writing') this.phase = 'idle';
   }
 
-  erase(below: Round, mark: string): Promise<boolean> {
+  erase(below: Round, mark: string, keepsAside = false): Promise<boolean> {
     const { disk, journal } = this;
     return this.writing(async () => {
       if (!journal) return true;
       if (journal.first < below) return false;
       await this.inTurn(() => journal.rewrite());
-      await eraseAside(disk, mark);
+      if (!keepsAside) await eraseAside(disk, mark);
       for (const folder of ['', ...KINDS]) await disk.syncFolder(folder);
       await writeNote(disk, ERASED, mark);
       return true;

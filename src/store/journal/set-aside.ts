@@ -1,4 +1,7 @@
-/** Quarantines damaged data in a separate folder for an operator to inspect, until deleted content is next purged from disk. */
+/**
+ * Quarantines damaged data in a separate folder for an operator to inspect, until deleted content is next purged from disk. A caller
+ * that sets aside what may be a last copy first notes a `lastCopyIncident`, which makes that purge wait for an admin.
+ */
 import type { Disk } from './disk';
 import { systemFailure } from './failures';
 import { ASIDE, ERASED, isAside, ownerOf, readNote, writeOwner } from './folder';
@@ -24,7 +27,8 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
     const entries = await disk.list('');
     const paths: string[] = [LAST_WRITE_MARKER, ERASED].filter((name) => entries.includes(name));
     for (const folder of folders) paths.push(...(await disk.list(folder)).map((name) => `${folder}/${name}`));
-    const aside = await moveAside(disk, place, paths, folders);
+    const aside = await nextAside(disk, place);
+    await moveAside(disk, aside, paths, folders);
     if (owner) await writeOwner(disk, place, owner, 'ready', `${aside}/`);
     if (owner) await writeOwner(disk, place, owner, 'creating');
     return aside;
@@ -34,23 +38,20 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
 }
 
 /**
- * Moves files, in the given order, to a new folder within the data folder.
+ * Moves files, in the given order, to the folder that `nextAside` has named.
  * @param folders the subfolders that contain the files
- * @returns the new folder
  */
 export async function moveAside(
   disk: Disk,
-  place: string,
+  aside: string,
   paths: readonly string[],
   folders: readonly string[],
-): Promise<string> {
-  const aside = await freeName(disk, place);
+): Promise<void> {
   for (const folder of [aside, ...folders.map((name) => `${aside}/${name}`)]) await disk.makeFolder(folder);
   for (const path of paths) await disk.rename(path, `${aside}/${path}`);
   for (const folder of folders) for (const changed of [`${aside}/${folder}`, folder]) await disk.syncFolder(changed);
   await disk.syncFolder(aside);
   await disk.syncFolder('');
-  return aside;
 }
 
 /**
@@ -63,7 +64,8 @@ export async function eraseAside(disk: Disk, mark: string): Promise<void> {
   }
 }
 
-async function freeName(disk: Disk, place: string): Promise<string> {
+/** The folder to which data are set aside next, relative to the data folder. @throws StorageError if there are too many */
+export async function nextAside(disk: Disk, place: string): Promise<string> {
   for (let number = 1; number <= MAX_ASIDE; number += 1) {
     const name = number === 1 ? ASIDE : `${ASIDE}-${number}`;
     if ((await disk.list(name)).length === 0) return name;

@@ -69,10 +69,11 @@ export interface Storage {
    * writes wait meanwhile.
    * @param below all rounds below this one must already be truncated
    * @param mark the ID of the erasure, which the note `erased` has afterwards
+   * @param keepsAside true to spare the quarantined data
    * @returns false, having done nothing, if the truncation is not durable yet
    * @throws StorageError `failed`
    */
-  erase(below: Round, mark: string): Promise<boolean>;
+  erase(below: Round, mark: string, keepsAside?: boolean): Promise<boolean>;
   /**
    * Checks that the disk still has the journal, and otherwise writes it anew from memory.
    * @param isThorough whether to read all of it, instead of only looking for its files and its last write
@@ -146,13 +147,15 @@ export type StorageErrorCode =
   /** A write failed: disk full, I/O error. */
   | 'failed';
 
-export type ErrorDetails = { readonly cause?: unknown; readonly file?: string };
+export type ErrorDetails = { readonly cause?: unknown; readonly file?: string; readonly problem?: string };
 
 /** A data folder that cannot be used. The message says what, where and what to do. */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   /** The name of the file that is damaged, with the code `damaged-file`. */
   readonly file: string | undefined;
+  /** The message without the standard advice, for a caller that has better. */
+  readonly problem: string;
   constructor(
     readonly code: StorageErrorCode,
     message: string,
@@ -160,6 +163,7 @@ export class StorageError extends Error {
   ) {
     super(message, options);
     this.file = options?.file;
+    this.problem = options?.problem ?? message;
   }
 }
 
@@ -180,7 +184,8 @@ export const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
 
 /** Builds a `StorageError` with the standard message format: the path, the problem, and advice. */
 export function failure(code: StorageErrorCode, path: string, what: string, details?: ErrorDetails): StorageError {
-  return new StorageError(code, `${path}: ${what}; ${ADVICE[code]}`, details);
+  const problem = `${path}: ${what}`;
+  return new StorageError(code, `${problem}; ${ADVICE[code]}`, { ...details, problem });
 }
 
 /** Whether the error reports a missing or damaged immutable file. */

@@ -398,8 +398,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('an-erasure-leaves-the-journal-alone', {
     path: 'src/store/journal/server-storage.ts',
-    from: 'await this.inTurn(() => journal.rewrite());\n      await eraseAside(',
-    to: 'await eraseAside(',
+    from: 'await this.inTurn(() => journal.rewrite());\n      if (!keepsAside)',
+    to: 'if (!keepsAside)',
   }),
   mutant('an-erasure-misses-later-edits', {
     path: 'src/store/history/erasing.ts',

@@ -53,8 +53,8 @@ export class FaultyStorage implements Storage {
     return this.inner.loadRest();
   }
 
-  erase(below: number, mark: string) {
-    return this.inner.erase(below, mark);
+  erase(below: number, mark: string, keepsAside?: boolean) {
+    return this.inner.erase(below, mark, keepsAside);
   }
 
   scrubJournal(isThorough: boolean) {

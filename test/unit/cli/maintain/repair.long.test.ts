@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
@@ -14,9 +15,11 @@ import os from 'node:os';
 import path from 'node:path';
 import { ChatMachine } from '../../../../src/chat/machine';
 import { type ChatEvent, eventsOf } from '../../../../src/chat/values/events';
-import { incidentsIn } from '../../../../src/chat/values/incidents';
-import type { RepairFlags } from '../../../../src/cli/maintain/repair';
+import { incidentsIn, isAboutLastCopy } from '../../../../src/chat/values/incidents';
+import { mendFromBackup, type RepairFlags } from '../../../../src/cli/maintain/repair';
 import { verify } from '../../../../src/cli/maintain/verify';
+import { loadConfig } from '../../../../src/config/load';
+import type { ServerConfig } from '../../../../src/config/schema';
 import { EXIT } from '../../../../src/lib/exit';
 import { seededRandom } from '../../../../src/lib/prng';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../../../src/protocol/wire/batch';
@@ -260,7 +263,28 @@ test('one damaged write in the journal of a single server costs only that write'
     expect.stringMatching(/lost 1 round .* 2023-11-14 .* at least 1\. .* undone/),
   ]);
   expect((await messagesOf()).map(({ text }) => text)).toEqual(TEXTS.toSpliced(519, 1));
-  expect(await notedIncidents()).toMatchObject([{ kind: 'loss', text: lines[0] }]);
+  const incidents = await notedIncidents();
+  expect(incidents).toMatchObject([{ kind: 'loss', text: expect.stringContaining(`${lines[0]}. The last copy`) }]);
+  expect(incidents.every(isAboutLastCopy)).toBe(true);
+});
+
+test('messages that cannot be applied are set aside with the damaged files, where only the owner can read them', async () => {
+  rmSync(folder, { recursive: true, force: true });
+  const storage = await openStorage(folder, IDENTITY);
+  await storage.load();
+  for (const [round, value] of rounds.slice(0, 8).entries())
+    await storage.write([
+      { state: { ...STATE, vector: [1], committed: round }, accepted: [{ round, ballot: BALLOT, value }] },
+    ]);
+  await storage.close();
+  // This round opens the author's session.
+  flipText('laptop')(path.join(folder, 'journal', readdirSync(path.join(folder, 'journal'))[0] as string));
+  const file = /--json < (.*)/.exec((await run(true)).lines.join('\n'))?.[1] ?? '';
+  expect([path.dirname(file), readFileSync(file, 'utf8')]).toEqual([
+    path.join(folder, 'damaged'),
+    expect.stringContaining('line 5 '),
+  ]);
+  expect([file, path.dirname(file)].map((one) => statSync(one).mode & 0o777)).toEqual([0o600, 0o700]);
 });
 
 test('an owner.json in which a flipped bit has changed the name of the cluster is written again', async () => {
@@ -333,6 +357,16 @@ describe('with a backup', () => {
     expect(texts(await messagesOf())).toEqual(
       ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]),
     );
+  });
+
+  test('in a larger cluster, repair takes identical files from a backup, and says what it has in other files', async () => {
+    const loaded = loadConfig(config);
+    const mend = () => mendFromBackup(loaded, loaded.servers[0] as ServerConfig, from);
+    damaged(fileIn('history', 1), rmSync);
+    expect(await mend()).toEqual([expect.stringContaining('is repaired from the backup')]);
+    await backUpRounds(300);
+    damaged(fileIn('history', 1), rmSync);
+    expect(await mend()).toEqual([expect.stringMatching(/has 100 damaged messages in other files.*keep that backup/)]);
   });
 
   test('a backup that is damaged elsewhere still closes a gap in the journal', async () => {

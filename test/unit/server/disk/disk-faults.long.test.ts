@@ -1,5 +1,6 @@
 /** The rows of the table of disk faults in docs/explanation/safety.md that servers handle by themselves. */
-import { PERMIT, readNote } from '../../../../src/store/journal/folder';
+import { encodeIncident, lastCopyIncident } from '../../../../src/chat/values/incidents';
+import { PERMIT, readNote, writeNote } from '../../../../src/store/journal/folder';
 import { VirtualCluster } from '../virtual';
 
 const SCRUB_MS = 4000;
@@ -193,4 +194,32 @@ test('the scrubber goes on after a restart with the file after the last one', as
   await whileStopped(cluster, () => {});
   await cluster.pass(10);
   expect(await readNote(cluster.disk(1), 'scrubbed')).toBe((await fileOf(cluster, 1, 'history', 1)).name);
+});
+
+test('data that were set aside as a last copy outlive erasures and restarts, until their incident is acknowledged', async () => {
+  const cluster = await VirtualCluster.start({ servers: 1, limits: { erasePauseMs: 100 } });
+  await cluster.enter(1, 1);
+  await cluster.say(1, 1, 2, 10);
+  const disk = cluster.disk(1);
+  const erased = () => cluster.core(1).figures().servers[0]?.erased;
+  const restart = async (harm = async () => {}) => {
+    await whileStopped(cluster, harm);
+    await untilAllVote(cluster);
+    await cluster.pass(5000);
+  };
+  await restart(async () => {
+    await disk.open('damaged/last-copy', true);
+    await writeNote(disk, 'incidents', encodeIncident(lastCopyIncident('1', 'revert', 'a fork', 'damaged')));
+  });
+  await cluster.enter(1, 1);
+  await cluster.do(1, 1, 12, { type: 'delete', room: 'lobby', index: 1 });
+  await cluster.pass(5000);
+  await restart();
+  expect(await readNote(disk, 'erased')).toBeDefined();
+  expect([await disk.list('damaged'), erased(), kindsOf(cluster)]).toEqual([['last-copy'], 0, ['revert']]);
+  await cluster.enter(1, 1);
+  await cluster.do(1, 1, 13, { type: 'acknowledge-incidents' });
+  await cluster.pass(5000);
+  expect([await disk.list('damaged'), await readNote(disk, 'incidents')]).toEqual([[], undefined]);
+  expect(erased()).toBeGreaterThan(0);
 });

@@ -141,7 +141,7 @@ describe('a data folder is refused', () => {
 
   test.each([
     [OLDEST_FORMAT - 1, /too old .* synod export, then synod import/],
-    [FORMAT + 1, /install the newer version/],
+    [FORMAT + 1, /install the newer version.* owner.json is damaged/],
   ])('with advice if it has the unsupported format %d', async (format, step) => {
     const folder = await folders.filled(3);
     const file = path.join(folder, 'owner.json');
