@@ -1,22 +1,42 @@
 /** Compares the whole states of two chats. That is cheaper than comparing their full digests, for which every row is encoded. */
 
 import { ChatFacts, type ChatImage, TABLES } from '../../../src/chat/snapshot';
-import { Mark, type Marks, unpackMarks } from '../../../src/chat/state/retention';
+import { Mark, Marks, unpackMarks } from '../../../src/chat/state/retention';
 import { invariant } from '../../../src/lib/assert';
 import { type Schema, toRow } from '../../../src/lib/schema';
 
+type Comparer = (a: unknown, b: unknown) => boolean;
+
+const isHeadAlike = encodingComparer(ChatFacts);
+const LISTS = TABLES.map(({ name, row }) => ({ name, isAlike: encodingComparer(row) }));
+
 /** The name of the first section in which snapshots of the two states would differ. */
 export function firstDifference(a: ChatImage, b: ChatImage): string | undefined {
-  if (!isEncodedAlike(ChatFacts, a.head, b.head)) return 'head';
-  return TABLES.find(({ name, row }) => {
+  if (!isHeadAlike(a.head, b.head)) return 'head';
+  return LISTS.find(({ name, isAlike }) => {
     const [left = [], right = []] = [a.lists[name], b.lists[name]];
-    return left.length !== right.length || left.some((item, at) => !isEncodedAlike(row, item, right[at]));
+    return left.length !== right.length || left.some((item, at) => !isAlike(item, right[at]));
   })?.name;
 }
 
 /** Values that differ in memory may still have the same encoding, for example if one was restored from a snapshot. */
-function isEncodedAlike(schema: Schema<unknown>, a: unknown, b: unknown): boolean {
-  return isEqual(a, b) || isEqual(toRow(schema, a), toRow(schema, b));
+function encodingComparer(schema: Schema<unknown>): Comparer {
+  const isSame = comparerOf(schema);
+  return (a, b) => isSame(a, b) || isEqual(toRow(schema, a), toRow(schema, b));
+}
+
+/** Each kind of record gets a function of its own, because V8 reads named fields many times faster than those of any object. */
+function comparerOf(schema: Schema<unknown>): Comparer {
+  const { holds } = schema;
+  if (schema === Marks) return (a, b) => areMarksEqual(a as Marks, b as Marks);
+  if (holds.kind === 'checked') return comparerOf(holds.inner);
+  if (holds.kind !== 'record') return isEqual;
+  const tests = Object.keys(holds.fields).map((name, at) => {
+    const [left, right] = ['a', 'b'].map((side) => `${side}[${JSON.stringify(name)}]`);
+    return `(${left} === ${right} || fields[${at}](${left}, ${right}))`;
+  });
+  const build = new Function('fields', `return (a, b) => ${tests.join(' && ') || 'true'}`);
+  return build(Object.values<Schema<unknown>>(holds.fields).map(comparerOf));
 }
 
 /** Deep equality in which the order of a map or set counts. */
@@ -36,8 +56,7 @@ function isEqual(a: unknown, b: unknown): boolean {
     const left = a[key as never];
     const right = b[key as never];
     if (left === undefined && !(key in b)) return false;
-    if (left === right) continue;
-    if (!(key === 'marks' && 'retentionMs' in a ? areMarksEqual(left, right) : isEqual(left, right))) return false;
+    if (left !== right && !isEqual(left, right)) return false;
   }
   for (const _ in b) keys -= 1;
   return keys === 0;
@@ -45,7 +64,7 @@ function isEqual(a: unknown, b: unknown): boolean {
 
 invariant(Mark.width === 4, 'areMarksEqual must compare each field of a mark');
 
-/** Retention marks are most of a simulated state, and V8 compares named fields much faster than those of any object. */
+/** Retention marks are most of a simulated state, and may be packed on one side only. */
 function areMarksEqual(a: Marks, b: Marks): boolean {
   const [left, right] = [unpackMarks(a), unpackMarks(b)];
   return (
