@@ -10,5 +10,8 @@ export default function setUp(): void {
   // With further certificates, Node takes three times as long to start. Tests start it very often, and only npm needs them.
   process.env.NPM_EXTRA_CA_CERTS ??= process.env.NODE_EXTRA_CA_CERTS ?? '';
   delete process.env.NODE_EXTRA_CA_CERTS;
+  process.env.SYNOD_TEST_CODE_CACHE = mkdtempSync(path.join(folder, 'code-'));
+  const preload = JSON.stringify(path.join(__dirname, 'code-cache.js'));
+  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --require ${preload}`;
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 }
