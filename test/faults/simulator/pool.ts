@@ -36,7 +36,8 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
       while (!failed && next < from + count) {
         next += 1;
         const seed = next - 1;
-        const result = await orEndless(sendRequest(worker, { seed, options: plan, wants: 'result' }, signal), seed);
+        const run = sendRequest(worker, { seed, options: plan, wants: 'result' }, signal);
+        const result = await orEndless(run, seed, worker);
         if (hasFailedBelow(seed)) return;
         if (result.violation) failed = result;
         onResult?.(result);
@@ -75,10 +76,17 @@ async function sendRequest<Wants extends Job['wants']>(
 }
 
 /** A run that exhausts memory or never ends counts as a violation. */
-async function orEndless(run: Promise<RunResult>, seed: number): Promise<RunResult> {
+async function orEndless(run: Promise<RunResult>, seed: number, worker: Worker): Promise<RunResult> {
+  // Waiting for a processor does not count, because CI runs the simulator at the lowest priority.
+  const spentMs = () => process.cpuUsage().user / 1000 + worker.performance.eventLoopUtilization().idle;
+  const endMs = spentMs() + ENDLESS_MS;
   let timer: NodeJS.Timeout | undefined;
   const endless = new Promise<RunResult>((resolve) => {
-    timer = setTimeout(() => resolve(endlessRun(seed, `it takes more than ${ENDLESS_MS / 1000} s`)), ENDLESS_MS);
+    const check = () => {
+      if (spentMs() >= endMs) resolve(endlessRun(seed, `it takes more than ${ENDLESS_MS / 1000} s`));
+      else timer = setTimeout(check, 1000);
+    };
+    timer = setTimeout(check, ENDLESS_MS);
   });
   try {
     return await Promise.race([run, endless]);
