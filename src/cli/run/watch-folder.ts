@@ -21,7 +21,9 @@ export function watchFolder(server: Running, dataDir: string, hasPeers: () => bo
   let hasEnded = false;
   const untilGone = async (): Promise<Error> => {
     while (!hasEnded && !(await isGone(lock, opened))) await sleep(POLL_MS, undefined, { ref: false });
-    if (hasEnded) return server.failed;
+    return hasEnded ? failed : onGone();
+  };
+  const onGone = async (): Promise<Error> => {
     const text = `${dataDir}: was deleted or replaced while the server ran`;
     if (hasPeers()) return new ExitError(EXIT.disk, `${text}; start the server while the others run`);
     await preventRestart();
@@ -30,7 +32,9 @@ export function watchFolder(server: Running, dataDir: string, hasPeers: () => bo
   const end = () => {
     hasEnded = true;
   };
-  return { failed: Promise.race([server.failed.finally(end), untilGone()]), close: () => server.close().finally(end) };
+  // A write may fail for the lack of the folder before the next poll.
+  const failed = server.failed.finally(end).then(async (error) => ((await isGone(lock, opened)) ? onGone() : error));
+  return { failed: Promise.race([failed, untilGone()]), close: () => server.close().finally(end) };
 }
 
 async function isGone(lock: string, opened: Stats): Promise<boolean> {

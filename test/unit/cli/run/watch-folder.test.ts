@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { watchFolder } from '../../../../src/cli/run/watch-folder';
 import { EXIT } from '../../../../src/lib/exit';
 
@@ -34,3 +35,18 @@ test.concurrent.each<[string, boolean, number, (folder: string) => void]>([
     rmSync(top, { recursive: true });
   },
 );
+
+test.each([
+  [true, expect.objectContaining({ status: EXIT.data })],
+  [false, new Error('a write failed')],
+])('a failed write counts as the loss of the folder only if that is gone: %s', async (isGone, expected) => {
+  const dataDir = mkdtempSync(path.join(tmpdir(), 'synod-watch-'));
+  writeFileSync(path.join(dataDir, 'lock'), '');
+  // The write fails between two looks at the folder.
+  const write = sleep(50).then(() => {
+    if (isGone) rmSync(dataDir, { recursive: true });
+    return new Error('a write failed');
+  });
+  expect(await watchFolder({ failed: write, close: async () => {} }, dataDir, () => false).failed).toEqual(expected);
+  rmSync(dataDir, { recursive: true, force: true });
+});
