@@ -2,6 +2,8 @@
 # Installs the host folder that is the current directory. synod deploy runs this as root, and then starts the unit.
 set -e
 umask 022
+mkdir -p /usr/local/bin
+ln -sfn ../lib/node_modules/synod/src/bin.js /usr/local/bin/synod
 systemd-sysusers --inline 'u synod' 'u synod-gateway'
 mkdir -pm 700 /var/lib/synod
 [ ! -O /var/lib/synod ] || chown -hR synod: /var/lib/synod
@@ -12,6 +14,12 @@ systemctl enable --quiet synod
 # With another proxy on this host, mask caddy.
 [ -e Caddyfile ] && [ "$(systemctl is-enabled caddy)" != masked ] || exit 0
 command -v caddy || { apt-get update && apt-get install --yes caddy cron; }
+# The keys in ../tls are for Caddy alone.
+if [ -e ../tls/key.pem ]; then install -D -m 640 -g caddy -t /etc/caddy/synod ../tls/*; fi
+if [ -e ../tls/root.key ]; then
+  tar -cf - -C ../tls root.crt root.key | runuser -u caddy -- sh -c 'umask 077; mkdir -p "$0" && tar -xf - -C "$0"' \
+    /var/lib/caddy/.local/share/caddy/pki/authorities/local
+fi
 install -m 644 Caddyfile /etc/caddy/synod.caddy
 grep -qsx 'import synod.caddy' /etc/caddy/Caddyfile || printf '\nimport synod.caddy\n' >> /etc/caddy/Caddyfile
 systemctl enable --quiet caddy

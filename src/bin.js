@@ -2,6 +2,14 @@
 // The `synod` executable. Runs the build if it is up to date, and otherwise the TypeScript source through ts-node. So the command
 // works in a fresh clone, after an edit, and in an installed package without source.
 'use strict';
+
+// As `engines` in package.json, which npm does not enforce. This comes first, and this file avoids syntax that an old Node lacks.
+const [major, minor] = process.versions.node.split('.').map(Number);
+if (!(major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19))) {
+  console.error(`synod: Node ${process.version} is too old; install Node 24, as docs/how-to/install.md describes`);
+  process.exit(1);
+}
+
 const fs = require('node:fs');
 const { constants } = require('node:os');
 const path = require('node:path');

@@ -15,6 +15,8 @@ void main();
 async function main(): Promise<void> {
   process.once('uncaughtException', (error) => process.exit(report(error)));
   process.once('unhandledRejection', (error) => process.exit(report(error)));
+  // When a command waits for something that can no longer happen, the event loop runs empty, and Node would exit with 0.
+  process.once('beforeExit', () => process.exit(report(new Error('the command stopped before it had finished'))));
   process.once('exit', closeLostTerminals);
   process.stdout.on('error', endWithoutOutput);
   const status = await run().catch(report);

@@ -220,8 +220,15 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       '-n, --nick <username>',
       'with --url: the first admin, who gets a link (default on one host: your login name)',
     )
+    .option(
+      '--certificates <source>',
+      'with --url: public, local (the default for a private name), own, or the URL of an ACME directory',
+    )
     .option('--servers <n>', 'the number of servers on this host: 1, 3, 5 or 7', wholeNumber(1, 7))
-    .option('--hosts <names>', 'the DNS names of 3, 5 or 7 hosts: a.example.org,b.example.org,c.example.org')
+    .option(
+      '--hosts <names>',
+      '1, 3, 5 or 7 hosts, each as NAME or USER@NAME: a.example.org,b.example.org,c.example.org',
+    )
     .option('--balancers <n>', 'the number of balancers on this host (default: 1)', wholeNumber(1, 7))
     .option('--base-port <port>', 'the first of the ports to use', wholeNumber(1, 65_535), 7400)
     .option('--out <folder>', 'the folder for cluster.json (default with --url: named after its host)')
@@ -235,8 +242,13 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => printLine(await (await import('./install/init')).init(flags)));
   clusterCommand(program, 'deploy', 'install or update the hosts over ssh, and restart them in turn')
-    .argument('[hosts...]', 'only these hosts (default: all)')
+    .argument('[hosts...]', 'only these hosts (default: all). USER@HOST logs in as that user from now on, with sudo')
     .option('--upgrade', 'also replace the installed package with this version')
+    .option(
+      '--timeout <seconds>',
+      'exit with 75 if a host does not serve after this time (default: 180)',
+      wholeNumber(1, 86_400),
+    )
     .option('--restore <folder>', 'stop the hosts, move their data aside, and start them from this backup')
     .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
     .action(async (hosts, flags) => (await import('./install/deploy')).deploy(hosts, flags));

@@ -72,6 +72,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     signIn: written.signIn && signInOf(file, written.signIn.oidc),
     url,
     formerHost: written.formerHost,
+    certificates: written.certificates,
     gateway: gateway && { ...gateway, tlsCert: absolute(gateway.tlsCert), tlsKey: absolute(gateway.tlsKey) },
     firstNick,
     limits: limitsOf(written.timeouts, written.limits),

@@ -189,6 +189,7 @@ const listedBalancer = object('an object with id and the addresses clients and s
   ...balancer.shape,
 });
 
+const A_SOURCE = { error: 'public, local, own, or the https address of an ACME directory' };
 const HOURS = { error: 'a number from 0.001 to 8760' };
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
@@ -230,6 +231,10 @@ export const clusterSchema = object('an object with cluster, servers and balance
   formerHost: z
     .string(A_HOST_NAME)
     .regex(/^[a-z\d-]+(\.[a-z\d-]+)+$/, A_HOST_NAME)
+    .optional(),
+  certificates: z
+    .string(A_SOURCE)
+    .regex(/^(public|local|own|https:\/\/[\w.:/~%[\]-]+)$/, A_SOURCE)
     .optional(),
   gateway: gateway.optional(),
   people: people.prefault({}),
@@ -284,6 +289,8 @@ export interface ClusterConfig {
   readonly url?: string | undefined;
   /** The host name that `url` had before. Caddy keeps serving it, so that browsers can move. */
   readonly formerHost?: string | undefined;
+  /** Where Caddy gets its certificates: `public` (the default), `local`, `own`, or the URL of an ACME directory. */
+  readonly certificates?: string | undefined;
   /** The options of the gateway that `synod run` starts. Its file paths are absolute. */
   readonly gateway?: ClusterFile['gateway'];
   /** The nick for which `synod run` creates an invitation while the chat has no admin yet. */
@@ -324,6 +331,10 @@ export function loginUrlsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' 
 /** Whether a host name or IP address is a loopback one, and so unusable from other hosts. */
 export function isLoopbackHost(host: string): boolean {
   return /^(localhost|127\..*|\[::1\])$/.test(host);
+}
+
+export function portOf(address: string): number {
+  return Number(new URL(address).port);
 }
 
 export function hostOf(address: string): string {

@@ -7,9 +7,11 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
 import { attempt } from './attempt';
+import { shellWord } from './format';
+import { ROOT } from './version';
 
 /** A string that identifies a local process even if its PID is reused: a hash of boot and namespace, the PID, the start time. */
 export function processMark(pid: number): string {
@@ -90,7 +92,10 @@ function statOf(pid: number): readonly string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** How hints spell this program: `npx synod`, or `synod` after a global install (npx would then fetch an unrelated package). */
+/** How hints spell this program. Outside of a checkout or a project that has it, npx would fetch an unrelated package. */
 export function ownName(): string {
-  return path.basename(process.argv[1] ?? '') === 'synod' && !process.env.npm_command ? 'synod' : 'npx synod';
+  const program = process.argv[1] ?? '';
+  if (process.env.npm_command) return 'npx synod';
+  if (path.basename(program) === 'synod') return 'synod';
+  return existsSync(path.join(ROOT, 'src/main.ts')) ? 'npx synod' : shellWord(program);
 }

@@ -4,14 +4,31 @@ import { type ClusterConfig, hostOf, hostUrlOf } from '../../config/schema';
 
 /** How often each other host may be asked for a challenge. Simultaneous requests share the turns, so once is not enough. */
 const TRIES_PER_PEER = 6;
+/** Where ops/install.sh puts one's own certificate and its key. */
+const OWN_CERTIFICATE = '/etc/caddy/synod/cert.pem /etc/caddy/synod/key.pem';
+const PRIVATE_NAME = /\.(local|localhost|localdomain|internal|intranet|private|corp|lan|home|arpa)$/;
 
 /** Whether a public CA could issue a certificate for this host name. */
 export function canBePublic(host: string): boolean {
-  return /\.[a-z][a-z\d-]*$/.test(host) && !/\.(local|localhost|localdomain|internal|lan|home|arpa)$/.test(host);
+  return /\.[a-z][a-z\d-]*$/.test(host) && !PRIVATE_NAME.test(host);
 }
 
-/** @returns undefined unless the host has a gateway that expects a local proxy */
-export function caddyfileOf(config: ClusterConfig, host: string): string | undefined {
+/** Whether Caddy can get a certificate for this host name. */
+export function canBeCertified({ certificates = 'public' }: ClusterConfig, host: string): boolean {
+  return certificates !== 'public' || canBePublic(host);
+}
+
+export function httpsPortOf({ url }: ClusterConfig): number {
+  return Number((url && new URL(url).port) || 443);
+}
+
+/** Whether the hosts pass ACME challenges on to each other, on port 80. */
+export function forwardsChallenges({ certificates = 'public', balancers }: ClusterConfig): boolean {
+  return !['local', 'own'].includes(certificates) && new Set(balancers.map(({ clients }) => hostOf(clients))).size > 1;
+}
+
+/** What a host's Caddy serves: the chat's URLs, and `all` with its own. Undefined unless its gateway expects a local proxy. */
+export function sitesOf(config: ClusterConfig, host: string) {
   const { url, formerHost, gateway, balancers } = config;
   const balancer = balancers.find(({ clients }) => hostOf(clients) === host);
   if (!balancer || !url?.startsWith('https:') || !gateway?.proxies.includes('127.0.0.1')) return undefined;
@@ -19,27 +36,43 @@ export function caddyfileOf(config: ClusterConfig, host: string): string | undef
   const own = new URL(hostUrlOf(config, balancer) ?? chat);
   const former = Object.assign(new URL(chat), { hostname: formerHost ?? chat.hostname });
   const shared = former.origin === chat.origin ? [chat] : [chat, former];
-  const sites = new Set([...shared.map(({ origin }) => origin), ...(canBePublic(own.hostname) ? [own.origin] : [])]);
-  const peers = [...new Set(balancers.map(({ clients }) => hostOf(clients)))].filter((other) => other !== host);
-  const toGateway = block(`reverse_proxy 127.0.0.1:${gateway.webPort}`, [
+  const all = [...shared, ...(canBeCertified(config, own.hostname) ? [own] : [])];
+  return { chat, shared, all: [...new Set(all.map(({ origin }) => origin))] };
+}
+
+/** @returns undefined unless the host has a gateway that expects a local proxy */
+export function caddyfileOf(config: ClusterConfig, host: string): string | undefined {
+  const sites = sitesOf(config, host);
+  if (!sites) return undefined;
+  const { chat, shared, all } = sites;
+  const peers = [...new Set(config.balancers.map(({ clients }) => hostOf(clients)))].filter((other) => other !== host);
+  const toGateway = block(`reverse_proxy 127.0.0.1:${config.gateway?.webPort}`, [
     '# Holds requests while the gateway restarts. A 502 would end an EventSource for good.',
     'lb_try_duration 30s',
   ]);
   const { pathname } = chat;
   const below = [`redir ${pathname.slice(0, -1)} ${pathname}`, ...block(`handle_path ${pathname}*`, toGateway)];
-  const onlyHttpChallenge = [
-    '# The CA may ask any host, and only the HTTP challenge can be passed on.',
-    ...block('tls', block('issuer acme', ['disable_tlsalpn_challenge'])),
-  ];
   return [
     '# Synod writes this file from cluster.json, and replaces it when the hosts change.',
-    ...block([...sites].join(', '), [
-      ...(pathname === '/' ? toGateway : below),
-      ...(peers.length > 0 ? onlyHttpChallenge : []),
-    ]),
-    ...(peers.length > 0 ? shared.flatMap((site) => challengeForwarding(site, peers)) : []),
+    ...block(all.join(', '), [...(pathname === '/' ? toGateway : below), ...tlsOf(config)]),
+    ...(forwardsChallenges(config) ? shared.flatMap((site) => challengeForwarding(site, peers)) : []),
     '',
   ].join('\n');
+}
+
+function tlsOf(config: ClusterConfig): readonly string[] {
+  const { certificates = 'public' } = config;
+  if (certificates === 'local') return ['tls internal'];
+  if (certificates === 'own') return [`tls ${OWN_CERTIFICATE}`];
+  const onlyHttpChallenge = [
+    '# The CA may ask any host, and only the HTTP challenge can be passed on.',
+    'disable_tlsalpn_challenge',
+  ];
+  const options = [
+    ...(certificates === 'public' ? [] : [`dir ${certificates}`]),
+    ...(forwardsChallenges(config) ? onlyHttpChallenge : []),
+  ];
+  return options.length > 0 ? block('tls', block('issuer acme', options)) : [];
 }
 
 /** The site on port 80. Caddy answers its own ACME challenges before any route, so only those of other hosts get here. */

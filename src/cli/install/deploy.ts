@@ -1,14 +1,16 @@
 /**
  * `synod deploy`: gives each host its folder, installs what it lacks (ops/install.sh), and restarts the hosts one at a time.
- * It checks all hosts before it changes any, and can be run again after any failure.
+ * It checks all hosts before it changes any, and can be run again after any failure. It succeeds only if they all serve.
  */
 
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
+import { OWNER_ONLY } from '../../config/keys/text-file';
 import { type ClusterConfig, hostOf } from '../../config/schema';
+import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
@@ -19,11 +21,14 @@ import { withBackup } from '../../tools/backup/folder';
 import { type ConfigFlags, configOf, print } from '../common/context';
 import { usageError } from '../common/errors';
 import { forgetMemberChanges } from '../data/backup';
-import { caddyfileOf } from '../hosts/caddyfile';
+import { sitesOf } from '../hosts/caddyfile';
+import { checkOwnCertificate, localRootOf, OWN_FILES, ROOT_FILES, tlsPath } from '../hosts/certificates';
 import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, THIS_HOST_FILE } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
 import { inviteFirstAdmin } from '../run/first-admin';
-import { Shell } from './ssh';
+import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy } from './probes';
+import { BUILD_FILES, releaseFiles } from './release';
+import { rememberUsers, Shell, shellsOf, withoutUser } from './ssh';
 
 export interface DeployFlags extends ConfigFlags {
   /** Whether to install this version also on hosts that have the package. */
@@ -31,69 +36,102 @@ export interface DeployFlags extends ConfigFlags {
   /** The folder of a backup that replaces the cluster's data. */
   readonly restore?: string;
   readonly fenceAbove?: number;
+  /** How long to wait for a host to serve, in seconds. */
+  readonly timeout?: number;
 }
 
 /** The folder in which files arrive. Only root can enter it. */
 const STAGE = '/var/lib/synod-incoming';
 const SYNOD = '/usr/local/bin/synod';
 const PACKAGE = '/usr/local/lib/node_modules/synod';
-/** This file identifies a build, because it names the other files by their hashes. Checkouts between releases share a version. */
-const MAIN = 'dist/program/main.js';
-const PACKAGE_FILES = ['package.json', 'dist/program', 'dist/web', 'src/bin.js', 'docs', 'ops'];
+/** Where a new package waits until all hosts have passed their checks. */
+const NEXT_PACKAGE = `${PACKAGE}.next`;
+const CADDY_CA = '/var/lib/caddy/.local/share/caddy/pki/authorities/local';
 /** The exit status with which a host reports its first failed requirement; later ones count up from it. */
 const UNMET = 100;
 /** Prints something different on each machine, and in each container. */
 const IDENTIFY = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
 
-/** @param names the hosts to deploy to; all if there are none @throws ExitError, ConfigError */
-export async function deploy(names: readonly string[], flags: DeployFlags): Promise<void> {
+/** @param logins the hosts to deploy to, as `[USER@]HOST`; all if there are none @throws ExitError, ConfigError */
+export async function deploy(logins: readonly string[], flags: DeployFlags): Promise<void> {
   const config = configOf(flags);
   const all = hostsIn(config);
-  const hosts = names.length > 0 ? [...new Set(names.map((name) => name.toLowerCase()))] : all;
+  const hosts = logins.length > 0 ? [...new Set(logins.map((login) => withoutUser(login).toLowerCase()))] : all;
   const unknown = hosts.find((host) => !all.includes(host));
   if (unknown) throw usageError(`${unknown}: no host of ${config.file}; allowed: ${all.join(', ')}`);
   const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
-  checkHosts(config, hosts, flags);
-  if (flags.restore !== undefined) refusePartialRestore(all, hosts);
+  rememberUsers(config.file, logins);
+  await checkHosts(config, hosts, flags);
+  if (flags.restore !== undefined) refusePartialRestore(config, hosts);
   if (flags.restore !== undefined) await withBackup(flags.restore, 'read', (backup) => backup.load());
   await deployTo(flags.restore === undefined ? config : await forgetMemberChanges(config), hosts, flags);
-  if (config.firstNick !== undefined) await inviteFirstAdmin(config, config.firstNick, false, logOf('synod'));
+  await untilServing(config, shellsOf(config, hosts), flags.timeout);
+  if (localRootOf(config)) print(`Browsers must trust ${tlsPath(config, ROOT_FILES[0])}, the root of the local CA.`);
+  if (config.firstNick !== undefined && !(await inviteFirstAdmin(config, config.firstNick, false, logOf('synod'))))
+    throw new ExitError(
+      EXIT.unreachable,
+      "the hosts serve, but this machine must reach the servers' ports; see synod doctor",
+    );
 }
 
 /** Hosts that are left out must be a stopped minority, or they could go on with the old log. @throws ExitError */
-function refusePartialRestore(all: readonly string[], hosts: readonly string[]): void {
-  const others = all.filter((host) => !hosts.includes(host));
+function refusePartialRestore(config: ClusterConfig, hosts: readonly string[]): void {
+  const others = hostsIn(config).filter((host) => !hosts.includes(host));
   if (others.length >= hosts.length)
     throw usageError('--restore: needs a majority of the hosts; name none to restore all');
-  const running = others.find((host) => new Shell(host).attempt('systemctl is-active synod').status === 0);
-  if (running) throw usageError(`--restore: ${running} still runs; name it too, or stop it`);
+  const running = shellsOf(config, others).find(isRunning);
+  if (running) throw usageError(`--restore: ${running.host} still runs; name it too, or stop it`);
 }
 
-/** Changes nothing. @throws ExitError with the first reason why `deployTo` would fail or do harm */
-export function checkHosts(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}): void {
+/** Changes nothing that is in use. @throws ExitError with the first reason why `deployTo` would fail or do harm */
+export async function checkHosts(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   // The service can write there, so it could plant a link or a unit that root would then follow or install.
   if (`${realpathSync(config.file)}/`.startsWith(`${HOME}/`))
     throw usageError(
       `${HOME}: belongs to the service; use the folder that synod init made, or copy ${FILE} and ${KEYS} to one`,
     );
+  // src/bin.js runs the source when the build is out of date.
+  if (__filename.endsWith('.ts')) throw new ExitError(EXIT.failure, `${ROOT}: has changed; run npm run build`);
+  const files = releaseFiles(ROOT);
+  const sites = hosts.flatMap((host) => sitesOf(config, host)?.all ?? []);
+  if (config.certificates === 'own') checkOwnCertificate(config, [...new Set(sites.map((site) => bare(hostOf(site))))]);
+  const shells = shellsOf(config, hosts);
   const machines = new Map<string, string>();
-  for (const host of hosts) {
-    const refuse = (why: string) => new ExitError(EXIT.failure, `${host}: ${why}`);
-    const needs = requirementsOf(config, host, hosts, flags);
+  for (const shell of shells) {
+    const needs = requirementsOf(config, shell.host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
-    const { status, output, errors } = new Shell(host).attempt([...tests, IDENTIFY].join('\n'));
-    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key. If it is dead, name the others`;
-    if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
-    if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
-    machines.set(output, host);
+    const { status, output, errors } = shell.attempt([...tests, IDENTIFY].join('\n'));
+    const noLogin = `cannot become root as ${shell.user} (${errors.split('\n').at(-1)}); check its DNS record and your ssh key, or name it as USER@${shell.host} for sudo without a password. If it is dead, name the others`;
+    if (status !== 0) throw shell.failure(needs[Number(status) - UNMET]?.[1] ?? noLogin);
+    if (machines.has(output))
+      throw shell.failure(`is the same machine as ${machines.get(output)}; correct its DNS record`);
+    machines.set(output, shell.host);
   }
+  for (const shell of shells) tryPackage(shell, files, flags);
+  const others = hostsIn(config).filter((host) => !hosts.includes(host));
+  await checkPorts(config, [...shells, ...shellsOf(config, others).filter(isRunning)]);
+}
+
+/** Sends the package if the host needs it, and runs it there. Only that shows whether it suits the host's Node, CPU and libc. */
+function tryPackage(shell: Shell, files: readonly string[], { upgrade }: DeployFlags): void {
+  print(`${shell.host}: checking`);
+  const isNeeded = shell.attempt(`rm -rf ${NEXT_PACKAGE}; [ -e ${SYNOD} ]`).status !== 0 || upgrade;
+  if (isNeeded) {
+    shell.run(`umask 022; mkdir -p ${NEXT_PACKAGE}`);
+    shell.send(ROOT, files, NEXT_PACKAGE);
+  }
+  const inPackage = (words: string) => shell.attempt(`cd ${isNeeded ? NEXT_PACKAGE : PACKAGE}; ${NODE} ${words}`);
+  const { status, errors } = inPackage('src/bin.js --version');
+  if (status !== 0) throw shell.failure(errors.split('\n').at(-1)?.replace('synod: ', '') ?? '');
+  if (inPackage('-r zeromq -r fs-native-extensions -e 0').status !== 0)
+    throw shell.failure('cannot load the native libraries; use a host with x64 or arm64, and glibc 2.25 or later');
 }
 
 /** Because of NAT, DNS cannot tell whether `--this-host` names this machine, but a login can. @throws ExitError */
-export function refuseOtherMachine(host: string): void {
-  const there = new Shell(host).attempt(IDENTIFY);
-  if (there.status === 0 && there.output !== new Shell('localhost').attempt(IDENTIFY).output)
+export function refuseOtherMachine(config: ClusterConfig, host: string): void {
+  const there = new Shell(config, host).attempt(IDENTIFY);
+  if (there.status === 0 && there.output !== new Shell(config, 'localhost').attempt(IDENTIFY).output)
     throw usageError(`--this-host ${host}: is another machine; correct the name or its DNS record`);
 }
 
@@ -101,26 +139,27 @@ export function refuseOtherMachine(host: string): void {
 type Requirement = readonly [test: string, advice: string];
 
 function requirementsOf(config: ClusterConfig, host: string, hosts: readonly string[], flags: DeployFlags) {
-  const hasCaddyfile = caddyfileOf(config, host) !== undefined;
+  const hasCaddyfile = sitesOf(config, host) !== undefined;
   const names = hasCaddyfile && config.url ? [...hosts, hostOf(config.url)] : hosts;
   // Keys are replaced one at a time, so a host of this cluster knows at least one of them.
   const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
   const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
   const named = `${HOME}/${THIS_HOST_FILE}`;
   const build = createHash('sha256')
-    .update(readFileSync(path.join(ROOT, MAIN)))
+    .update(Buffer.concat(BUILD_FILES.map((file) => readFileSync(path.join(ROOT, file)))))
     .digest('hex');
   const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
   const all: readonly (Requirement | false)[] = [
-    ['[ "$(id -u)" = 0 ]', 'only root can install; run this as root'],
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
-    [
-      'PATH=/usr/local/bin:/usr/bin:/bin; node --version && npm --version',
-      'has no Node; install Node 24 and npm in /usr or /usr/local',
-    ],
+    [`${NODE} --version`, 'has no Node; install Node 24 in /usr or /usr/local'],
+    ['command -v ss', 'has no ss; install iproute2'],
     hasCaddyfile && [
       'command -v caddy || command -v apt-get || [ -L /etc/systemd/system/caddy.service ]',
       'has no Caddy; install it',
+    ],
+    localRootOf(config) !== undefined && [
+      `[ ! -e ${CADDY_CA}/root.crt ] || echo ${shellWord(localRootOf(config)?.trim() ?? '')} | cmp - ${CADDY_CA}/root.crt`,
+      `its Caddy has another local CA; if no other site needs that, delete ${CADDY_CA} and Caddy's certificates there`,
     ],
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
@@ -130,7 +169,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
       `has a newer ${FILE}; use the newest copy. If a restore left this host out, stop synod there and move ${HOME} away`,
     ],
     !flags.upgrade && [
-      `[ ! -e ${SYNOD} ] || sha256sum ${PACKAGE}/${MAIN} | grep ${build}`,
+      `[ ! -e ${SYNOD} ] || (cd ${PACKAGE} && cat ${BUILD_FILES.join(' ')}) | sha256sum | grep ${build}`,
       'has another version of Synod; use that one here, or run synod deploy --upgrade',
     ],
   ];
@@ -141,21 +180,22 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
 export async function deployTo(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   const { restore, fenceAbove = 0 } = flags;
   await updateAddresses(config);
-  const shells = hosts.map((host) => new Shell(host));
+  const shells = shellsOf(config, hosts);
   if (restore !== undefined)
     for (const shell of shells) shell.run('if [ -e /etc/systemd/system/synod.service ]; then systemctl stop synod; fi');
-  const running = shells.filter((shell) => shell.attempt('systemctl is-active synod').status === 0);
+  const running = shells.filter(isRunning);
   const stopped = shells.filter((shell) => !running.includes(shell));
-  for (const shell of stopped) await install(config, shell, flags);
+  for (const shell of stopped) await install(config, shell);
   if (restore !== undefined) print(shells.map((shell) => restoreAt(shell, restore, fenceAbove))[0] ?? '');
   // A start waits for a majority, so these hosts start together. They come first, so that the others can be spared.
   for (const shell of stopped) shell.run('systemctl start --no-block synod');
-  for (const shell of running) {
-    await install(config, shell, flags);
+  const working = running.filter((shell) => serverProblemOf(shell) === undefined);
+  for (const shell of [...running.filter((one) => !working.includes(one)), ...working]) {
+    await install(config, shell);
     shell.run('systemctl restart synod');
+    // systemd does not wait for a slow server, and the next restart would cost the majority.
+    if (working.includes(shell)) await untilSolved([shell], serverProblemOf, flags.timeout);
   }
-  for (const shell of shells)
-    print(`${shell.host}: ${shell.run('systemctl start synod; systemctl show --value -p StatusText synod')}`);
 }
 
 /**
@@ -163,23 +203,19 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
  * Running servers and balancers find the new servers in their configuration by themselves. @throws ExitError, ConfigError
  */
 export async function deployNewcomers(config: ClusterConfig, hosts: readonly string[]): Promise<void> {
-  for (const shell of hosts.map((host) => new Shell(host))) {
-    await install(config, shell, {});
+  for (const shell of shellsOf(config, hosts)) {
+    await install(config, shell);
     shell.run('systemctl start --no-block synod');
   }
 }
 
-async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployFlags): Promise<void> {
+async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   print(`${shell.host}: installing`);
   const folder = await fillHostFolder(config, shell.host);
   const lacks = (file: string) => shell.attempt(`[ -e ${file} ]`).status === 1;
   shell.run(`rm -rf ${STAGE}; mkdir -m 700 ${STAGE}`);
-  if (upgrade || lacks(SYNOD)) {
-    shell.send(ROOT, PACKAGE_FILES, `${STAGE}/package`);
-    shell.run(
-      `cd ${STAGE}; umask 022; tar -czf synod.tgz package; npm install --global --prefix /usr/local ./synod.tgz`,
-    );
-  }
+  if (!lacks(NEXT_PACKAGE))
+    shell.run(`chmod -R u=rwX,go=rX ${NEXT_PACKAGE}; rm -rf ${PACKAGE}; mv ${NEXT_PACKAGE} ${PACKAGE}`);
   const keys = keyFilesOf(config, shell.host).map((file) => path.join(KEYS, path.basename(file)));
   // These data folders have the permit to begin a chat, or an import. A host that was installed before has newer data.
   const data = lacks(`${HOME}/${FILE}`) ? config.servers.map(({ dataDir }) => path.basename(dataDir)) : [];
@@ -192,12 +228,28 @@ async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployF
   const top = path.dirname(config.file);
   const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
+  if (config.certificates === 'own') shell.send(tlsPath(config), OWN_FILES, `${STAGE}/tls`);
+  if (localRootOf(config)) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
   shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh; rm -r ${STAGE}`);
   // If the host is installed again after it was lost, it must not begin the chat a second time.
   for (const sent of data.map((name) => path.join(folder, name)).filter((one) => existsSync(one))) {
     rmSync(path.join(sent, PERMIT), { force: true });
     if (readdirSync(sent).length > 0) renameSync(sent, `${sent}.deployed-${systemClock.wallMs()}`);
   }
+  if (config.certificates === 'local' && !localRootOf(config) && usesCaddy(config, shell))
+    fetchLocalRoot(config, shell);
+}
+
+/** Saves the root that the first host's Caddy has made, so that all other hosts get the same. */
+function fetchLocalRoot(config: ClusterConfig, shell: Shell): void {
+  makeFolder(tlsPath(config), BY_UMASK);
+  // The certificate comes last, because it marks the pair as complete.
+  for (const name of ROOT_FILES.toReversed())
+    writeFileSync(tlsPath(config, name), `${shell.run(`cat ${CADDY_CA}/${name}`)}\n`, { mode: OWNER_ONLY });
+}
+
+function isRunning(shell: Shell): boolean {
+  return shell.attempt('systemctl is-active synod').status === 0;
 }
 
 /** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */

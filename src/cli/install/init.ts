@@ -29,6 +29,8 @@ import { userName } from '../../lib/system-errors';
 import { type IdentityFlags, nickOf, signerFor } from '../chat/identity';
 import { targetOf } from '../chat/target';
 import { usageError } from '../common/errors';
+import { canBePublic } from '../hosts/caddyfile';
+import { tlsPath } from '../hosts/certificates';
 import {
   FILE,
   fillHostFolder,
@@ -41,6 +43,7 @@ import {
 } from '../hosts/host-folders';
 import { permitAll } from '../maintain/keygen';
 import { hostsSteps, localSteps, oneHostSteps } from './init-steps';
+import { rememberUsers, withoutUser } from './ssh';
 
 export interface InitFlags extends IdentityFlags {
   /** The number of servers: 1, 3, 5 or 7. */
@@ -61,6 +64,8 @@ export interface InitFlags extends IdentityFlags {
   readonly open?: boolean;
   /** The public URL of the web app. With it, each host gets a gateway. */
   readonly url?: string;
+  /** Where Caddy gets its certificates. By default a public CA, or for a private name its local one. */
+  readonly certificates?: string;
   /** The nick of the first admin, who gets in by an invitation link. */
   readonly nick?: string;
 }
@@ -88,6 +93,8 @@ export async function init(flags: InitFlags): Promise<string> {
   if (url !== undefined && !isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);
   const isHere = flags.hosts === undefined;
   if (nick !== undefined && !url) throw usageError(`--nick ${nick}: this option needs --url`);
+  if (flags.certificates !== undefined && !url?.startsWith('https:'))
+    throw usageError(`--certificates ${flags.certificates}: this option needs --url with https`);
   const hosts = hostsOf(flags);
   const out = flags.out ?? (url && folderOf(hostOf(url)));
   if (out === undefined) throw usageError('--out: name the folder for the new cluster');
@@ -110,6 +117,8 @@ export async function init(flags: InitFlags): Promise<string> {
     for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
     await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
     const written = loadConfig(file);
+    rememberUsers(file, flags.hosts?.split(',').map((word) => word.trim()) ?? []);
+    if (written.certificates === 'own') makeFolder(tlsPath(written), BY_UMASK);
     await makeKeys(written);
     if (admin)
       resetIdentityIn(targetOf({ config: file, key: keyFileOf(written, CLIENT) }), flags.identity ?? identityFile());
@@ -123,7 +132,7 @@ export async function init(flags: InitFlags): Promise<string> {
   } catch (cause) {
     throw cannotWrite(file, cause);
   }
-  if (isHere && url) return oneHostSteps(out, url, flags.basePort).join('\n');
+  if (isHere && url) return oneHostSteps(loadConfig(file), url).join('\n');
   const where = isHere ? ' on this host' : `, a server on each of ${hosts.join(', ')}`;
   const who = flags.open ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
   return [
@@ -150,7 +159,8 @@ function balancersOf({ balancers, hosts }: InitFlags, servers: number): number {
 
 function checkedHosts(text: string, servers: number | undefined, url: string | undefined): readonly string[] {
   const refuse = (host: string, why: string) => usageError(`--hosts ${host}: ${why}`);
-  const hosts = text.split(',').map((part) => (isIPv6(part.trim()) ? `[${part.trim()}]` : part.trim()));
+  const names = text.split(',').map((word) => withoutUser(word.trim()));
+  const hosts = names.map((name) => (isIPv6(name) ? `[${name}]` : name));
   const sizes = servers === undefined ? CLUSTER_SIZES : [servers];
   if (!CLUSTER_SIZES.includes(hosts.length) || !sizes.includes(hosts.length)) {
     throw refuse(text, `found ${hosts.length} hosts, allowed: ${sizes.join(', ')}, one for each server`);
@@ -183,12 +193,13 @@ function lastPortOf({ basePort }: InitFlags, processes: number): number {
 
 /** Builds the content of cluster.json. Ports are unique even across hosts, because two names may refer to the same host. */
 function configurationOf(
-  { basePort, storage, cluster, open, url, hosts: named }: InitFlags,
+  { basePort, storage, cluster, open, url, certificates, hosts: named }: InitFlags,
   hosts: readonly string[],
   count: number,
   people: { readonly firstAdmin?: string },
 ) {
   const webUrl = named === undefined ? url : undefined;
+  const isPrivate = url?.startsWith('https:') && !canBePublic(hostOf(url));
   const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
   const balancerAt = (index: number) => {
     const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
@@ -204,6 +215,7 @@ function configurationOf(
     keys: KEYS,
     access: open ? 'open' : 'closed',
     ...(url !== undefined && { url }),
+    certificates: certificates ?? (isPrivate ? 'local' : undefined),
     ...(url && { gateway: gatewayFor(url, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
     people,
     servers: hosts.map((host, index) => ({

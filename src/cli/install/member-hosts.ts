@@ -5,6 +5,7 @@ import {
   hostOf,
   isLoopbackHost,
   MAX_BALANCERS,
+  portOf,
   type ServerConfig,
 } from '../../config/schema';
 import { usageError } from '../common/errors';
@@ -58,9 +59,5 @@ export function balancersFor(config: ClusterConfig, servers: readonly ServerConf
 
 /** The lowest port of the cluster, from which a new host uses four. */
 function firstPortOf({ balancers, servers }: ClusterConfig): number {
-  return Math.min(
-    ...[...balancers.map(({ clients }) => clients), ...servers.map(({ pub }) => pub)].map((address) =>
-      Number(new URL(address).port),
-    ),
-  );
+  return Math.min(...balancers.map(({ clients }) => portOf(clients)), ...servers.map(({ pub }) => portOf(pub)));
 }

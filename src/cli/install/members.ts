@@ -27,8 +27,10 @@ import { requestFrom, requestMembers } from '../common/server-requests';
 import { fillHostFolder, folderOf, hostsIn, NEEDS_OWN_NAME, nameHost, updateHostFolders } from '../hosts/host-folders';
 import { requireKnownNames, requireLocalHost } from '../hosts/host-names';
 import { checkHosts, deployNewcomers, deployTo, refuseOtherMachine } from './deploy';
-import { dnsSteps } from './init-steps';
+import { networkSteps } from './init-steps';
 import { balancersFor, serverWordsOf } from './member-hosts';
+import { untilServing } from './probes';
+import { rememberUsers, shellsOf, withoutUser } from './ssh';
 
 /** The interval at which the servers are polled during a membership change. */
 const POLL_MS = 100;
@@ -49,16 +51,19 @@ interface Newcomer {
   readonly server: ServerConfig;
 }
 
-/** @param words host names; or the ID of each server to remove, and `ID=HOST:PORT` of each to add @throws ExitError, ConfigError */
+/** @param logins hosts, as `[USER@]HOST`; or the ID of each server to remove, and `ID=HOST:PORT` of each to add @throws ExitError, ConfigError */
 export async function members(
   action: 'add' | 'remove' | 'replace' | undefined,
-  words: readonly string[],
+  logins: readonly string[],
   flags: MembersFlags,
 ): Promise<void> {
   let config = configOf(flags);
   if (action === undefined) return show(config, await firstPoll(config), flags);
-  const moved = flags.thisHost === undefined ? undefined : await movedTo(flags.thisHost.toLowerCase(), config);
-  if (moved && flags.deploy) refuseOtherMachine(moved.host);
+  rememberUsers(config.file, [...logins, flags.thisHost ?? '']);
+  const words = logins.map(withoutUser);
+  const thisHost = flags.thisHost && withoutUser(flags.thisHost).toLowerCase();
+  const moved = thisHost === undefined ? undefined : await movedTo(thisHost, config);
+  if (moved && flags.deploy) refuseOtherMachine(config, moved.host);
   const before = moved ? checkConfig(config.file, moved.content) : config;
   const configured = config.servers.map(({ id }) => id);
   const parseWith = (used: readonly number[]) => parse(action, serverWordsOf(action, words, before, used), before);
@@ -83,7 +88,7 @@ export async function members(
   const running = before.servers.filter(({ id }) => newcomers.length > 0 && reports.some((one) => one.id === id));
   const involved = hostsIn({ ...future, servers: [...future.servers, ...running] });
   await requireKnownNames(newcomers.map(({ host }) => host));
-  if (flags.deploy) checkHosts(future, involved);
+  if (flags.deploy) await checkHosts(future, involved);
   if (moved) {
     await nameHost(path.dirname(config.file), moved.host);
     config = await saveConfig(config.file, moved.content);
@@ -101,12 +106,13 @@ export async function members(
   if (!flags.deploy && !isOnOneHost(config))
     print('Once more, copy each host its folder. Then restart Synod and Caddy there, one host after the other.');
   print(...lastSteps(before, config, leavers));
+  if (flags.deploy) await untilServing(config, shellsOf(config, hostsIn(config)), flags.timeout);
 }
 
 function lastSteps(before: ClusterConfig, config: ClusterConfig, leavers: readonly number[]): readonly string[] {
   const hosts = hostsIn(config);
   const gone = hostsIn(before).filter((host) => !hosts.includes(host));
-  const dns = config.gateway && config.url && !isOnOneHost(config) ? dnsSteps(config.url, hosts) : [];
+  const dns = config.gateway && config.url && !isOnOneHost(config) ? networkSteps(config) : [];
   if (gone.length > 0)
     return [
       ...dns,

@@ -1,23 +1,55 @@
 /** Runs shell scripts as root on a host, and copies files there. */
 
-import { spawnSync } from 'node:child_process';
-import { isLoopbackHost } from '../../config/schema';
+import { spawn, spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { type ClusterConfig, isLoopbackHost } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { bare } from '../hosts/host-names';
 
-export class Shell {
-  private readonly start: string;
+/** The file beside the configuration that has the ssh user of each host. The default is root. */
+const LOGINS = 'logins.json';
+const USER = /^(\w[\w.-]*)@/;
+/** Some systems leave /usr/local/bin out of sudo's path. */
+const PRELUDE = 'set -e; PATH=$PATH:/usr/local/bin';
 
-  constructor(readonly host: string) {
-    this.start = isLoopbackHost(host)
-      ? 'sh -c'
-      : `ssh -o ConnectTimeout=10 -o ServerAliveInterval=10 root@${bare(host)}`;
+/** The host of `USER@HOST`. Any other word stays. */
+export function withoutUser(word: string): string {
+  return word.replace(USER, '');
+}
+
+/** Saves the user of each word of the form `USER@HOST`, for all later commands. */
+export function rememberUsers(configFile: string, words: readonly string[]): void {
+  const given = words.filter((word) => USER.test(word));
+  if (given.length === 0) return;
+  const users = usersOf(configFile);
+  for (const word of given) users[bare(withoutUser(word)).toLowerCase()] = word.slice(0, word.indexOf('@'));
+  writeFileSync(path.join(path.dirname(configFile), LOGINS), `${JSON.stringify(users, null, 2)}\n`);
+}
+
+function usersOf(configFile: string): Record<string, string> {
+  const file = path.join(path.dirname(configFile), LOGINS);
+  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
+}
+
+export function shellsOf(config: ClusterConfig, hosts: readonly string[]): readonly Shell[] {
+  return hosts.map((host) => new Shell(config, host));
+}
+
+export class Shell {
+  readonly user: string;
+
+  constructor(
+    config: ClusterConfig,
+    readonly host: string,
+  ) {
+    this.user = usersOf(config.file)[bare(host)] ?? 'root';
   }
 
   /** @param source a local command whose output the script reads */
   attempt(script: string, source = 'true') {
-    const line = `${source} | ${this.start} ${shellWord(`set -e; ${script}`)}`;
+    const line = `${source} | ${this.commandFor(script)}`;
     const { status, stdout, stderr } = spawnSync('bash', ['-o', 'pipefail', '-c', line], { encoding: 'utf8' });
     return { status, output: stdout.trim(), errors: stderr.trim() };
   }
@@ -27,7 +59,12 @@ export class Shell {
     const { status, output, errors } = this.attempt(script, source);
     if (status === 0) return output;
     process.stderr.write(`${errors}\n`);
-    throw new ExitError(EXIT.failure, `${this.host}: a step failed, as shown above; correct that, and run this again`);
+    throw this.failure('a step failed, as shown above; correct that, and run this again');
+  }
+
+  /** Starts a script with which this process talks. Its errors are printed. */
+  start(script: string) {
+    return spawn('bash', ['-c', this.commandFor(script)], { stdio: ['pipe', 'pipe', 'inherit'] });
   }
 
   /** Copies those files of a local folder into `target`, which is created if necessary. @throws ExitError */
@@ -35,5 +72,16 @@ export class Shell {
     // COPYFILE_DISABLE keeps the tar of macOS from adding files with extended attributes.
     const pack = `COPYFILE_DISABLE=1 tar -chf - -C ${[folder, ...files].map(shellWord).join(' ')}`;
     this.run(`mkdir -p ${target}; tar -xopf - -C ${target}`, pack);
+  }
+
+  failure(why: string): ExitError {
+    return new ExitError(EXIT.failure, `${this.host}: ${why}`);
+  }
+
+  private commandFor(script: string): string {
+    const quoted = shellWord(`${PRELUDE}; ${script}`);
+    if (isLoopbackHost(this.host)) return `${process.getuid?.() === 0 ? '' : 'sudo '}sh -c ${quoted}`;
+    const ssh = `ssh -C -o ConnectTimeout=10 -o ServerAliveInterval=10 ${shellWord(`${this.user}@${bare(this.host)}`)}`;
+    return `${ssh} ${this.user === 'root' ? quoted : shellWord(`sudo -n sh -c ${quoted}`)}`;
   }
 }

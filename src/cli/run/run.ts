@@ -87,8 +87,14 @@ class Host {
       for (const part of this.parts.values()) part.checkForHang();
       this.gatewayUser?.refresh();
     });
-    await Promise.race([this.welcome(), sleep(READY_MS)]);
-    if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
+    // `synod deploy` makes its invitation once this host serves. Made any later, this host's own would replace it.
+    let isWelcomed = false;
+    const health = () => (isWelcomed || !this.health().isReady ? this.health() : { isReady: false, state: 'starting' });
+    const welcomed = this.welcome().then(() => {
+      isWelcomed = true;
+    });
+    await Promise.race([welcomed, sleep(READY_MS)]);
+    if (notify) keepNotifying(notify, health, systemTimers, process.env.WATCHDOG_USEC);
   }
 
   /** Stops the children. The gateway goes first, because it still has to send its clients' read markers to the servers. */

@@ -232,7 +232,7 @@ function ofWebApp({ url, status, error, distrust }: WebProbe): Verdict {
   if (!distrust) return ok(text);
   return warning(
     `${text}, but this host does not trust its certificate: ${distrust}`,
-    'get one for this name, with its whole chain',
+    'get one for this name, with its whole chain, or name the root of your own CA in NODE_EXTRA_CA_CERTS',
   );
 }
 

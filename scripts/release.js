@@ -1,0 +1,26 @@
+/** `npm run release [FOLDER]`: packs the program with its locked libraries into synod-VERSION.tar.gz, which needs only Node. Needs GNU tar. */
+'use strict';
+const { execFileSync } = require('node:child_process');
+const { renameSync, rmSync } = require('node:fs');
+const path = require('node:path');
+const { releaseFiles } = require('../dist/cli/install/release');
+const { version } = require('../package.json');
+
+const root = path.join(__dirname, '..');
+const file = path.resolve(process.argv[2] ?? root, `synod-${version}.tar.gz`);
+const partial = `${file}.partial`;
+// When root unpacks the file, the builder's user ID and umask must not decide who can change or read the program.
+const neutral = ['--owner=0', '--group=0', '--numeric-owner', '--mode=u=rwX,go=rX'];
+const layout = ['--dereference', '--hard-dereference', `--transform=s,^,synod-${version}/,`];
+
+try {
+  execFileSync('tar', ['-czf', partial, ...neutral, ...layout, '-C', root, ...releaseFiles(root)], {
+    stdio: 'inherit',
+  });
+  renameSync(partial, file);
+  console.log(file);
+} catch (error) {
+  rmSync(partial, { force: true });
+  console.error(error.message);
+  process.exitCode = 1;
+}
