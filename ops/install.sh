@@ -12,7 +12,7 @@ install -m 644 synod.service /etc/systemd/system/
 systemctl enable --quiet synod
 
 # With another proxy on this host, mask caddy.
-[ -e Caddyfile ] && [ "$(systemctl is-enabled caddy)" != masked ] || exit 0
+[ -e Caddyfile ] && [ "$(systemctl is-enabled caddy 2>/dev/null)" != masked ] || exit 0
 command -v caddy || { apt-get update && apt-get install --yes caddy cron; }
 # The keys in ../tls are for Caddy alone.
 if [ -e ../tls/key.pem ]; then install -D -m 640 -g caddy -t /etc/caddy/synod ../tls/*; fi

@@ -21,9 +21,17 @@ function deploy(cases: string, config = 'mine', ...hosts: string[]) {
 function withSsh(cases: string, words: readonly string[], nodeFlags: readonly string[] = []) {
   const ssh = [
     '#!/bin/sh',
-    'shift $(($# - 2)); host=$(echo $1 | cut -c 6)',
-    `echo $host $2 >> ${at('log')}`,
-    `case "$host $2" in ${cases} *boot_id*) echo $host;; *'tar -xopf'*) tar -tf - | sed "s/^/$host gets /" >> ${at('log')};; esac`,
+    `shift $(($# - 2)); host=$(echo \${1#*@} | cut -c 1); script=$2`,
+    // The text of ops/probe.js would match many patterns, so only its task is kept.
+    `case $2 in *probePorts*) script="probe \${2##*fail}";; esac`,
+    `echo $host \${1%@*} $script >> ${at('log')}`,
+    `case "$host $script" in ${cases}`,
+    '  *boot_id*) echo $host;;',
+    `  *probe*ports*) echo '{"targets":[]}'; read targets; echo {};;`,
+    '  *probe*) echo {};;',
+    `  *'[ -e /usr/local/lib/node_modules/synod.next ]'*) exit 1;;`,
+    `  *'tar -xopf'*) tar -tf - | sed "s/^/$host gets /" >> ${at('log')};;`,
+    'esac',
   ];
   writeFileSync(at('ssh'), ssh.join('\n'), { mode: 0o755 });
   writeFileSync(at('log'), '');
@@ -31,6 +39,8 @@ function withSsh(cases: string, words: readonly string[], nodeFlags: readonly st
   const result = spawnSync(process.execPath, [...nodeFlags, BIN, ...words], { env, encoding: 'utf8' });
   return { ...result, log: readFileSync(at('log'), 'utf8').trim().split('\n') };
 }
+
+const restarted = (log: readonly string[]) => log.filter((line) => line.includes('restart')).map(([host]) => host);
 
 test('each host gets only its own server key, a stopped host starts first, and the others restart in turn', () => {
   const { status, log } = deploy('b*is-active*) exit 3;;');
@@ -51,7 +61,7 @@ test('only the first installation of a host gets the permit to begin a chat', as
 
 test.each([
   ['c*) echo no route >&2; exit 255;;', 'cannot log in as root (no route)'],
-  ['c*) exit 102;;', 'has no Node'],
+  ['c*) exit 101;;', 'has no Node, or an old one'],
   ['c*) echo a;;', 'is the same machine as a.example.org'],
 ])(
   'a deploy changes no host and says why in one line if the last host fails its check (simulated by "%s")',
@@ -59,6 +69,68 @@ test.each([
     const { status, stderr, log } = deploy(cases);
     expect([status, ...stderr.trim().split('\n')]).toEqual([1, expect.stringContaining(`c.example.org: ${why}`)]);
     expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
+  },
+);
+
+test('a port that is in use on the last host stops the deploy before any host gets a file', () => {
+  const { status, stderr, log } = deploy(`c*probe*ports*) echo '{"problem":"port 80 is in use"}';;`);
+  expect([status, stderr]).toEqual([1, 'synod: c.example.org: port 80 is in use\n']);
+  expect(log.filter((line) => /gets|rm |start/.test(line))).toEqual([]);
+  const ports = log.find((line) => /^c .*probe/.test(line))?.match(/(?<="port":)\d+/g);
+  expect(ports).toEqual(['7406', '7407', '7410', '7411', '6667', '6680', '80', '443']);
+});
+
+test('a deploy exits with 75 and names the host if one does not serve over HTTPS in the end', () => {
+  const { status, stderr } = deploy(`b*probe*url*) echo '{"problem":"no certificate"}';;`, 'mine', '--timeout', '1');
+  expect([status, stderr]).toEqual([75, 'synod: b.example.org: does not serve after 1 s: no certificate\n']);
+});
+
+test('no further host restarts if a server that worked does not come back', () => {
+  const afterRestart = `grep -q restart ${at('log')} && echo '{"problem":"not ready: server 1"}' || echo {}`;
+  const { status, log } = deploy(`a*probe*{}*) ${afterRestart};;`, 'mine', '--timeout', '1');
+  expect([status, restarted(log)]).toEqual([75, ['a']]);
+});
+
+test('a host whose server does not work restarts first, and does not hold up the others', () => {
+  const { status, log } = deploy(`c*probe*{}*) echo '{"problem":"not ready: server 3"}';;`);
+  expect([status, restarted(log)]).toEqual([0, ['c', 'a', 'b']]);
+});
+
+test('a user that init or deploy was given logs in with sudo, also in later deploys', async () => {
+  const hosts = 'ubuntu@a.example.org,b.example.org,c.example.org';
+  await synod(['init', '--hosts', hosts, '--admin', 'A'.repeat(43), '--out', at('users')]);
+  deploy('*) exit 255;;', 'users', 'debian@b.example.org');
+  const { log } = deploy('c*) exit 255;;', 'users');
+  expect(log.map((line) => line.split(' ', 4).join(' '))).toEqual([
+    'a ubuntu sudo -n',
+    'b debian sudo -n',
+    'c root set -e;',
+  ]);
+});
+
+test("all hosts get the root of the first host's local CA, outside of the service's folder", async () => {
+  await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('local')]);
+  const { status, log } = deploy('*cat*local/root*) echo root of $host;;', 'local');
+  expect([status, readFileSync(at('local/tls/root.crt'), 'utf8')]).toEqual([0, 'root of a\n']);
+  const sent = log.flatMap((line, index) => (line.endsWith('gets root.crt') ? log[index - 1] : []));
+  expect(sent).toEqual(['b', 'c'].map((host) => expect.stringMatching(`^${host} .*/synod-incoming/tls$`)));
+});
+
+testWith(
+  ['openssl'],
+  "one's own certificate is refused before any login unless it has its key and all names",
+  async () => {
+    await synod(['init', ...flags, '--certificates', 'own', '--admin', 'A'.repeat(43), '--out', at('own')]);
+    const withCertificate = (names: string, key: string) => {
+      const request = `req -x509 -newkey ed25519 -nodes -subj /CN=chat -addext subjectAltName=${names}`.split(' ');
+      spawnSync('openssl', [...request, '-out', at('own/tls/cert.pem'), '-keyout', at(`own/tls/${key}`)]);
+      return deploy('*) exit 255;;', 'own').stderr;
+    };
+    expect(withCertificate('DNS:chat.example.org,DNS:a.example.org', 'key.pem')).toContain(
+      'not valid for b.example.org, c.example.org;',
+    );
+    expect(withCertificate('DNS:*.example.org', 'other.pem')).toContain('key.pem: put the key of');
+    expect(withCertificate('DNS:*.example.org', 'key.pem')).toContain('cannot log in');
   },
 );
 

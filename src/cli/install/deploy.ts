@@ -47,6 +47,8 @@ const PACKAGE = '/usr/local/lib/node_modules/synod';
 /** Where a new package waits until all hosts have passed their checks. */
 const NEXT_PACKAGE = `${PACKAGE}.next`;
 const CADDY_CA = '/var/lib/caddy/.local/share/caddy/pki/authorities/local';
+/** As `engines` in package.json. */
+export const NODE_VERSIONS = /^v(20\.(19|[2-9][0-9])|22\.(1[2-9]|[2-9][0-9])|2[3-9]|[3-9][0-9])\./;
 /** The exit status with which a host reports its first failed requirement; later ones count up from it. */
 const UNMET = 100;
 /** Prints something different on each machine, and in each container. */
@@ -102,29 +104,26 @@ export async function checkHosts(config: ClusterConfig, hosts: readonly string[]
     const needs = requirementsOf(config, shell.host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
     const { status, output, errors } = shell.attempt([...tests, IDENTIFY].join('\n'));
-    const noLogin = `cannot become root as ${shell.user} (${errors.split('\n').at(-1)}); check its DNS record and your ssh key, or name it as USER@${shell.host} for sudo without a password. If it is dead, name the others`;
+    const noLogin = `cannot log in as ${shell.user}${shell.user === 'root' ? '' : ' with sudo'} (${errors.split('\n').at(-1)}); check its DNS record and your ssh key, or name it as USER@${shell.host}. If it is dead, name the others`;
     if (status !== 0) throw shell.failure(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output))
       throw shell.failure(`is the same machine as ${machines.get(output)}; correct its DNS record`);
     machines.set(output, shell.host);
   }
-  for (const shell of shells) tryPackage(shell, files, flags);
   const others = hostsIn(config).filter((host) => !hosts.includes(host));
   await checkPorts(config, [...shells, ...shellsOf(config, others).filter(isRunning)]);
+  for (const shell of shells) stagePackage(shell, files, flags);
 }
 
-/** Sends the package if the host needs it, and runs it there. Only that shows whether it suits the host's Node, CPU and libc. */
-function tryPackage(shell: Shell, files: readonly string[], { upgrade }: DeployFlags): void {
-  print(`${shell.host}: checking`);
-  const isNeeded = shell.attempt(`rm -rf ${NEXT_PACKAGE}; [ -e ${SYNOD} ]`).status !== 0 || upgrade;
-  if (isNeeded) {
-    shell.run(`umask 022; mkdir -p ${NEXT_PACKAGE}`);
-    shell.send(ROOT, files, NEXT_PACKAGE);
-  }
-  const inPackage = (words: string) => shell.attempt(`cd ${isNeeded ? NEXT_PACKAGE : PACKAGE}; ${NODE} ${words}`);
-  const { status, errors } = inPackage('src/bin.js --version');
-  if (status !== 0) throw shell.failure(errors.split('\n').at(-1)?.replace('synod: ', '') ?? '');
-  if (inPackage('-r zeromq -r fs-native-extensions -e 0').status !== 0)
+/** Sends the package if the host needs it. Only loading its native libraries shows whether they suit the host. */
+function stagePackage(shell: Shell, files: readonly string[], { upgrade }: DeployFlags): void {
+  const isInstalled = shell.attempt(`rm -rf ${NEXT_PACKAGE}; [ -e ${SYNOD} ]`).status === 0;
+  if (isInstalled && !upgrade) return;
+  print(`${shell.host}: copying the package`);
+  shell.run(`umask 022; mkdir -p ${NEXT_PACKAGE}`);
+  shell.send(ROOT, files, NEXT_PACKAGE);
+  const load = `cd ${NEXT_PACKAGE}; ${NODE} -r zeromq -r fs-native-extensions -e 0`;
+  if (shell.attempt(`${load} || { rm -r ${NEXT_PACKAGE}; exit 1; }`).status !== 0)
     throw shell.failure('cannot load the native libraries; use a host with x64 or arm64, and glibc 2.25 or later');
 }
 
@@ -151,11 +150,14 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
   const all: readonly (Requirement | false)[] = [
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
-    [`${NODE} --version`, 'has no Node; install Node 24 in /usr or /usr/local'],
+    [
+      `${NODE} --version | grep -E '${NODE_VERSIONS.source}'`,
+      'has no Node, or an old one; install Node 24 in /usr or /usr/local',
+    ],
     ['command -v ss', 'has no ss; install iproute2'],
     hasCaddyfile && [
-      'command -v caddy || command -v apt-get || [ -L /etc/systemd/system/caddy.service ]',
-      'has no Caddy; install it',
+      'command -v caddy || [ -L /etc/systemd/system/caddy.service ] || { apt-get update; apt-get install -s caddy cron; }',
+      'has no Caddy, and apt cannot get it; install it',
     ],
     localRootOf(config) !== undefined && [
       `[ ! -e ${CADDY_CA}/root.crt ] || echo ${shellWord(localRootOf(config)?.trim() ?? '')} | cmp - ${CADDY_CA}/root.crt`,

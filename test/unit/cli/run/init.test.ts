@@ -160,6 +160,35 @@ describe('in synod init with --url,', () => {
     ]);
   });
 
+  test('init names every port that the host listens on', async () => {
+    const told = await init({ url: URL, basePort: 7400, out: next() });
+    expect(told).toContain(
+      'Open the ports 80 and 443, and 7400 for terminals.\nThe ports 6667, 6680, 7401, 7402 and 7403 must',
+    );
+  });
+
+  test.each([
+    [undefined, '\ttls internal\n', 'tls/root.crt. Import that'],
+    ['own', '\ttls /etc/caddy/synod/cert.pem /etc/caddy/synod/key.pem\n', 'tls/cert.pem, and its key'],
+    ['https://ca.internal/acme', '\t\tdir https://ca.internal/acme\n', 'The hosts must trust that server'],
+  ])(
+    'a private name with --certificates %s is served from that source, on one host and on three',
+    async (certificates, line, advice) => {
+      const [one, three] = [next(), next()];
+      const flags = {
+        url: 'https://chat.corp.internal',
+        nick: 'ann',
+        basePort: 7400,
+        ...(certificates && { certificates }),
+      };
+      expect(await init({ ...flags, out: one })).toContain(advice);
+      expect(await init({ ...flags, hosts: 'a.lan,b.lan,c.lan', out: three })).toContain(advice);
+      expect(textOf(one, 'Caddyfile')).toContain(line);
+      expect(textOf(three, 'b.lan/Caddyfile')).toContain(line);
+      expect(textOf(three, 'b.lan/Caddyfile')).toContain('\nhttps://chat.corp.internal, https://b.lan {');
+    },
+  );
+
   test('a URL with a path gives invitation links and a Caddyfile with that path', async () => {
     const out = next();
     await init({ url: `${URL}/team`, basePort: 7400, out });
@@ -186,6 +215,8 @@ describe('in synod init with --url,', () => {
     { url: `${URL}:6680` },
     { url: 'http://localhost:7400' },
     { url: URL, nick: 'a b' },
+    { url: URL, certificates: 'https://ca }' },
+    { url: 'http://localhost:6680', certificates: 'local' },
     { url: URL, basePort: 65_532 },
   ])('the flags %j are a usage error', async (flags) =>
     expect((await failure(init({ basePort: 7400, out: next(), ...flags }))).status).toBe(2),
@@ -258,6 +289,7 @@ describe('in synod init for several hosts,', () => {
         expect(told).toContain(`  chat.example.org.  A  <the address of ${host}>\n`);
       }
       expect(caddyfileIn(out, 'b.example.org')).toContain('acme-challenge/* a.example.org:80 c.example.org:80 {');
+      expect(told).toContain('\n  b.example.org: 80, 7404, 7405, 7408 and 7409\n');
       expect(told).not.toContain('no public DNS name');
     });
 
