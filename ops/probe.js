@@ -2,13 +2,15 @@
 // of JSON, with `problem` if there is one.
 //
 //   {host, ports}  listens on the free ports, and answers with the `targets` for other hosts. Then reads all hosts' targets,
-//                  connects to them, and answers again. It listens until its input ends.
+//                  connects to them, and answers again. It listens until its input ends. With `chat`, it checks that name too.
 //   {url, ca}      says whether Synod serves here, and with `url` also Caddy.
 'use strict';
 const { spawnSync } = require('node:child_process');
+const dns = require('node:dns/promises');
 const fs = require('node:fs');
 const https = require('node:https');
 const net = require('node:net');
+const os = require('node:os');
 const readline = require('node:readline');
 
 const TIMEOUT_MS = 10_000;
@@ -21,9 +23,22 @@ async function probePorts() {
   await Promise.all(task.ports.map(listen)).then((targets) => answer({ targets: targets.flat() }), fail);
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const targets = JSON.parse(line).filter(({ host }) => host !== task.host);
+    if (task.chat) await checkChatName([task.host, ...targets.map(({ host }) => host)]);
     await Promise.all(targets.map(connect)).then(() => answer({}), fail);
   }
   process.exit(0);
+}
+
+/** Only warns, because the name may rightly lead to a load balancer, or to a router that does NAT. */
+async function checkChatName(hosts) {
+  const lookUp = (name) => dns.lookup(name, { all: true }).catch(() => []);
+  const [ofChat, ...ofHosts] = await Promise.all([task.chat, ...new Set(hosts)].map(lookUp));
+  const ours = [...ofHosts, ...Object.values(os.networkInterfaces())].flat().map(({ address }) => address);
+  const others = ofChat.map(({ address }) => address).filter((address) => !ours.includes(address));
+  if (others.length > 0)
+    console.error(
+      `synod: ${task.chat} leads to ${others.join(', ')}; correct its DNS record, unless that forwards to the hosts`,
+    );
 }
 
 /** Replies only to other probes. A running server may connect too, and must not get a wrong greeting. */

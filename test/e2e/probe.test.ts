@@ -28,8 +28,8 @@ afterAll(() => {
 });
 
 /** Starts the probe of the host `name`, which listens at `address`. */
-async function probe(name: string, address = name) {
-  const task = { host: name, ports: [{ unit: 'caddy', host: address, port, outside: port }] };
+async function probe(name: string, address = name, chat?: string) {
+  const task = { host: name, chat, ports: [{ unit: 'caddy', host: address, port, outside: port }] };
   const child = spawn(process.execPath, ['-e', SCRIPT, JSON.stringify(task)]);
   children.push(child);
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
@@ -38,7 +38,7 @@ async function probe(name: string, address = name) {
     child.stdin.write(`${JSON.stringify([{ host, port, isProbe: true }])}\n`);
     return read();
   };
-  return { first: await read(), reach };
+  return { first: await read(), reach, child };
 }
 
 test('a port that another program has is reported', async () => {
@@ -51,6 +51,17 @@ test('a host reaches another one, but not a closed port, nor a name that leads t
   expect(await a.reach('127.0.0.3')).toEqual({});
   expect((await a.reach('127.0.0.4')).problem).toMatch(`127.0.0.4 on port ${port} (another host answers)`);
   expect((await a.reach('127.0.0.5')).problem).toMatch('(ECONNREFUSED)');
+});
+
+test.each([
+  ['192.0.2.1', expect.stringContaining('leads to 192.0.2.1; correct its DNS record')],
+  ['127.0.0.7', ''],
+])("a warning appears only if the chat's name leads to no host (here to %s)", async (chat, warning) => {
+  const { reach, child } = await probe('127.0.0.7', '127.0.0.7', chat);
+  expect(await reach('127.0.0.7')).toEqual({});
+  child.stdin.end();
+  const [said] = await Promise.all([text(child.stderr), once(child, 'exit')]);
+  expect(said).toEqual(warning);
 });
 
 test('a probe sends nothing to a server that connects to it', async () => {

@@ -22,7 +22,10 @@ const POLL_MS = 1000;
 
 /** Checks that no other program has a host's ports, and that the hosts reach each other. @throws ExitError */
 export async function checkPorts(config: ClusterConfig, shells: readonly Shell[]): Promise<void> {
-  const probes = shells.map((shell) => startProbe(shell, { host: bare(shell.host), ports: portsOn(config, shell) }));
+  const chat = config.url && bare(hostOf(config.url));
+  const probes = shells.map((shell, at) =>
+    startProbe(shell, { host: bare(shell.host), ports: portsOn(config, shell), chat: at === 0 && chat }),
+  );
   try {
     const targets = (await Promise.all(probes.map((probe) => probe.targets()))).flat();
     for (const { input } of probes) input.write(`${JSON.stringify(targets)}\n`);
