@@ -1,4 +1,4 @@
-# docker build --tag synod .      ops/compose.yaml runs it.
+# docker build --tag synod .      docs/how-to/containers.md says how to run it.
 ARG BASE=node:24-bookworm-slim
 
 FROM ${BASE} AS build
@@ -19,9 +19,11 @@ COPY package.json LICENSE ./
 COPY src/bin.js src/
 COPY ops ops
 RUN ln -s /opt/synod/src/bin.js /usr/local/bin/synod
-# Mount the folder that synod init made for this host here.
+# The volume goes here. A new named volume takes this folder's owner. There is no VOLUME, as an unnamed one is easily lost.
+RUN install -d -o 1000 -g 1000 /var/lib/synod
 WORKDIR /var/lib/synod
 ENV SYNOD_CONFIG=/var/lib/synod MALLOC_ARENA_MAX=2
 USER 1000:1000
+EXPOSE 6680
 ENTRYPOINT ["synod"]
-CMD ["--help"]
+CMD ["container"]

@@ -1,17 +1,19 @@
-# One host of a cluster. This file belongs into the folder that synod init made for the host, and beside it a file .env:
+# A chat on one host, behind Caddy, which gets the certificate. See docs/how-to/containers.md.
 #
-#   OWNER=1000:1000           the user and group that own the folder
-#   COMPOSE_PROFILES=caddy    only on the host with the Caddyfile
+#   echo SYNOD_URL=https://chat.example.org > .env && docker compose up --detach
+
+# The volumes are named after the project. By default that is this file's folder, and a move would begin a new chat.
+name: synod
 
 x-common: &common
-  # The addresses in cluster.json are those of the hosts, and Caddy sees those of its clients.
-  network_mode: host
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   ulimits: { core: 0, nofile: 65536 }
   logging: { driver: json-file, options: { max-size: 20m } }
+  environment:
+    SYNOD_URL: ${SYNOD_URL:?put SYNOD_URL=https://chat.example.org into .env}
 
 services:
   synod:
@@ -19,22 +21,28 @@ services:
     image: ${IMAGE:-synod}
     # You build the image. One of this name in a public registry is somebody else's.
     pull_policy: never
-    user: ${OWNER:?put OWNER=user:group into .env, as numbers}
     init: true
-    command: run --metrics 9741
     stop_grace_period: 15s
-    volumes: [".:/var/lib/synod"]
+    volumes: ["data:/var/lib/synod"]
     healthcheck:
       # Without spaces, because Podman 4 splits an argument at them.
-      test: [CMD, node, -e, "http.get('http://127.0.0.1:9741/healthz',r=>process.exit(+(r.statusCode!==200)))"]
+      test: [CMD, node, -e, "http.get('http://127.0.0.1:6680/readyz',r=>process.exit(+(r.statusCode!==200)))"]
 
   caddy:
     <<: *common
-    profiles: [caddy]
     image: docker.io/library/caddy:2
     cap_add: [NET_BIND_SERVICE]
-    volumes: ["./Caddyfile:/etc/caddy/Caddyfile:ro", "caddy-data:/data", "caddy-config:/config"]
+    ports: ["80:80", "443:443"]
+    # lb_try_duration holds requests while the gateway restarts. A 502 would end an EventSource for good.
+    command:
+      - sh
+      - -c
+      - |
+        printf '%s\n' "$${SYNOD_URL%/}" 'reverse_proxy synod:6680 {' 'lb_try_duration 30s' '}' > /config/Caddyfile
+        exec caddy run --config /config/Caddyfile
+    volumes: ["caddy-data:/data", "caddy-config:/config"]
 
 volumes:
+  data:
   caddy-data:
   caddy-config:

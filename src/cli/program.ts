@@ -58,7 +58,7 @@ const KEY =
 /** The highest message index or round that options accept; arithmetic on it stays within safe integers. */
 const MAX_INDEX = 2 ** 52;
 /** The long-running commands, which get the options for metrics and log format. */
-const SERVICES = ['run', 'server', 'balancer', 'gateway'];
+const SERVICES = ['run', 'container', 'server', 'balancer', 'gateway'];
 
 /** A callback that receives the exit status of the command that ran. */
 type OnEnd = (status: number) => void;
@@ -249,6 +249,24 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       if (inOneProcess) onEnd(await (await import('./run/one-process')).runInOneProcess(flags, inOneProcess));
       else onEnd(await (await import('./run/run')).run(flags));
     });
+  clusterCommand(program, 'container', 'like run; an unused volume first gets a new chat at SYNOD_URL').action(
+    async (flags) => onEnd(await (await import('./container/container')).container(flags)),
+  );
+  const load = () => import('./container/kubernetes');
+  const pods = program.command('kubernetes').description('set up three pods');
+  pods
+    .command('init')
+    .description('create the configuration and keys for the Secret')
+    .requiredOption('--url <address>', 'where browsers will reach it: https://chat.example.org')
+    .requiredOption('--out <folder>', 'the folder for cluster.json and the keys')
+    .action(async (flags) => printLine(await (await load()).initPods(flags)));
+  clusterCommand(pods, 'prepare', "the init container: copy the Secret, and wait until the pod's server may start")
+    .requiredOption('--secret <folder>', 'where the Secret is mounted')
+    .requiredOption('--host <name>', 'the name of this pod in the configuration')
+    .action(async (flags) => (await load()).preparePod(flags));
+  clusterCommand(pods, 'found', 'once, in each waiting pod: let it found a new chat').action(async (flags) =>
+    printLine(await (await load()).foundPod(flags)),
+  );
 }
 
 /** Adds the commands that `synod run` starts as child processes. They can also be started one by one, as the Procfile does. */

@@ -77,7 +77,7 @@ export async function writeHostFiles(config: ClusterConfig, host: string, folder
   if (caddyfile) await writeFile(at('Caddyfile'), caddyfile);
   await copyFile(path.join(ROOT, 'ops/synod.service'), at('synod.service'));
   if (existsSync(at('compose.yaml'))) return;
-  await copyFile(path.join(ROOT, 'ops/compose.yaml'), at('compose.yaml'));
+  await copyFile(path.join(ROOT, 'ops/compose-host.yaml'), at('compose.yaml'));
   const profiles = caddyfile ? 'COMPOSE_PROFILES=caddy\n' : '';
   await writeFile(at('.env'), `OWNER=${process.getuid?.()}:${process.getgid?.()}\n${profiles}`);
 }

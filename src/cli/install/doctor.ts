@@ -56,12 +56,11 @@ export async function doctor(flags: ReportFlags): Promise<number> {
 }
 
 /** For each address of the chat's name, the host that has it. */
-async function chatHostsOf(config: ClusterConfig): Promise<readonly string[]> {
+export async function chatHostsOf(config: ClusterConfig): Promise<readonly string[]> {
   if (!config.url) return [];
-  const names = [
-    ...config.balancers.map(({ clients }) => ({ host: hostOf(clients), url: clients })),
-    ...gatewaysOf(config),
-  ];
+  // A URL that several gateways share is a load balancer's.
+  const own = gatewaysOf(config).filter(({ url }, _, all) => all.filter((one) => one.url === url).length === 1);
+  const names = [...config.balancers.map(({ clients }) => ({ host: hostOf(clients), url: clients })), ...own];
   const [ofChat = [], ...ofHosts] = await Promise.all(
     [config.url, ...names.map(({ url }) => url)].map((url) => addressesOf(hostOf(url))),
   );

@@ -69,7 +69,7 @@ const THIS_HOST = '127.0.0.1';
 /** Each balancer and each server has two addresses. */
 const PORTS_EACH = 2;
 /** With the default base port, the gateway gets its standard IRC and web ports. */
-const DEFAULTS = { basePort: 7400, port: 6667, webPort: 6680 };
+export const DEFAULTS = { basePort: 7400, port: 6667, webPort: 6680 };
 /** Matches URLs without characters that are special in a Caddyfile or in a folder name. */
 const PLAIN_URL = /^https?:\/\/[a-z\d][a-z\d.-]*(?::\d+)?(?:\/[\w.~-]+)*\/?$/;
 /** System account names, which are not used as the default nick of the first admin. */
@@ -182,7 +182,7 @@ function lastPortOf({ basePort }: InitFlags, processes: number): number {
 }
 
 /** Builds the content of cluster.json. Ports are unique even across hosts, because two names may refer to the same host. */
-function configurationOf(
+export function configurationOf(
   { basePort, storage, cluster, open, url, hosts: named }: InitFlags,
   hosts: readonly string[],
   count: number,
@@ -250,7 +250,7 @@ function firstNickOf(wanted: string | undefined): string {
 }
 
 /** Throws if a file exists or a folder is not empty, so that a new cluster neither overwrites nor inherits an older one's data. */
-async function refuseExisting(out: string, files: readonly string[], folders: readonly string[]): Promise<void> {
+export async function refuseExisting(out: string, files: readonly string[], folders: readonly string[]): Promise<void> {
   for (const file of files.map((name) => path.join(out, name))) if (existsSync(file)) throw alreadyExists(file);
   for (const name of folders) {
     const folder = path.join(out, name);

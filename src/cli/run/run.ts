@@ -4,10 +4,12 @@
  * As long as the chat has no admin, startup ends by printing an invitation link for the first one.
  */
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { closeToOwnGroup } from '../../config/keys/text-file';
 import type { ClusterConfig } from '../../config/schema';
+import { attempt } from '../../lib/attempt';
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { logOf } from '../../lib/log';
@@ -44,9 +46,17 @@ const log = logOf('synod');
 
 /** @returns the exit status @throws ConfigError, StorageError */
 export async function run(flags: HostFlags): Promise<number> {
+  closeSecrets(configOf(flags), flags);
   await refuseOldData(configOf(flags));
   await refuseWrongHost(configOf(flags));
   return watchOver(new Host(flags));
+}
+
+/** Kubernetes opens all files of a volume to the pod's `fsGroup` at each mount. This undoes that for the keys (ADR 75). */
+function closeSecrets({ keys }: ClusterConfig, { metricsTokenFile }: HostFlags): void {
+  const inFolder = attempt(() => readdirSync(keys).map((name) => path.join(keys, name))) ?? [];
+  const closed = [keys, ...inFolder, metricsTokenFile].filter((file) => file && closeToOwnGroup(file));
+  if (closed.length > 0) log.warn(`the group could read and write ${closed.join(', ')}; now it cannot`);
 }
 
 /** The command line of a process. An option `webPort` becomes `--web-port`. */

@@ -1,7 +1,7 @@
 /** Reads and writes the text files that contain keys, and checks who may read or change them. */
 
 import { randomBytes } from 'node:crypto';
-import { existsSync, linkSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, linkSync, lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type * as z from 'zod';
@@ -16,6 +16,7 @@ import { ConfigError } from '../problems';
 export const OWNER_ONLY = 0o600;
 /** In a folder with this mode bit, only the owner of a file can delete or rename it. */
 const STICKY = 0o1000;
+const GROUP_WRITES = 0o020;
 
 /** Reads a text file. @param remedy the advice to give if it is missing @throws ConfigError instead of the system's error */
 export function textOf(file: string, remedy: string): string {
@@ -57,6 +58,16 @@ export function requireOwnerOnly(file: string): void {
  */
 export function forbiddenFor(owner: number | undefined, reader: number | undefined): { bits: number; fix: string } {
   return owner === 0 && reader !== 0 ? { bits: 0o037, fix: '640' } : { bits: 0o077, fix: '600' };
+}
+
+/** Closes a file of this user that one of the user's own groups may write to. @returns whether its mode was changed */
+export function closeToOwnGroup(file: string): boolean {
+  const stats = attempt(() => lstatSync(file));
+  if (!stats || stats.isSymbolicLink() || stats.uid !== process.getuid?.()) return false;
+  if ((stats.mode & GROUP_WRITES) === 0 || !process.getgroups?.().includes(stats.gid)) return false;
+  // On a read-only volume this fails, and the checks then name the file.
+  attempt(() => chmodSync(file, stats.mode & ~0o070));
+  return lstatSync(file).mode !== stats.mode;
 }
 
 /** @throws ConfigError if anybody but its owner may change or replace a file */

@@ -10,7 +10,8 @@ export const KEEP_ALIVE_MS = 620_000;
 const UNKNOWN_CLIENT = '127.0.0.1';
 /** At most this many X-Forwarded-For entries are read, from the end. */
 const MAX_HOPS = 16;
-const isPrivate = inNetworks(['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '::1', 'fc00::/7']);
+export const PRIVATE_NETWORKS = ['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '::1', 'fc00::/7'];
+const isPrivate = inNetworks(PRIVATE_NETWORKS);
 
 export class ClientAddresses {
   private readonly isProxy: (address: string) => boolean;

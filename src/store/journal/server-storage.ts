@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { tryLock } from 'fs-native-extensions';
 import { invariant } from '../../lib/assert';
 import { attempt } from '../../lib/attempt';
-import { BY_UMASK, makeFolder } from '../../lib/directories';
+import { BY_UMASK, makeFolder, syncDirectory } from '../../lib/directories';
 import { thisMachine } from '../../lib/machine';
 import type { Round } from '../../paxos/ballot';
 import type { DurableWrite, StoredState } from '../../paxos/effects';
@@ -102,7 +102,9 @@ export async function permitFounding(folder: string): Promise<void> {
   try {
     makeFolder(folder, BY_UMASK);
     // Several processes may do this at once, so the file is not created exclusively, as `writeNote` would.
-    fs.writeFileSync(path.join(folder, PERMIT), 'This server may begin a new chat. It then deletes this file.\n');
+    const text = 'This server may begin a new chat. It then deletes this file.\n';
+    fs.writeFileSync(path.join(folder, PERMIT), text, { flush: true });
+    await syncDirectory(folder);
   } catch (cause) {
     throw systemFailure(folder, 'cannot be written', cause);
   }

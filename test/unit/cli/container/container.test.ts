@@ -1,0 +1,129 @@
+/** Which volumes `synod container` founds a chat on, and how the other commands treat what containers and pods have. */
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { identityOf } from '../../../../src/cli/common/folders';
+import { prepareVolume } from '../../../../src/cli/container/container';
+import { containerConfiguration } from '../../../../src/cli/container/new-chat';
+import { chatHostsOf } from '../../../../src/cli/install/doctor';
+import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../../../src/config/keys/gateway-secret';
+import { readPublicKeys } from '../../../../src/config/keys/public-keys';
+import { closeToOwnGroup, requireOwnerOnly } from '../../../../src/config/keys/text-file';
+import { checkConfig, loadConfig } from '../../../../src/config/load';
+import { openStorage } from '../../../../src/store/journal/server-storage';
+import { ELSEWHERE } from '../../../../src/tools/monitor/diagnosis';
+
+jest.mock('../../../../src/cli/common/context', () => ({
+  ...jest.requireActual('../../../../src/cli/common/context'),
+  tell: () => {},
+}));
+
+const CHAT = 'https://chat.example.org';
+const PERMIT = 'server-1/founding-permit';
+const root = fs.mkdtempSync(path.join(os.tmpdir(), 'synod-volume-'));
+let volume = '';
+const at = (name: string) => path.join(volume, name);
+const remove = (...names: string[]) => names.map((name) => fs.rmSync(at(name), { recursive: true }));
+
+beforeEach(() => {
+  volume = fs.mkdtempSync(path.join(root, 'volume-'));
+});
+afterAll(() => fs.rmSync(root, { recursive: true }));
+
+function expectNewChat(): void {
+  const config = loadConfig(at('cluster.json'));
+  expect(config.url).toBe(CHAT);
+  expect(config.access.gatewayKey).toBe(gatewayKeyOf(readGatewaySecret(gatewaySecretFile(config))));
+  expect([...readPublicKeys(config).keys()].sort()).toEqual(['balancer', 'client', 'server-1']);
+  expect(fs.existsSync(at(PERMIT))).toBe(true);
+  expect(fs.existsSync(at('unfinished-cluster.json'))).toBe(false);
+}
+
+/** Leaves the volume as a server does that has begun its log. */
+async function use(): Promise<void> {
+  await prepareVolume(volume, CHAT);
+  await (await openStorage(at('server-1'), identityOf(loadConfig(at('cluster.json')), { id: 1 }))).close();
+  remove(PERMIT);
+}
+
+test('a newly formatted volume gets a configuration, keys and a permit', async () => {
+  fs.mkdirSync(at('lost+found'));
+  await prepareVolume(volume, CHAT);
+  expectNewChat();
+});
+
+test.each([
+  ['the configuration', ['keys', 'server-1']],
+  ['the permit', ['keys']],
+  ['the transport keys', ['keys/gateway.secret']],
+  ['all keys', []],
+])('a first start that was killed after it had written %s is completed by the next', async (_, missing) => {
+  await prepareVolume(volume, CHAT);
+  fs.renameSync(at('cluster.json'), at('unfinished-cluster.json'));
+  remove(...missing);
+  await prepareVolume(volume, CHAT);
+  expectNewChat();
+});
+
+test('a first start that was killed within its first write is repeated', async () => {
+  fs.writeFileSync(at('unfinished-cluster.json.0a1b2c3d'), '{');
+  await prepareVolume(volume, CHAT);
+  expectNewChat();
+});
+
+test.each([[[]], [['server-1']], [['server-1', 'keys']]])(
+  'a used volume that has lost %j gets no permit',
+  async (lost) => {
+    await use();
+    remove(...lost);
+    await prepareVolume(volume, `${CHAT}/`);
+    await prepareVolume(volume, undefined);
+    expect(fs.existsSync(at(PERMIT))).toBe(false);
+  },
+);
+
+test.each([[[]], [['keys']], [['server-1']]])(
+  'a used volume that has lost its configuration and %j is refused, and not changed',
+  async (lost) => {
+    await use();
+    remove('cluster.json', ...lost);
+    const before = fs.readdirSync(volume, { recursive: true });
+    await expect(prepareVolume(volume, CHAT)).rejects.toThrow('but no cluster.json; put that file back');
+    expect(fs.readdirSync(volume, { recursive: true })).toEqual(before);
+  },
+);
+
+test('a URL other than that of the chat on the volume is refused', async () => {
+  await use();
+  await expect(prepareVolume(volume, 'https://new.example.org')).rejects.toThrow(`is ${CHAT}; correct the variable`);
+});
+
+test.each([undefined, 'chat.example.org', 'http://chat.example.org'])(
+  'SYNOD_URL=%s leaves the volume empty',
+  async (url) => {
+    await expect(prepareVolume(volume, url)).rejects.toThrow(/^SYNOD_URL: .*like https:/);
+    expect(fs.readdirSync(volume)).toEqual([]);
+  },
+);
+
+test("a key that fsGroup has opened is closed, but not if others may read it or the group is not this user's", () => {
+  const key = at('key');
+  const close = (mode: number) => {
+    fs.writeFileSync(key, '');
+    fs.chmodSync(key, mode);
+    closeToOwnGroup(key);
+    requireOwnerOnly(key);
+  };
+  close(0o660);
+  expect(() => close(0o664)).toThrow('other users may read');
+  const groups = jest.spyOn(process as Required<typeof process>, 'getgroups').mockReturnValue([]);
+  expect(() => close(0o660)).toThrow('other users may read');
+  groups.mockRestore();
+});
+
+test('synod doctor does not take the URL that all pods share for the address of the first', async () => {
+  const url = 'https://192.0.2.9';
+  const content = containerConfiguration(url, ['192.0.2.1', '192.0.2.2', '192.0.2.3']);
+  const balancers = content.balancers?.map((balancer) => ({ ...balancer, url }));
+  expect(await chatHostsOf(checkConfig(at('cluster.json'), { ...content, balancers }))).toEqual([ELSEWHERE]);
+});
