@@ -23,7 +23,7 @@ services:
     init: true
     command: run --metrics 9741
     stop_grace_period: 15s
-    volumes: [".:/var/lib/synod"]
+    volumes: [".:/var/lib/synod", "/var/tmp"]
     healthcheck:
       # Without spaces, because Podman 4 splits an argument at them.
       test: [CMD, node, -e, "http.get('http://127.0.0.1:9741/healthz',r=>process.exit(+(r.statusCode!==200)))"]

@@ -12,7 +12,7 @@ x-common: &common
   security_opt: ["no-new-privileges:true"]
   ulimits: { core: 0, nofile: 65536 }
   logging: { driver: json-file, options: { max-size: 20m } }
-  environment:
+  environment: &url
     SYNOD_URL: ${SYNOD_URL:?put SYNOD_URL=https://chat.example.org into .env}
 
 services:
@@ -23,7 +23,16 @@ services:
     pull_policy: never
     init: true
     stop_grace_period: 15s
-    volumes: ["data:/var/lib/synod"]
+    # The second volume is for restoring and checking backups.
+    volumes: ["data:/var/lib/synod", "/var/tmp"]
+    environment:
+      <<: *url
+      # These are passed on if .env has them.
+      SYNOD_BACKUP:
+      AWS_ENDPOINT_URL:
+      AWS_REGION:
+      AWS_ACCESS_KEY_ID:
+      AWS_SECRET_ACCESS_KEY:
     healthcheck:
       # Without spaces, because Podman 4 splits an argument at them.
       test: [CMD, node, -e, "http.get('http://127.0.0.1:6680/readyz',r=>process.exit(+(r.statusCode!==200)))"]

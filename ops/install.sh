@@ -1,5 +1,6 @@
 #!/bin/sh
 # Installs the host folder that is the current directory. synod deploy runs this as root, and then starts the unit.
+# The argument is the folder of the continuous backup, if there is one.
 set -e
 umask 022
 mkdir -p /usr/local/bin
@@ -9,6 +10,14 @@ mkdir -pm 700 /var/lib/synod
 [ ! -O /var/lib/synod ] || chown -hR synod: /var/lib/synod
 tar -cf - -- * | runuser -u synod -- tar -xpf - -C /var/lib/synod
 install -m 644 synod.service /etc/systemd/system/
+backup_conf=/etc/systemd/system/synod.service.d/backup.conf
+rm -f $backup_conf
+if [ -n "${1-}" ]; then
+  [ -n "$(ls -A "$1" 2>/dev/null)" ] || install -d -m 700 -o synod -g synod "$1"
+  mkdir -p "${backup_conf%/*}"
+  # With the dash, the chat also starts while the folder is missing.
+  printf '[Service]\nReadWritePaths=-%s\n' "$1" >$backup_conf
+fi
 systemctl enable --quiet synod
 
 # With another proxy on this host, mask caddy.

@@ -96,6 +96,7 @@ spec:
             - { name: secret, mountPath: /etc/synod, readOnly: true }
             - { name: home, mountPath: /var/lib/synod }
             - { name: data, mountPath: /var/lib/synod/data }
+            - { name: scratch, mountPath: /var/tmp }
       containers:
         - name: synod
           image: registry.example.org/synod:TAG
@@ -136,12 +137,16 @@ spec:
           volumeMounts:
             - { name: home, mountPath: /var/lib/synod }
             - { name: data, mountPath: /var/lib/synod/data }
+            - { name: scratch, mountPath: /var/tmp }
       volumes:
         - name: secret
           # 288 is the mode 0440.
           secret: { secretName: synod, defaultMode: 288 }
         - name: home
           emptyDir: { medium: Memory }
+        # For restoring and checking backups.
+        - name: scratch
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -251,8 +251,8 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       'exit with 75 if a host does not serve after this time (default: 180)',
       wholeNumber(1, 86_400),
     )
-    .option('--restore <folder>', 'stop the hosts, move their data aside, and start them from this backup')
-    .option('--at <time>', `with --from: ${AT}`, moment)
+    .option('--restore <backup>', 'stop the hosts, move their data aside, and start them from this folder or recovery file')
+    .option('--at <time>', `with --restore: ${AT}`, moment)
     .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
     .action(async (hosts, flags) => (await import('./install/deploy')).deploy(hosts, flags));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
@@ -422,6 +422,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
   clusterCommand(program, 'verify', 'check and compare the data folders of stopped servers')
     .option('--repair', 'with a single server: save what can be saved, and report what is lost')
     .option('--from <backup>', 'with --repair: take what is damaged from this backup')
+    .option('--at <time>', `with --from: ${AT}`, moment)
     .option('--accept-loss', 'with --repair: give up damaged messages, although a backup may have them')
     .option('--json', 'print one JSON object')
     .action(async (flags) => onEnd(await (await import('./maintain/verify')).verify(flags)));

@@ -159,3 +159,15 @@ testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {
   const { status, stdout } = spawnSync('caddy', ['adapt', '--config', at('mine/a.example.org/Caddyfile')]);
   expect([status, String(stdout)]).toEqual([0, expect.stringContaining('{"dial":"c.example.org:80"}')]);
 });
+
+test('each host gets the recovery file of a bucket, and the unit may write to a backup folder unless it is hidden', async () => {
+  await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('backed')]);
+  const deployWith = (to: string) => {
+    const content = JSON.parse(readFileSync(at('backed/cluster.json'), 'utf8'));
+    writeFileSync(at('backed/cluster.json'), JSON.stringify({ ...content, backup: { to } }));
+    return deploy('', 'backed');
+  };
+  expect(deployWith('s3://chat').log.filter((line) => line.endsWith('gets keys/recovery.key'))).toHaveLength(3);
+  expect(deployWith('/mnt/chat').log.filter((line) => line.includes('install.sh /mnt/chat'))).toHaveLength(3);
+  expect(deployWith('/root/chat')).toMatchObject({ status: 2, log: [''] });
+});

@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { writeAtomically } from '../../config/keys/text-file';
-import { loadConfig } from '../../config/load';
+import { loadConfig, checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import { A_URL, isWebAppUrl } from '../../config/schema';
 import { syncDirectory } from '../../lib/directories';
 import { baseUrlOf } from '../../lib/format';
-import { tell } from '../common/context';
+import { tell, saveConfig } from '../common/context';
 import { FILE, HOME } from '../hosts/host-folders';
 import type { HostFlags } from '../run/host-parts';
 import { run } from '../run/run';
-import { addKeys, containerConfiguration, grantPermit } from './new-chat';
+import { addKeys, containerConfiguration, grantPermit, refuseSecondChat } from './new-chat';
 
 /** The name of the configuration until keys and permit exist. No server has run on a volume that has this file. */
 const UNFINISHED = `unfinished-${FILE}`;
@@ -20,18 +20,21 @@ const UNFINISHED = `unfinished-${FILE}`;
 /** @returns the exit status @throws ConfigError, ExitError, StorageError */
 export async function container(flags: HostFlags): Promise<number> {
   const folder = flags.config ?? (process.env.SYNOD_CONFIG || HOME);
-  await prepareVolume(folder, process.env.SYNOD_URL || undefined);
+  await prepareVolume(folder, process.env.SYNOD_URL || undefined, process.env.SYNOD_BACKUP || undefined);
   return run({ ...flags, config: folder });
 }
 
-/** Founds a chat at `url` if the volume is unused, and otherwise checks that its chat is there. @throws ConfigError */
-export async function prepareVolume(folder: string, url: string | undefined): Promise<void> {
+/**
+ * Founds a chat at `url` if the volume is unused, and otherwise checks that its chat is there.
+ * @param to where the chat is backed up @throws ConfigError, ExitError
+ */
+export async function prepareVolume(folder: string, url: string | undefined, to?: string): Promise<void> {
   if (url !== undefined && !isWebAppUrl(url))
     throw new ConfigError([`SYNOD_URL: found ${url}, allowed: ${A_URL.error}`]);
   const file = path.join(folder, FILE);
   const entries = await readdir(folder);
   if (!entries.includes(FILE)) {
-    if (!entries.includes(UNFINISHED)) await begin(folder, entries, url);
+    if (!entries.includes(UNFINISHED)) await begin(folder, entries, url, to);
     const config = loadConfig(path.join(folder, UNFINISHED));
     await grantPermit(config);
     await addKeys(config);
@@ -39,14 +42,15 @@ export async function prepareVolume(folder: string, url: string | undefined): Pr
     await syncDirectory(folder);
     tell(`${folder} was empty, and now has a new chat at ${config.url}`);
   }
-  const found = loadConfig(file).url;
+  const { url: found, backup } = loadConfig(file);
+  if (to !== undefined && to !== backup?.to) await saveConfig(file, { ...JSON.parse(readFileSync(file, 'utf8')), backup: { ...backup, to } });
   if (url === undefined || (found !== undefined && baseUrlOf(found) === baseUrlOf(url))) return;
   const advice = 'correct the variable, or follow docs/how-to/change-url.md';
   throw new ConfigError([`SYNOD_URL: found ${url}, but "url" in ${file} is ${found ?? 'not set'}; ${advice}`]);
 }
 
 /** Writes the unfinished configuration, if the folder is an unused volume. @throws ConfigError */
-async function begin(folder: string, entries: readonly string[], url: string | undefined): Promise<void> {
+async function begin(folder: string, entries: readonly string[], url: string | undefined, to?: string): Promise<void> {
   // A crash may have left the temporary file of the write below.
   const used = entries.find((entry) => entry !== 'lost+found' && !entry.startsWith(UNFINISHED));
   if (used !== undefined)
@@ -54,5 +58,7 @@ async function begin(folder: string, entries: readonly string[], url: string | u
   if (url === undefined) throw new ConfigError([`SYNOD_URL: not set; a new chat needs ${A_URL.error}`]);
   if (folder === HOME && !readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${HOME} `))
     throw new ConfigError([`${HOME}: would be deleted with the container; add --volume synod:${HOME}`]);
-  await writeAtomically(path.join(folder, UNFINISHED), containerConfiguration(url, ['127.0.0.1']), 0o644);
+  const content = { ...containerConfiguration(url, ['127.0.0.1']), ...(to !== undefined && { backup: { to } }) };
+  await refuseSecondChat(checkConfig(path.join(folder, FILE), content));
+  await writeAtomically(path.join(folder, UNFINISHED), content, 0o644);
 }

@@ -19,7 +19,7 @@ import { withServer } from '../common/server-requests';
 import { FILE, HOME, hostsIn, KEYS, nameHost } from '../hosts/host-folders';
 import { refuseWrongHost } from '../hosts/host-names';
 import { refuseExisting } from '../install/init';
-import { addKeys, containerConfiguration, grantPermit } from './new-chat';
+import { addKeys, containerConfiguration, grantPermit, refuseSecondChat } from './new-chat';
 
 /** The names that the headless Service gives to the pods, in any namespace. */
 const HOSTS = ['synod-0.synod', 'synod-1.synod', 'synod-2.synod'];
@@ -94,6 +94,8 @@ async function anyPeerHasLog(config: ClusterConfig): Promise<boolean> {
 
 /** @returns what to tell the user @throws ConfigError, ExitError, StorageError */
 export async function foundPod(flags: ConfigFlags): Promise<string> {
-  await grantPermit(configOf(flags));
+  const config = configOf(flags);
+  await refuseSecondChat(config);
+  await grantPermit(config);
   return 'this pod may found a new chat, which begins when all pods may';
 }

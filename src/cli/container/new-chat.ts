@@ -1,5 +1,9 @@
 /** What a new chat in containers begins with: its configuration, its keys, and the permit to found it (ADR 75). */
-import { readFileSync } from 'node:fs';
+import { bucketOf } from '../common/backup-source';
+import { FolderDestination } from '../../tools/backup/destination';
+import { Points } from '../../tools/backup/points';
+import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
+import { existsSync, readFileSync } from 'node:fs';
 import {
   gatewayKeyOf,
   gatewaySecretFile,
@@ -7,7 +11,7 @@ import {
   readGatewaySecret,
 } from '../../config/keys/gateway-secret';
 import { makeKeys } from '../../config/keys/generate';
-import { type ClusterConfig, hostOf } from '../../config/schema';
+import { type ClusterConfig, hostOf, isBucket } from '../../config/schema';
 import { PRIVATE_NETWORKS } from '../../gateway/net/client-addresses';
 import { EXIT, ExitError } from '../../lib/exit';
 import { isFree, permitFounding } from '../../store/journal/server-storage';
@@ -38,6 +42,19 @@ export async function addKeys(config: ClusterConfig): Promise<void> {
   const written = JSON.parse(readFileSync(config.file, 'utf8'));
   const gatewayKey = gatewayKeyOf(readGatewaySecret(secretFile));
   await saveConfig(config.file, { ...written, people: { ...written.people, gatewayKey } });
+}
+
+/** An empty volume may be a lost one, so a new chat is refused if its backup exists already. @throws ExitError */
+export async function refuseSecondChat({ backup, keys }: ClusterConfig): Promise<void> {
+  if (!backup) return;
+  const { to } = backup;
+  const file = recoveryFileOf({ keys });
+  // Listing a bucket needs no identity.
+  const recovery = existsSync(file) ? readRecovery(file) : { file, to, identity: '', settings: {} };
+  const points = await Points.open(isBucket(to) ? await bucketOf(recovery) : new FolderDestination(to));
+  if (points.all.length === 0) return;
+  const advice = 'mount its volume, or restore it as docs/how-to/containers.md says. A new chat needs another place';
+  throw new ExitError(EXIT.data, `${to}: has the backup of a chat, so no second one is founded; ${advice}`);
 }
 
 /** Lets the server of this container or pod begin a chat. Nothing else grants them that. @throws ExitError, StorageError */

@@ -3,13 +3,16 @@
  * It checks all hosts before it changes any, and can be run again after any failure. It succeeds only if they all serve.
  */
 
+import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
+import { recoverSetup, recoveryOf } from '../hosts/recovery';
+import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { OWNER_ONLY } from '../../config/keys/text-file';
-import { type ClusterConfig, hostOf } from '../../config/schema';
+import { type ClusterConfig, hostOf, isBucket } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
@@ -30,10 +33,10 @@ import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy
 import { BUILD_FILES, releaseFiles } from './release';
 import { rememberUsers, Shell, shellsOf, withoutUser } from './ssh';
 
-export interface DeployFlags extends ConfigFlags {
+export interface DeployFlags extends ConfigFlags, PointFlags {
   /** Whether to install this version also on hosts that have the package. */
   readonly upgrade?: boolean;
-  /** The folder of a backup that replaces the cluster's data. */
+  /** The folder or recovery file of a backup that replaces the cluster's data. */
   readonly restore?: string;
   readonly fenceAbove?: number;
   /** How long to wait for a host to serve, in seconds. */
@@ -56,7 +59,11 @@ const IDENTIFY = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/ne
 
 /** @param logins the hosts to deploy to, as `[USER@]HOST`; all if there are none @throws ExitError, ConfigError */
 export async function deploy(logins: readonly string[], flags: DeployFlags): Promise<void> {
+  const { restore } = flags;
+  if (restore === undefined && flags.at !== undefined) throw usageError('--at: needs --restore');
+  if (restore !== undefined) await recoverSetup(restore, flags);
   const config = configOf(flags);
+  await recoveryOf(config);
   const all = hostsIn(config);
   const hosts = logins.length > 0 ? [...new Set(logins.map((login) => withoutUser(login).toLowerCase()))] : all;
   const unknown = hosts.find((host) => !all.includes(host));
@@ -65,9 +72,8 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
   rememberUsers(config.file, logins);
   await checkHosts(config, hosts, flags);
-  if (flags.restore !== undefined) refusePartialRestore(config, hosts);
-  if (flags.restore !== undefined) await withBackup(flags.restore, 'read', (backup) => backup.load());
-  await deployTo(flags.restore === undefined ? config : await forgetMemberChanges(config), hosts, flags);
+  if (restore === undefined) await deployTo(config, hosts, flags);
+  else await deployRestored(config, hosts, restore, flags);
   await untilServing(config, shellsOf(config, hosts), flags.timeout);
   if (localRootOf(config)) print(`Browsers must trust ${tlsPath(config, ROOT_FILES[0])}, the root of the local CA.`);
   if (config.firstNick !== undefined && !(await inviteFirstAdmin(config, config.firstNick, false, logOf('synod'))))
@@ -75,6 +81,16 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
       EXIT.unreachable,
       "the hosts serve, but this machine must reach the servers' ports; see synod doctor",
     );
+}
+
+function deployRestored(config: ClusterConfig, hosts: readonly string[], source: string, flags: DeployFlags) {
+  refusePartialRestore(config, hosts);
+  return withSource(source, readOptionsOf(flags), async (backup) => {
+    await backup.load();
+    // A point of a continuous backup is in a temporary folder by now, which has no others to choose from.
+    const at = backup.folder === source ? flags.at : undefined;
+    await deployTo(await forgetMemberChanges(config), hosts, { ...flags, restore: backup.folder, at });
+  });
 }
 
 /** Hosts that are left out must be a stopped minority, or they could go on with the old log. @throws ExitError */
@@ -95,6 +111,7 @@ export async function checkHosts(config: ClusterConfig, hosts: readonly string[]
     );
   // src/bin.js runs the source when the build is out of date.
   if (__filename.endsWith('.ts')) throw new ExitError(EXIT.failure, `${ROOT}: has changed; run npm run build`);
+  backupFolderOf(config);
   const files = releaseFiles(ROOT);
   const sites = hosts.flatMap((host) => sitesOf(config, host)?.all ?? []);
   if (config.certificates === 'own') checkOwnCertificate(config, [...new Set(sites.map((site) => bare(hostOf(site))))]);
@@ -113,6 +130,15 @@ export async function checkHosts(config: ClusterConfig, hosts: readonly string[]
   const others = hostsIn(config).filter((host) => !hosts.includes(host));
   await checkPorts(config, [...shells, ...shellsOf(config, others).filter(isRunning)]);
   for (const shell of shells) stagePackage(shell, files, flags);
+}
+
+/** The folder of the continuous backup, if it has one. @throws ExitError if the unit's sandbox would hide it */
+function backupFolderOf({ backup, file }: ClusterConfig): string | undefined {
+  if (!backup || isBucket(backup.to)) return undefined;
+  const hidden = ['/home', '/root', '/tmp', '/var/tmp', path.resolve(file, '..')];
+  if (/^[\w./-]+$/.test(backup.to) && !hidden.some((one) => `${backup.to}/`.startsWith(`${one}/`))) return backup.to;
+  const advice = 'set backup.to to a plain absolute path outside the home and temporary folders, like /mnt/backup/synod';
+  throw usageError(`${backup.to}: the service cannot write there; ${advice}`);
 }
 
 /** Sends the package if the host needs it. Only loading its native libraries shows whether they suit the host. */
@@ -147,6 +173,9 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   const build = createHash('sha256')
     .update(Buffer.concat(BUILD_FILES.map((file) => readFileSync(path.join(ROOT, file)))))
     .digest('hex');
+  const hostRecovery = recoveryFileOf({ keys: `${HOME}/${KEYS}` });
+  const identity = isBucket(config.backup?.to) ? readRecovery(recoveryFileOf(config)).identity : undefined;
+  const recovery = identity && createHash('sha256').update(`${identity}\n`).digest('hex');
   const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
   const all: readonly (Requirement | false)[] = [
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
@@ -165,6 +194,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ],
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
+    recovery !== undefined && [
+      `[ ! -e ${hostRecovery} ] || grep -o '^AGE-SECRET-KEY-[0-9A-Z]*' ${hostRecovery} | sha256sum | grep ${recovery}`,
+      `has another ${hostRecovery}, which its backup needs; copy it to ${recoveryFileOf(config)}, or move it away`,
+    ],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
     !flags.restore && [
       `[ ${generation} -le ${config.generation ?? 0} ]`,
@@ -180,7 +213,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
 
 /** Deploys to hosts that have passed `checkHosts`. @throws ExitError, ConfigError */
 export async function deployTo(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
-  const { restore, fenceAbove = 0 } = flags;
+  const { restore } = flags;
   await updateAddresses(config);
   const shells = shellsOf(config, hosts);
   if (restore !== undefined)
@@ -188,7 +221,7 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
   const running = shells.filter(isRunning);
   const stopped = shells.filter((shell) => !running.includes(shell));
   for (const shell of stopped) await install(config, shell);
-  if (restore !== undefined) print(shells.map((shell) => restoreAt(shell, restore, fenceAbove))[0] ?? '');
+  if (restore !== undefined) print(shells.map((shell) => restoreAt(shell, restore, flags))[0] ?? '');
   // A start waits for a majority, so these hosts start together. They come first, so that the others can be spared.
   for (const shell of stopped) shell.run('systemctl start --no-block synod');
   const working = running.filter((shell) => serverProblemOf(shell) === undefined);
@@ -232,7 +265,7 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
   if (config.certificates === 'own') shell.send(tlsPath(config), OWN_FILES, `${STAGE}/tls`);
   if (localRootOf(config)) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
-  shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh; rm -r ${STAGE}`);
+  shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
   // If the host is installed again after it was lost, it must not begin the chat a second time.
   for (const sent of data.map((name) => path.join(folder, name)).filter((one) => existsSync(one))) {
     rmSync(path.join(sent, PERMIT), { force: true });
@@ -255,11 +288,12 @@ function isRunning(shell: Shell): boolean {
 }
 
 /** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */
-function restoreAt(shell: Shell, backup: string, fenceAbove: number): string {
+function restoreAt(shell: Shell, backup: string, { fenceAbove = 0, at }: DeployFlags): string {
+  const options = `--fence-above ${fenceAbove}${at === undefined ? '' : ` --at ${new Date(at).toISOString()}`}`;
   shell.run(`mkdir -pm 700 ${STAGE}`);
   shell.send(backup, ['.'], `${STAGE}/backup`);
   const report = shell.run(`cd ${HOME}; aside=$(mktemp -d before-restore-XXXX)
     for old in server-*; do [ ! -e "$old" ] || mv "$old" "$aside"; done; rmdir --ignore-fail-on-non-empty "$aside"
-    ${SYNOD} restore ${STAGE}/backup --fence-above ${fenceAbove} --config ${HOME}; chown -hR synod: .; rm -r ${STAGE}`);
+    ${SYNOD} restore ${STAGE}/backup ${options} --config ${HOME}; chown -hR synod: .; rm -r ${STAGE}`);
   return report.replace(/\n.*$/, '');
 }

@@ -1,4 +1,6 @@
 /** Which volumes `synod container` founds a chat on, and how the other commands treat what containers and pods have. */
+import { FolderDestination } from '../../../../src/tools/backup/destination';
+import { Points } from '../../../../src/tools/backup/points';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -126,4 +128,16 @@ test('synod doctor does not take the URL that all pods share for the address of 
   const content = containerConfiguration(url, ['192.0.2.1', '192.0.2.2', '192.0.2.3']);
   const balancers = content.balancers?.map((balancer) => ({ ...balancer, url }));
   expect(await chatHostsOf(checkConfig(at('cluster.json'), { ...content, balancers }))).toEqual([ELSEWHERE]);
+});
+
+test('an empty volume founds no chat if SYNOD_BACKUP has a backup, and stays empty', async () => {
+  const backup = fs.mkdtempSync(path.join(root, 'backup-'));
+  await prepareVolume(volume, CHAT, backup);
+  expect(loadConfig(at('cluster.json')).backup?.to).toBe(backup);
+  const points = await Points.open(new FolderDestination(backup));
+  await points.add(1, { logId: '', generation: 0, round: 1, index: 'indexes/0', rounds: [] });
+  await prepareVolume(volume, CHAT, backup);
+  remove(...fs.readdirSync(volume));
+  await expect(prepareVolume(volume, CHAT, backup)).rejects.toThrow('no second one is founded');
+  expect(fs.readdirSync(volume)).toEqual([]);
 });
