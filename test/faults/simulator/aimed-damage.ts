@@ -143,7 +143,8 @@ export class AimedDamage {
       const sum = crc32(seed, crc32(`journal ${identity} ${file.slice('journal/'.length)}`));
       return framesIn(bytes, { seed, sum }).map((frame) => ({ ...frame, file }));
     });
-    const last = found.at(-1) as Frame;
+    const last = found.at(-1);
+    if (!last) return [];
     const { oldest } = metadataOf(last);
     const frames = found.filter(({ number }) => number >= oldest);
     return frames.length > last.number - oldest ? frames : [];
