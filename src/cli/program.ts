@@ -251,7 +251,10 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       'exit with 75 if a host does not serve after this time (default: 180)',
       wholeNumber(1, 86_400),
     )
-    .option('--restore <backup>', 'stop the hosts, move their data aside, and start them from this folder or recovery file')
+    .option(
+      '--restore <backup>',
+      'stop the hosts, move their data aside, and start them from this folder or recovery file',
+    )
     .option('--at <time>', `with --restore: ${AT}`, moment)
     .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
     .action(async (hosts, flags) => (await import('./install/deploy')).deploy(hosts, flags));

@@ -138,7 +138,10 @@ test('the image and the Compose file start synod container on a named volume, an
   expect(dockerfile).toContain(`SYNOD_CONFIG=${HOME} `);
   expect(dockerfile).toContain(`USER ${pod.securityContext?.runAsUser}:`);
   const { synod, caddy } = parse(read('ops/compose.yaml'), { merge: true }).services;
-  expect(synod).toMatchObject({ environment: { SYNOD_URL: expect.any(String) }, volumes: [`data:${HOME}`, '/var/tmp'] });
+  expect(synod).toMatchObject({
+    environment: { SYNOD_URL: expect.any(String) },
+    volumes: [`data:${HOME}`, '/var/tmp'],
+  });
   expect(synod.command).toBeUndefined();
   expect(synod.healthcheck.test.join()).toContain(`:${port}/readyz`);
   expect(caddy.command.join()).toContain(`reverse_proxy synod:${port} `);

@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { writeAtomically } from '../../config/keys/text-file';
-import { loadConfig, checkConfig } from '../../config/load';
+import { checkConfig, loadConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import { A_URL, isWebAppUrl } from '../../config/schema';
 import { syncDirectory } from '../../lib/directories';
 import { baseUrlOf } from '../../lib/format';
-import { tell, saveConfig } from '../common/context';
+import { saveConfig, tell } from '../common/context';
 import { FILE, HOME } from '../hosts/host-folders';
 import type { HostFlags } from '../run/host-parts';
 import { run } from '../run/run';
@@ -43,7 +43,8 @@ export async function prepareVolume(folder: string, url: string | undefined, to?
     tell(`${folder} was empty, and now has a new chat at ${config.url}`);
   }
   const { url: found, backup } = loadConfig(file);
-  if (to !== undefined && to !== backup?.to) await saveConfig(file, { ...JSON.parse(readFileSync(file, 'utf8')), backup: { ...backup, to } });
+  if (to !== undefined && to !== backup?.to)
+    await saveConfig(file, { ...JSON.parse(readFileSync(file, 'utf8')), backup: { ...backup, to } });
   if (url === undefined || (found !== undefined && baseUrlOf(found) === baseUrlOf(url))) return;
   const advice = 'correct the variable, or follow docs/how-to/change-url.md';
   throw new ConfigError([`SYNOD_URL: found ${url}, but "url" in ${file} is ${found ?? 'not set'}; ${advice}`]);

@@ -1,8 +1,5 @@
 /** What a new chat in containers begins with: its configuration, its keys, and the permit to found it (ADR 75). */
-import { bucketOf } from '../common/backup-source';
-import { FolderDestination } from '../../tools/backup/destination';
-import { Points } from '../../tools/backup/points';
-import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
+
 import { existsSync, readFileSync } from 'node:fs';
 import {
   gatewayKeyOf,
@@ -11,10 +8,14 @@ import {
   readGatewaySecret,
 } from '../../config/keys/gateway-secret';
 import { makeKeys } from '../../config/keys/generate';
+import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
 import { type ClusterConfig, hostOf, isBucket } from '../../config/schema';
 import { PRIVATE_NETWORKS } from '../../gateway/net/client-addresses';
 import { EXIT, ExitError } from '../../lib/exit';
 import { isFree, permitFounding } from '../../store/journal/server-storage';
+import { FolderDestination } from '../../tools/backup/destination';
+import { Points } from '../../tools/backup/points';
+import { bucketOf } from '../common/backup-source';
 import { saveConfig } from '../common/context';
 import { belongsHere, folderOf } from '../hosts/host-folders';
 import { configurationOf, DEFAULTS } from '../install/init';

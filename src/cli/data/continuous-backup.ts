@@ -1,9 +1,9 @@
 /** `synod backup` without a folder adds a point to the continuous backup. `synod run` calls it at each interval. */
 
 import { statSync } from 'node:fs';
-import { attempt } from '../../lib/attempt';
 import { RESTORE_TEST } from '../../chat/values/backup-report';
 import { type BackupConfig, type ClusterConfig, isBucket } from '../../config/schema';
+import { attempt } from '../../lib/attempt';
 import { counted, formatBytes } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
 import type { Transport } from '../../protocol/transport/transport';

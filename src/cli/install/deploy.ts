@@ -3,14 +3,12 @@
  * It checks all hosts before it changes any, and can be run again after any failure. It succeeds only if they all serve.
  */
 
-import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
-import { recoverSetup, recoveryOf } from '../hosts/recovery';
-import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
+import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
 import { OWNER_ONLY } from '../../config/keys/text-file';
 import { type ClusterConfig, hostOf, isBucket } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
@@ -20,7 +18,7 @@ import { logOf } from '../../lib/log';
 import { systemClock } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
 import { PERMIT } from '../../store/journal/folder';
-import { withBackup } from '../../tools/backup/folder';
+import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { type ConfigFlags, configOf, print } from '../common/context';
 import { usageError } from '../common/errors';
 import { forgetMemberChanges } from '../data/backup';
@@ -28,6 +26,7 @@ import { sitesOf } from '../hosts/caddyfile';
 import { checkOwnCertificate, localRootOf, OWN_FILES, ROOT_FILES, tlsPath } from '../hosts/certificates';
 import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, THIS_HOST_FILE } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
+import { recoverSetup, recoveryOf } from '../hosts/recovery';
 import { inviteFirstAdmin } from '../run/first-admin';
 import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy } from './probes';
 import { BUILD_FILES, releaseFiles } from './release';
@@ -137,7 +136,8 @@ function backupFolderOf({ backup, file }: ClusterConfig): string | undefined {
   if (!backup || isBucket(backup.to)) return undefined;
   const hidden = ['/home', '/root', '/tmp', '/var/tmp', path.resolve(file, '..')];
   if (/^[\w./-]+$/.test(backup.to) && !hidden.some((one) => `${backup.to}/`.startsWith(`${one}/`))) return backup.to;
-  const advice = 'set backup.to to a plain absolute path outside the home and temporary folders, like /mnt/backup/synod';
+  const advice =
+    'set backup.to to a plain absolute path outside the home and temporary folders, like /mnt/backup/synod';
   throw usageError(`${backup.to}: the service cannot write there; ${advice}`);
 }
 

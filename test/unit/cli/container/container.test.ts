@@ -1,6 +1,5 @@
 /** Which volumes `synod container` founds a chat on, and how the other commands treat what containers and pods have. */
-import { FolderDestination } from '../../../../src/tools/backup/destination';
-import { Points } from '../../../../src/tools/backup/points';
+
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -13,6 +12,8 @@ import { readPublicKeys } from '../../../../src/config/keys/public-keys';
 import { closeToOwnGroup, requireOwnerOnly } from '../../../../src/config/keys/text-file';
 import { checkConfig, loadConfig } from '../../../../src/config/load';
 import { openStorage } from '../../../../src/store/journal/server-storage';
+import { FolderDestination } from '../../../../src/tools/backup/destination';
+import { Points } from '../../../../src/tools/backup/points';
 import { ELSEWHERE } from '../../../../src/tools/monitor/diagnosis';
 
 jest.mock('../../../../src/cli/common/context', () => ({

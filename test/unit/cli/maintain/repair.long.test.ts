@@ -361,7 +361,7 @@ describe('with a backup', () => {
 
   test('in a larger cluster, repair takes identical files from a backup, and says what it has in other files', async () => {
     const loaded = loadConfig(config);
-    const mend = () => mendFromBackup(loaded, loaded.servers[0] as ServerConfig, from);
+    const mend = () => mendFromBackup(loaded, loaded.servers[0] as ServerConfig, from, {});
     damaged(fileIn('history', 1), rmSync);
     expect(await mend()).toEqual([expect.stringContaining('is repaired from the backup')]);
     await backUpRounds(300);

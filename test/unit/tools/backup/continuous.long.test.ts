@@ -1,9 +1,10 @@
 /** Continuous backups of real servers in this process, into a folder. */
-import { type Requester } from '../../../../src/protocol/transport/transport';
+
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Client } from '../../../../src/client/session/client';
 import { freshRandom, systemTimers, thisMachine } from '../../../../src/lib/machine';
+import type { Requester } from '../../../../src/protocol/transport/transport';
 import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
 import { addPoint, type PointOptions } from '../../../../src/tools/backup/continuous';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
