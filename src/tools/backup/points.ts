@@ -9,6 +9,7 @@
  */
 
 import * as z from 'zod';
+import { DAY_MS } from '../../chat/values/limits';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { hashOfContent, isContentOf } from '../../store/journal/files';
@@ -17,7 +18,7 @@ import { type Destination, INDEXES, POINTS } from './destination';
 
 const HOUR_MS = 3_600_000;
 /** For this long a point stays after the next one, and an object that no point names. A copy of the backup may take as long. */
-const DAY_MS = 24 * HOUR_MS;
+const GRACE_MS = DAY_MS;
 const POINT_NAME = /^points\/(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
 
 /** Ends the name of a segment of which no server had a whole copy. */
@@ -62,7 +63,7 @@ export function expiredOf(points: readonly Point[], nowMs: number, keepDays: num
   const hourMs = Math.floor(nowMs / HOUR_MS) * HOUR_MS;
   return points.filter(({ timeMs }, at) => {
     const replacedMs = points[at + 1]?.timeMs ?? Number.POSITIVE_INFINITY;
-    if (replacedMs > hourMs - DAY_MS) return false;
+    if (replacedMs > hourMs - GRACE_MS) return false;
     const lastMidnightMs = Math.floor((replacedMs - 1) / DAY_MS) * DAY_MS;
     return lastMidnightMs < timeMs || lastMidnightMs < hourMs - keepDays * DAY_MS;
   });
@@ -176,7 +177,7 @@ export class Points {
     if (!isAllKnown) return needed;
     // A younger object may belong to a point that another host is writing.
     for (const [key, writtenMs] of stored)
-      if (!needed.has(key) && writtenMs < nowMs - DAY_MS) await destination.remove(key);
+      if (!needed.has(key) && writtenMs < nowMs - GRACE_MS) await destination.remove(key);
     return needed;
   }
 }
