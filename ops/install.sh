@@ -13,7 +13,9 @@ install -m 644 synod.service /etc/systemd/system/
 backup_conf=/etc/systemd/system/synod.service.d/backup.conf
 rm -f $backup_conf
 if [ -n "${1-}" ]; then
-  [ -n "$(ls -A "$1" 2>/dev/null)" ] || install -d -m 700 -o synod -g synod "$1"
+  mkdir -pm 700 "$1"
+  # A folder with other content is not handed over, and a link is not followed.
+  [ -n "$(ls -AI lost+found "$1")" ] || chown -h synod: "$1"
   mkdir -p "${backup_conf%/*}"
   # With the dash, the chat also starts while the folder is missing.
   printf '[Service]\nReadWritePaths=-%s\n' "$1" >$backup_conf

@@ -90,7 +90,9 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   for (const [key, content] of bucket.objects)
     if (key.includes('objects')) bucket.objects.set(key, content.subarray(0, -1));
   expect(await attempt('mine', ['backup', '--check'])).toMatchObject({ status: 65 });
-  await until('the warning', async () => (await backupChecks('mine')).includes('--check has not succeeded yet, and'));
+  await until('the warning', async () =>
+    (await backupChecks('mine')).includes('--check of s3://bucket/chat has not succeeded yet, and'),
+  );
   await must('mine', ['backup']);
   expect(await must('mine', ['backup', '--check'])).toContain('restored and verified 1 person');
   await until('the end of the warnings', async () => !(await backupChecks('mine')).includes('warning'));

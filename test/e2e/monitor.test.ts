@@ -62,14 +62,14 @@ test('the alerts and the dashboard use only metrics that exist', async () => {
 
 test('a backup is recorded on every server, and shown by synod doctor', async () => {
   const doctor = async () => (await synod(['doctor', '--config', cluster.config])).stdout;
-  expect(await doctor()).toMatch(/^ok +backup +there is no backup yet/m);
+  expect(await doctor()).toMatch(/^warning +backup +the chat has never been backed up/m);
   const made = await synod(['backup', path.join(path.dirname(cluster.config), 'copy'), '--config', cluster.config]);
   expect(made).toMatchObject({ status: 0, stderr: '' });
   await until('all have recorded it', async () => {
     const { servers } = JSON.parse((await synod(['status', '--json', '--config', cluster.config])).stdout);
     return servers.every(({ backup }: ServerStatus) => backup?.round);
   });
-  expect(await doctor()).toMatch(/^ok +backup +the last backup is \d+ s old/m);
+  expect(await doctor()).toMatch(/^warning +backup +the last backup is \d+ s old, and on the same disk/m);
 });
 
 test('synod doctor probes all ports from all servers, and names a server that is down', async () => {

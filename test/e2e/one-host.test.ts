@@ -279,7 +279,7 @@ testWith(
     host.child.kill('SIGHUP');
     const metrics = async () => (await fetch(`http://127.0.0.1:${ports.metrics}/metrics`)).text();
     await untilDoctorSays(/^problem +tls .*gateway.pem expired/m);
-    expect(await metrics()).toMatch(/^synod_check\{subject="backup",name="backup"\} 0$/m);
+    expect(await metrics()).toMatch(/^synod_check\{subject="backup",name="backup"\} 1$/m);
 
     const { servers, balancer } = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout);
     expect(children()).toEqual([servers[0].pid]);

@@ -4,6 +4,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
+import { withBackup } from '../../src/tools/backup/folder';
 import { ChatWindow } from '../support/harness/chat-window';
 import { synod } from '../support/harness/cluster';
 import { filesWith } from '../support/harness/files';
@@ -441,7 +442,11 @@ testPage(
     expect(withSecret()).toEqual(onKilled);
     cluster.startServer(leader);
     await backUp();
-    await until('the secret is in no file', () => filesWith(cluster.folder, SECRET).length === 0);
+    await until('the secret is in no file of a server', () => withSecret().length === 0);
+    // The backup keeps its earlier point for a day, but the new one must not need a file with the secret.
+    const { file, segments } = await withBackup(backup, 'read', (latest) => latest.load());
+    const needed = [file, ...segments].map(({ name }) => path.join(backup, name));
+    expect(filesWith(backup, SECRET).filter((one) => needed.includes(one))).toEqual([]);
     const inBrowser = JSON.stringify([await page.content(), await page.context().storageState({ indexedDB: true })]);
     expect(
       [inBrowser, window.text, (await synod(['export', backup])).stdout].filter((one) => one.includes(SECRET)),

@@ -216,7 +216,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/journal': 'all',
     'protocol/transport': 'types',
     config: ['json', 'problems'],
-    'config/keys': 'types',
+    'config/keys': ['recovery-file'],
     'store/data-folder': 'all',
     server: ['reports/backup-requests', 'peers/peer-requests', 'state/round-error'],
   },

@@ -1,12 +1,16 @@
 /** What a backup, or a test of restoring it, reports to the servers (ADR 73). */
 import { count, flag, type Of, optional, record, textTo } from '../../lib/schema';
 
-/** The subjects of `synod backup FOLDER` and `synod backup --check`. That of a continuous backup is its address. */
+/** The subject of `synod backup FOLDER`. That of a continuous backup is its address. */
 export const FULL_BACKUP = 'full';
-export const RESTORE_TEST = 'check';
+
+/** The subject under which `synod backup --check` reports on a continuous backup. */
+export function restoreTestOf(subject: string): string {
+  return `the restore test of ${subject}`;
+}
 
 export const MAX_REPORT_UNITS = 1024;
-export const MAX_BACKUP_SUBJECTS = 16;
+export const MAX_BACKUP_SUBJECTS = 32;
 
 /** `problem`: why the run failed, and what to do; empty if it succeeded. */
 export const REPORT_FIELDS = {

@@ -1,5 +1,6 @@
 /** Tells the servers how a backup has ended, for the checks. */
-import { statSync } from 'node:fs';
+import { statfsSync, statSync } from 'node:fs';
+import path from 'node:path';
 import { type BackupReport, MAX_REPORT_UNITS } from '../../chat/values/backup-report';
 import { clipped } from '../../chat/values/text';
 import type { ClusterConfig } from '../../config/schema';
@@ -14,6 +15,9 @@ import { requestFrom, requestHealth } from '../common/server-requests';
 /** How often, and at which interval, the servers are told of a backup until one has recorded it. */
 const RECORD_TRIES = 20;
 const RECORD_MS = 100;
+/** Types of file systems, from linux/magic.h. */
+const OVERLAYFS = 0x794c7630;
+const TMPFS = 0x01021994;
 
 /** @throws ConfigError if this host has no server's key */
 export async function withServers<Result>(config: ClusterConfig, use: (transport: Transport) => Promise<Result>) {
@@ -56,8 +60,12 @@ export async function recordResult(config: ClusterConfig, transport: Transport, 
   );
 }
 
-/** Whether a folder is in the file system of a data folder on this host. */
-export function isOnDataDisk({ servers }: ClusterConfig, folder: string): boolean {
+/** Whether a folder is on the disk of a data folder on this host, or vanishes with the container or pod. */
+export function isOnDataDisk({ servers, file }: ClusterConfig, folder: string): boolean {
   const deviceOf = (name: string) => attempt(() => statSync(name).dev);
-  return deviceOf(folder) !== undefined && servers.some(({ dataDir }) => deviceOf(dataDir) === deviceOf(folder));
+  if (deviceOf(folder) === undefined) return false;
+  const here = servers.map(({ dataDir }) => dataDir).filter((dataDir) => deviceOf(dataDir) !== undefined);
+  const { type } = statfsSync(folder);
+  const isInPodMemory = type === TMPFS && deviceOf(path.dirname(file)) === deviceOf(folder);
+  return here.some((dataDir) => deviceOf(dataDir) === deviceOf(folder) || type === OVERLAYFS || isInPodMemory);
 }

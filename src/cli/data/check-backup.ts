@@ -1,6 +1,7 @@
 /** `synod backup --check`: restores a backup into a temporary folder, and loads it as a server would. */
+
 import path from 'node:path';
-import { RESTORE_TEST } from '../../chat/values/backup-report';
+import { restoreTestOf } from '../../chat/values/backup-report';
 import { EXIT, ExitError } from '../../lib/exit';
 import { loadStored } from '../../store/data-folder/load';
 import { openStorage } from '../../store/journal/server-storage';
@@ -9,12 +10,13 @@ import { Points } from '../../tools/backup/points';
 import { withScratch } from '../../tools/backup/reading';
 import { restoreBackup } from '../../tools/backup/restore';
 import { destinationAt, withSource } from '../common/backup-source';
-import { type ConfigFlags, configOf } from '../common/context';
+import type { ConfigFlags } from '../common/context';
 import { showProgress } from '../common/progress';
+import { requestFrom } from '../common/server-requests';
 import { readSetup } from '../hosts/recovery';
 import { contentOf } from './backup';
 import { recordResult, withServers } from './backup-reports';
-import { destinationOf } from './continuous-backup';
+import { destinationOf, writerOf } from './continuous-backup';
 
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 
@@ -24,19 +26,23 @@ const IDENTITY = { cluster: 'check', server: 1, members: [1] };
  */
 export async function checkBackup(source: string | undefined, flags: ConfigFlags): Promise<string> {
   if (source !== undefined) return restoreAsTest(await destinationAt(source));
-  const config = configOf(flags);
+  const { config, subject } = writerOf(flags);
   const destination = await destinationOf(config);
   return withServers(config, async (transport) => {
-    const summary = await restoreAsTest(destination).catch(async (error) => {
-      await recordResult(config, transport, RESTORE_TEST, error);
+    const ids = config.servers.map(({ id }) => id);
+    const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');
+    const logIds = replies.map(({ status }) => status.logId);
+    const summary = await restoreAsTest(destination, logIds).catch(async (error) => {
+      await recordResult(config, transport, restoreTestOf(subject), error);
       throw error;
     });
-    await recordResult(config, transport, RESTORE_TEST);
+    await recordResult(config, transport, restoreTestOf(subject));
     return summary;
   });
 }
 
-async function restoreAsTest(destination: Destination): Promise<string> {
+/** @param logIds those of the running servers, if any; the backup must be of one of them */
+async function restoreAsTest(destination: Destination, logIds: readonly string[] = []): Promise<string> {
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
   };
@@ -44,9 +50,11 @@ async function restoreAsTest(destination: Destination): Promise<string> {
   if (!(destination instanceof FolderDestination)) await readSetup(await Points.open(destination), options);
   const restoreInto = async (folder: string) => {
     const dataDir = path.join(folder, 'server');
-    const restored = await withSource(destination, options, (from) =>
-      restoreBackup(from, [{ dataDir, identity: IDENTITY }]),
-    );
+    const restored = await withSource(destination, options, (from) => {
+      if (logIds.length > 0 && !logIds.includes(from.label()?.logId ?? ''))
+        fail(`${destination.place}: its newest point is not of the chat that runs`);
+      return restoreBackup(from, [{ dataDir, identity: IDENTITY }]);
+    });
     const storage = await openStorage(dataDir, IDENTITY);
     const { snapshot, missing } = await loadStored(storage).finally(() => storage.close());
     if (snapshot?.chat.digest() !== restored.chat.digest() || missing.length > 0)

@@ -1,7 +1,8 @@
 /** `synod backup` without a folder adds a point to the continuous backup. `synod run` calls it at each interval. */
 
 import { statSync } from 'node:fs';
-import { RESTORE_TEST } from '../../chat/values/backup-report';
+import path from 'node:path';
+import { restoreTestOf } from '../../chat/values/backup-report';
 import { type BackupConfig, type ClusterConfig, isBucket } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { counted, formatBytes } from '../../lib/format';
@@ -13,7 +14,7 @@ import { type Destination, FolderDestination } from '../../tools/backup/destinat
 import { expiredOf, Points } from '../../tools/backup/points';
 import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
 import { bucketOf } from '../common/backup-source';
-import { configOf, print, tell } from '../common/context';
+import { type ConfigFlags, configOf, print, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { showProgress } from '../common/progress';
 import { requestFrom, requestHealth } from '../common/server-requests';
@@ -46,36 +47,29 @@ export async function destinationOf(config: ClusterConfig): Promise<Destination>
   return folder;
 }
 
-/** @throws ExitError, ConfigError, StorageError */
-export function continueBackup(flags: ContinuousFlags): Promise<void> {
-  if (flags.withoutMajority || flags.id || flags.before)
-    throw usageError('these options are for a full backup; name a folder');
+/** This host's part in the continuous backup. */
+interface Writer {
+  readonly config: ClusterConfig;
+  /** The subject of its reports. */
+  readonly subject: string;
+  /** The IDs of the servers on this host. */
+  readonly local: readonly number[];
+}
+
+/** Root becomes the owner of the configuration, which says what files are read and written. @throws ExitError, ConfigError */
+export function writerOf(flags: ConfigFlags): Writer {
   const config = configOf(flags);
+  becomeOwnerOf(path.dirname(config.file));
   const backup = backupConfigOf(config);
   const isHere = belongsHere(config);
   const local = config.servers.flatMap(({ id, pub }) => (isHere(pub) ? id : []));
   if (local[0] === undefined && !isBucket(backup.to))
     throw usageError(`${backup.to}: is a folder on each server's host; run this there, or name a folder`);
-  const subject = backupSubjectOf(backup, local[0] === undefined ? '' : hostOfServer(config, local[0]));
-  if (flags.scheduled) exitWithParent();
-  return withServers(config, async (transport) => {
-    if (flags.scheduled && isBucket(backup.to) && !(await isWriter(config, transport, local))) return;
-    try {
-      const summary = await run(config, transport, { subject, local, isScheduled: flags.scheduled === true });
-      if (!flags.scheduled) print(summary);
-    } catch (error) {
-      await recordResult(config, transport, subject, error);
-      throw error;
-    }
-  });
-}
-
-/** The host of the first follower writes to the bucket, because the leader has the most to do. */
-async function isWriter(config: ClusterConfig, transport: Transport, local: readonly number[]): Promise<boolean> {
-  const ids = config.servers.map(({ id }) => id);
-  const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');
-  const firstIn = (wanted: ServerStatus['state']) => replies.find(({ status }) => status.state === wanted)?.status.id;
-  return local.includes(firstIn('follower') ?? firstIn('leader') ?? 0);
+  return {
+    config,
+    local,
+    subject: backupSubjectOf(backup, local[0] === undefined ? '' : hostOfServer(config, local[0])),
+  };
 }
 
 /** Otherwise root would leave files that the service cannot read, and would follow links that the service has made. */
@@ -87,25 +81,51 @@ function becomeOwnerOf(folder: string): void {
   process.setuid?.(owner.uid);
 }
 
-interface Run {
-  readonly subject: string;
-  /** The IDs of the servers on this host. */
-  readonly local: readonly number[];
-  readonly isScheduled: boolean;
+/** @throws ExitError, ConfigError, StorageError */
+export function continueBackup(flags: ContinuousFlags): Promise<void> {
+  if (flags.withoutMajority || flags.id || flags.before)
+    throw usageError('--without-majority, --id and --before are for a full backup; name a folder');
+  const writer = writerOf(flags);
+  const { config, subject } = writer;
+  if (flags.scheduled) exitWithParent();
+  return withServers(config, async (transport) => {
+    const health = await requestHealth(
+      config,
+      config.servers.map(({ id }) => id),
+      transport,
+    );
+    if (flags.scheduled && !(await isDue(writer, transport, health))) return;
+    try {
+      const summary = await run(writer, transport, health, flags.scheduled === true);
+      if (!flags.scheduled) print(summary);
+    } catch (error) {
+      await recordResult(config, transport, subject, error);
+      throw error;
+    }
+  });
 }
 
-async function run(config: ClusterConfig, transport: Transport, { subject, local, isScheduled }: Run): Promise<string> {
+type Health = Awaited<ReturnType<typeof requestHealth>>;
+
+/** The host of the first follower writes to a bucket, because the leader has the most to do. If it does not succeed, all try. */
+async function isDue({ config, subject, local }: Writer, transport: Transport, health: Health): Promise<boolean> {
+  const { to, everyMinutes } = backupConfigOf(config);
+  const { problem, successAgeMs = 0 } = health[0]?.backups.find((one) => one.subject === subject) ?? {};
+  if (!isBucket(to) || problem || successAgeMs > 2 * everyMinutes * 60_000) return true;
+  const ids = config.servers.map(({ id }) => id);
+  const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');
+  const firstIn = (wanted: ServerStatus['state']) => replies.find(({ status }) => status.state === wanted)?.status.id;
+  return local.includes(firstIn('follower') ?? firstIn('leader') ?? 0);
+}
+
+async function run(writer: Writer, transport: Transport, health: Health, isScheduled: boolean): Promise<string> {
+  const { config, subject, local } = writer;
   const { to, everyMinutes, keepDays } = backupConfigOf(config);
   if (!isBucket(to)) becomeOwnerOf(to);
   const points = await Points.open(await destinationOf(config));
-  const health = await requestHealth(
-    config,
-    config.servers.map(({ id }) => id),
-    transport,
-  );
-  const hasFailedTest = health[0]?.backups.some((one) => one.subject === RESTORE_TEST && one.problem !== '');
+  const hasFailedTest = health[0]?.backups.some((one) => one.subject === restoreTestOf(subject) && one.problem !== '');
   const scrubMinutes = 60 * (isBucket(to) ? BUCKET_SCRUB_HOURS : config.scrubHours);
-  const { point, tail, repaired } = await addPoint(points, {
+  const { point, tail, repaired, incomplete } = await addPoint(points, {
     cluster: config.cluster,
     servers: new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)])),
     local,
@@ -117,6 +137,8 @@ async function run(config: ClusterConfig, transport: Transport, { subject, local
     progress: showProgress,
   });
   if (repaired > 0) tell(`${to}: found ${counted(repaired, 'damaged object')}, and replaced them`);
+  if (incomplete > 0)
+    tell(`${to}: lacks parts of ${counted(incomplete, 'file')} that no server could supply; see synod status`);
   const { id: server, applied: round } = tail.status;
   await recordBackup(config, transport, { server, round }, { subject, isOnDataDisk: isOnDataDisk(config, to) });
   // Until an admin has acknowledged a loss, the old points may have the only copy of what is lost.

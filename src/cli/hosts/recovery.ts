@@ -13,6 +13,7 @@ import {
   readRecovery,
   recoveryFileOf,
   S3_SETTINGS,
+  settingsInEnvironment,
 } from '../../config/keys/recovery-file';
 import { createSecretFile } from '../../config/keys/text-file';
 import { checkConfig } from '../../config/load';
@@ -42,14 +43,23 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   const earlier = hasAllKeys && !existsSync(file) ? undefined : readRecovery(file);
   if (earlier?.to === to) return earlier;
   if (!hasAllKeys) throw new ExitError(EXIT.config, `${file}: is for ${earlier?.to}; run synod deploy, or correct it`);
-  const given = S3_SETTINGS.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []));
   const identity = earlier?.identity ?? (await (await import('../../tools/backup/bucket')).newIdentity());
-  const text = formatRecovery({ file, to, identity, settings: { ...earlier?.settings, ...Object.fromEntries(given) } });
+  const text = formatRecovery({ file, to, identity, settings: { ...earlier?.settings, ...settingsInEnvironment() } });
   inFolder(file, 'cannot be written', () =>
     earlier ? replaceFile(file, text, { flush: true }) : createSecretFile(file, text),
   );
   tell(`wrote ${file}. Copy it to a safe place away from the hosts NOW: without it, nobody can read the backup`);
   return readRecovery(file);
+}
+
+/** Hosts have only the recovery file, so a command here may work with credentials that they lack. */
+export function warnOfOtherCredentials(recovery: Recovery | undefined): void {
+  const given = settingsInEnvironment();
+  const other = S3_SETTINGS.filter((name) => given[name] !== undefined && given[name] !== recovery?.settings[name]);
+  if (recovery && other.length > 0)
+    tell(
+      `the hosts use ${other.join(' and ')} of ${recovery.file}, not of your environment; to change that, edit the file`,
+    );
 }
 
 /** The servers' secret keys are left out: each host has only its own, and a restore can make new ones. */

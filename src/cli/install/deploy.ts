@@ -26,7 +26,7 @@ import { sitesOf } from '../hosts/caddyfile';
 import { checkOwnCertificate, localRootOf, OWN_FILES, ROOT_FILES, tlsPath } from '../hosts/certificates';
 import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, THIS_HOST_FILE } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
-import { recoverSetup, recoveryOf } from '../hosts/recovery';
+import { recoverSetup, recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
 import { inviteFirstAdmin } from '../run/first-admin';
 import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy } from './probes';
 import { BUILD_FILES, releaseFiles } from './release';
@@ -62,7 +62,8 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   if (restore === undefined && flags.at !== undefined) throw usageError('--at: needs --restore');
   if (restore !== undefined) await recoverSetup(restore, flags);
   const config = configOf(flags);
-  await recoveryOf(config);
+  refuseServiceFolder(config);
+  warnOfOtherCredentials(await recoveryOf(config));
   const all = hostsIn(config);
   const hosts = logins.length > 0 ? [...new Set(logins.map((login) => withoutUser(login).toLowerCase()))] : all;
   const unknown = hosts.find((host) => !all.includes(host));
@@ -103,11 +104,7 @@ function refusePartialRestore(config: ClusterConfig, hosts: readonly string[]): 
 
 /** Changes nothing that is in use. @throws ExitError with the first reason why `deployTo` would fail or do harm */
 export async function checkHosts(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
-  // The service can write there, so it could plant a link or a unit that root would then follow or install.
-  if (`${realpathSync(config.file)}/`.startsWith(`${HOME}/`))
-    throw usageError(
-      `${HOME}: belongs to the service; use the folder that synod init made, or copy ${FILE} and ${KEYS} to one`,
-    );
+  refuseServiceFolder(config);
   // src/bin.js runs the source when the build is out of date.
   if (__filename.endsWith('.ts')) throw new ExitError(EXIT.failure, `${ROOT}: has changed; run npm run build`);
   backupFolderOf(config);
@@ -131,13 +128,21 @@ export async function checkHosts(config: ClusterConfig, hosts: readonly string[]
   for (const shell of shells) stagePackage(shell, files, flags);
 }
 
+function refuseServiceFolder(config: ClusterConfig): void {
+  // The service can write there, so it could plant a link or a unit that root would then follow or install.
+  if (`${realpathSync(config.file)}/`.startsWith(`${HOME}/`))
+    throw usageError(
+      `${HOME}: belongs to the service; use the folder that synod init made, or copy ${FILE} and ${KEYS} to one`,
+    );
+}
+
 /** The folder of the continuous backup, if it has one. @throws ExitError if the unit's sandbox would hide it */
 function backupFolderOf({ backup, file }: ClusterConfig): string | undefined {
   if (!backup || isBucket(backup.to)) return undefined;
-  const hidden = ['/home', '/root', '/tmp', '/var/tmp', path.resolve(file, '..')];
+  const hidden = ['/home', '/root', '/run', '/tmp', '/var/tmp', HOME, path.resolve(file, '..')];
   if (/^[\w./-]+$/.test(backup.to) && !hidden.some((one) => `${backup.to}/`.startsWith(`${one}/`))) return backup.to;
   const advice =
-    'set backup.to to a plain absolute path outside the home and temporary folders, like /mnt/backup/synod';
+    'set backup.to to a plain absolute path outside data, home and temporary folders, like /mnt/backup/synod';
   throw usageError(`${backup.to}: the service cannot write there; ${advice}`);
 }
 

@@ -10,6 +10,8 @@ import { type CommandLine, spawnBound } from '../common/supervise';
 /** How often the schedule looks whether a reload has changed it. */
 const POLL_MS = 500;
 
+const log = logOf('synod');
+
 /** Removes the variables for S3 from this process's environment, so that a gateway does not inherit them. @returns them */
 export function takeS3Variables(): NodeJS.ProcessEnv {
   const taken = Object.entries(process.env).filter(([name]) => name.startsWith('AWS_'));
@@ -33,6 +35,9 @@ export async function keepBackingUp(
     const child = spawnBound(commandLine, 'inherit', variables);
     const { pid } = child;
     if (pid) attempt(() => setPriority(pid, constants.priority.PRIORITY_BELOW_NORMAL));
-    await once(child, 'exit').catch((error) => logOf('synod').warn(`cannot start a backup: ${error.message}`));
+    await once(child, 'exit').then(
+      ([, signal]) => signal && log.warn(`the backup was ended by ${signal}`),
+      (error) => log.warn(`cannot start a backup: ${error.message}`),
+    );
   }
 }

@@ -18,6 +18,17 @@ export interface Recovery {
   readonly settings: { readonly [Name in (typeof S3_SETTINGS)[number]]?: string | undefined };
 }
 
+/** The settings that are not empty. Two have a second name, as in AWS's own tools. */
+export function settingsInEnvironment(): Recovery['settings'] {
+  const { env } = process;
+  const all: NodeJS.ProcessEnv = {
+    ...env,
+    AWS_ENDPOINT_URL: env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL,
+    AWS_REGION: env.AWS_REGION || env.AWS_DEFAULT_REGION,
+  };
+  return Object.fromEntries(S3_SETTINGS.flatMap((name) => (all[name] ? [[name, all[name]]] : [])));
+}
+
 export function recoveryFileOf({ keys }: Pick<ClusterConfig, 'keys'>): string {
   return path.join(keys, 'recovery.key');
 }

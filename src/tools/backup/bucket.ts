@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { clipped } from '../../chat/values/text';
-import type { Recovery } from '../../config/keys/recovery-file';
+import { type Recovery, settingsInEnvironment } from '../../config/keys/recovery-file';
 import { EXIT, ExitError } from '../../lib/exit';
 import { type Destination, POINTS } from './destination';
 
@@ -39,12 +39,13 @@ export class Bucket implements Destination {
   constructor(private readonly recovery: Recovery) {
     const { env } = process;
     const [bucket = '', ...folders] = recovery.to.slice('s3://'.length).split('/').filter(Boolean);
-    const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey = '', ...saved } = recovery.settings;
+    const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey = '' } = recovery.settings;
+    const settings = { ...recovery.settings, ...settingsInEnvironment() };
     const credentials = accessKeyId && !env.AWS_ACCESS_KEY_ID ? { accessKeyId, secretAccessKey } : undefined;
     this.place = recovery.to;
     this.bucket = bucket;
     this.prefix = folders.map((folder) => `${folder}/`).join('');
-    this.endpoint = env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL || saved.AWS_ENDPOINT_URL;
+    this.endpoint = settings.AWS_ENDPOINT_URL;
     this.origin = credentials ? recovery.file : 'the environment';
     // Otherwise each run prints ten lines about the versions of Node that a future SDK will need.
     env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
@@ -52,7 +53,7 @@ export class Bucket implements Destination {
       ...(credentials && { credentials }),
       // Few servers other than Amazon's have a DNS name for each bucket.
       ...(this.endpoint && { endpoint: this.endpoint, forcePathStyle: true }),
-      region: env.AWS_REGION || env.AWS_DEFAULT_REGION || saved.AWS_REGION || 'us-east-1',
+      region: settings.AWS_REGION ?? 'us-east-1',
       followRegionRedirects: true,
       // The signature covers each body's SHA-256, and age authenticates it. Some servers refuse further checksums.
       requestChecksumCalculation: 'WHEN_REQUIRED',

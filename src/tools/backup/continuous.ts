@@ -18,6 +18,9 @@ import type { Progress } from './folder';
 import { DAMAGED, type Manifest, nameOf, type Point, type Points } from './points';
 import { type CopyOptions, fromAnyServer, isMarker, type LogTail, type Source, SourceError } from './source';
 
+/** A restored chat writes again when the one from which it was restored has written nothing for this long. */
+const ORIGINAL_GONE_MS = 3_600_000;
+
 export interface PointOptions extends CopyOptions {
   /** The gateways' public key. */
   readonly owner: string | undefined;
@@ -34,6 +37,8 @@ export interface Added {
   readonly tail: LogTail;
   /** How many objects were damaged in the destination, and were written again. */
   readonly repaired: number;
+  /** How many segments of the new point lack blocks, because no server had a whole copy. */
+  readonly incomplete: number;
 }
 
 /** @throws ExitError; all earlier points then remain valid */
@@ -70,12 +75,13 @@ class Upload {
     const isIdle =
       newest?.index === index && newest.setup === setup && isQuiet(tail.values.slice(newest.round - first));
     const isIntact = isIdle && (await Promise.all(newest.rounds.map((name) => this.isStored(name)))).every(Boolean);
-    if (isIntact) return { point: undefined, tail, repaired: this.repaired };
+    if (isIntact) return { point: undefined, tail, repaired: this.repaired, incomplete: 0 };
     const rounds: string[] = [];
     for (const piece of piecesOf(tail.values)) rounds.push(await this.put(ROUNDS, pack(piece)));
     const { logId, applied: round, digest } = tail.status;
     const manifest = { logId, generation, owner: options.owner, round, tip: tail.tip, index, rounds, digest, setup };
-    return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired };
+    const incomplete = names.filter((name) => name.endsWith(DAMAGED)).length;
+    return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired, incomplete };
   }
 
   /** @returns the object's name */
@@ -146,8 +152,12 @@ async function placeAmong(points: Points, tail: LogTail, owner: string | undefin
     const manifest = await points.manifestOf(point);
     newest ??= manifest;
     if (!newest || manifest?.logId !== logId) continue;
-    if (manifest.generation > newest.generation)
-      throw refusal('the chat from which this one was restored still runs, and writes its backup there');
+    const isRecent = tail.wallMs - (points.all.at(-1)?.timeMs ?? 0) < ORIGINAL_GONE_MS;
+    if (manifest.generation > newest.generation && isRecent)
+      throw new ExitError(
+        EXIT.data,
+        `${points.destination.place}: the chat from which this one was restored still runs, and writes there; stop it and wait an hour, or set backup.to to another place`,
+      );
     if (isRolledBack(tail, manifest))
       throw refusal('the backup there has messages that the chat has lost in a rollback');
     const isNewest = point.name === points.all.at(-1)?.name;

@@ -169,11 +169,12 @@ export class Points {
     let isAllKnown = true;
     for (const point of this.all) {
       const manifest = await this.manifestOf(point);
-      isAllKnown &&= manifest !== undefined;
-      const names = manifest ? objectsOf(manifest, await this.indexOf(manifest)) : [];
+      const index = manifest && (await this.indexOf(manifest));
+      isAllKnown &&= index !== undefined;
+      const names = manifest ? objectsOf(manifest, index) : [];
       for (const name of [point.name, ...names]) needed.add(destination.keyOf(name));
     }
-    // A point that cannot be read may be another chat's, and may need any object.
+    // A point that cannot be read right now may need any object.
     if (!isAllKnown) return needed;
     // A younger object may belong to a point that another host is writing.
     for (const [key, writtenMs] of stored)

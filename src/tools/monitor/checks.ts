@@ -2,7 +2,7 @@
  * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
  * and the health notices to the admins all show its results.
  */
-import { type BackupHealth, FULL_BACKUP, RESTORE_TEST } from '../../chat/values/backup-report';
+import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../chat/values/backup-report';
 import { adviceOn, INCIDENT_KINDS, type Incident } from '../../chat/values/incidents';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
 import {
@@ -305,12 +305,11 @@ function ofBackups(report: ClusterReport, config: ClusterConfig): readonly Check
     for (const { id, uptimeMs } of answered(report.servers).toSorted((a, b) => a.uptimeMs - b.uptimeMs)) {
       const subject = backupSubjectOf(backup, hostOfServer(config, id));
       verdicts.set(`the backup to ${subject}`, ofContinuous(subject, healthOf(subject), backup, uptimeMs));
+      verdicts.set(restoreTestOf(subject), ofRestoreTest(subject, healthOf(restoreTestOf(subject))));
     }
   } else {
     verdicts.set('backup', ofFullBackup(newest, healthOf(FULL_BACKUP), maxBackupAgeHours));
   }
-  const test = healthOf(RESTORE_TEST);
-  if (test || backup) verdicts.set('restore test', ofRestoreTest(test));
   return Array.from(verdicts, ([name, verdict]) => ({ subject: 'backup', name, ...verdict }));
 }
 
@@ -334,9 +333,9 @@ function ofFullBackup({ backup }: ServerStatus, health: BackupHealth | undefined
   return backup.ageMs < maxAgeHours * 3_600_000 ? ok(text) : warning(text, SET_BACKUP);
 }
 
-function ofRestoreTest(health: BackupHealth | undefined): Verdict {
+function ofRestoreTest(subject: string, health: BackupHealth | undefined): Verdict {
   const ageMs = health?.successAgeMs;
   const last = ageMs === undefined ? 'has not succeeded yet' : `last succeeded ${formatDuration(ageMs)} ago`;
-  const text = `synod backup --check ${last}`;
+  const text = `synod backup --check of ${subject} ${last}`;
   return health?.problem ? warning(`${text}, and its last run failed`, health.problem) : ok(text);
 }

@@ -1,6 +1,6 @@
 /** The dialog in which admins create and revoke join links, and see who came by them. */
 
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { JOIN_LINKS } from '../../chat/values/limits';
 import { isConversation } from '../../chat/values/names';
 import { counted } from '../../lib/format';
@@ -86,7 +86,8 @@ export function JoinLinks() {
 /** For an admin who is about to remove somebody: the join links that end too. @param keeps receives the choice to keep them */
 export function KnownLinks({ keeps }: { keeps?: { current: boolean } }) {
   const rows = useRows('join-links', {}).rows?.filter(({ status }) => status === 'open') ?? [];
-  useEffect(() => void (keeps && Object.assign(keeps, { current: false })), []);
+  // A deferred effect could run after a quick Enter, which would then repeat the choice of the last removal.
+  useLayoutEffect(() => void (keeps && Object.assign(keeps, { current: false })), []);
   if (rows.length === 0) return null;
   return (
     <div class="affected">

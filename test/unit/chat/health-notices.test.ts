@@ -94,5 +94,10 @@ test('a failed backup keeps the time of its last success, and a new subject disp
   report('new');
   const health = backupHealthOf(restored(world.state), world.state.monotonicTime);
   expect(health.map(({ subject }) => subject)).not.toContain('1');
-  expect(health).toContainEqual({ subject: '0', problem: 'full', isOnDataDisk: false, successAgeMs: 17_000 });
+  expect(health).toContainEqual({
+    subject: '0',
+    problem: 'full',
+    isOnDataDisk: false,
+    successAgeMs: 1000 * (MAX_BACKUP_SUBJECTS + 1),
+  });
 });

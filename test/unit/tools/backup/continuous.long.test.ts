@@ -164,6 +164,15 @@ test('pruning removes what only expired points need, and spares the young object
   expect(await textsIn(folder)).toEqual(posted);
 });
 
+test('no object is removed while the index of a point cannot be read', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  const segments = readdirSync(path.join(folder, 'history'));
+  damage(folder, `indexes/${readdirSync(path.join(folder, 'indexes'))[0]}`);
+  await (await pointsIn(folder)).prune(Date.now() + 3 * DAY_MS, 1);
+  expect(readdirSync(path.join(folder, 'history'))).toEqual(segments);
+});
+
 test('a missing object is written again at once, and a damaged one when it is read back', async () => {
   const folder = newFolder();
   await settled(folder);
@@ -186,7 +195,7 @@ test('a block that no server has costs only its messages, and only until a serve
   };
   await backUp(other, { change: flip, checkedShare: 1 });
   expect(await textsIn(other)).toEqual(posted);
-  await backUp(folder, { change: flip });
+  expect((await backUp(folder, { change: flip })).incomplete).toBe(1);
   const warn = jest.fn();
   expect((await textsIn(folder, { warn })).slice(-20)).toEqual(posted.slice(-20));
   expect(warn).toHaveBeenCalledWith(expect.stringContaining('has only placeholders'));
@@ -213,12 +222,14 @@ test("a new chat, or one restored from elsewhere, does not add to another chat's
   await expect(backUp(other, { change: asRestored })).rejects.toThrow("holds another chat's backup");
 });
 
-test('a restored chat continues in its backup, but stops if the original still writes there', async () => {
+test('a restored chat continues in its backup, but stops for an hour if the original still writes there', async () => {
   const folder = newFolder();
   await backUp(folder);
   for (const _ of [1, 2]) await backUp(folder, { change: asRestored });
   expect((await backUp(folder)).point).toBeDefined();
   await expect(backUp(folder, { change: asRestored })).rejects.toThrow('from which this one was restored still runs');
+  const later = (answer: PeerEnvelope) => ({ ...asRestored(answer), wallMs: answer.wallMs + 3_600_000 });
+  expect((await backUp(folder, { change: later })).point).toBeDefined();
 });
 
 test('full and continuous backups do not share a folder', async () => {

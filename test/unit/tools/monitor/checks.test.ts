@@ -1,4 +1,4 @@
-import { type BackupHealth, FULL_BACKUP, RESTORE_TEST } from '../../../../src/chat/values/backup-report';
+import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../../../src/chat/values/backup-report';
 import { checkLine } from '../../../../src/cli/maintain/status';
 import type { BalancerReport, ClusterReport } from '../../../../src/tools/monitor/checks';
 import { fails } from '../../../../src/tools/monitor/findings';
@@ -141,8 +141,8 @@ test.each<[string, readonly BackupHealth[], readonly string[]]>([
   ['s3://chat', [{ ...SUCCESS, problem: 'full' }], ['the backup to s3://chat is 1 s old, and its last run failed']],
   [
     's3://chat',
-    [SUCCESS, { ...SUCCESS, subject: RESTORE_TEST, problem: 'damaged' }],
-    ['synod backup --check last succeeded 1 s ago, and its last run failed'],
+    [SUCCESS, { ...SUCCESS, subject: restoreTestOf('s3://chat'), problem: 'damaged' }],
+    ['synod backup --check of s3://chat last succeeded 1 s ago, and its last run failed'],
   ],
   [
     '/mnt',
