@@ -241,7 +241,7 @@ describe('in JSON Lines exports and imports,', () => {
     ]);
     const later = Object.assign(new World(), { state: chat, timeMs: chat.monotonicTime });
     expect([later.knock(id(3), 'mallory'), later.knock(id(4), 'mallory')]).toEqual(['removed', 'nick-in-use']);
-    expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'parts', 'snapshots']);
+    expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'indexes', 'lock', 'parts', 'points', 'snapshots']);
   });
 
   test('pins come back, except those that were removed', async () => {
