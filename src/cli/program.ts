@@ -519,7 +519,9 @@ function serviceOptions(command: Command): void {
 /** Parses a time. Its zone is required, so that all hosts choose the same point. @returns milliseconds since 1970 */
 function moment(text: string): number {
   const ms = /^\d{4}-\d\d-\d\d[T ][\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(ms)) throw new InvalidArgumentError('It is a time with its zone, such as 2027-01-31T08:00Z.');
+  // `Date.parse` takes 30 February for a day in March.
+  if (Number.isNaN(ms) || !new Date(text.slice(0, 10)).toISOString().startsWith(text.slice(0, 10)))
+    throw new InvalidArgumentError('It is a time with its zone, such as 2027-01-31T08:00Z.');
   return ms;
 }
 

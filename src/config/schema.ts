@@ -192,14 +192,14 @@ const listedBalancer = object('an object with id and the addresses clients and s
 const A_SOURCE = { error: 'public, local, own, or the https address of an ACME directory' };
 const HOURS = { error: 'a number from 0.001 to 8760' };
 const MINUTES = { error: 'a number from 0.01 to 1440' };
-const A_DESTINATION = { error: 'a folder, or an address like s3://BUCKET/PREFIX' };
+const A_DESTINATION = { error: 'a folder without ~, or an address like s3://BUCKET/PREFIX' };
 
 /** The continuous backup. docs/how-to/back-up.md explains the keys. */
 const backup = object('an object with to', {
   to: z
     .string(A_DESTINATION)
     .max(512, A_DESTINATION)
-    .regex(/^(s3:\/\/[\w.-]+(\/[!-~]*)?|(?!\w+:\/)[^\0\n]+)$/, A_DESTINATION),
+    .regex(/^(s3:\/\/[\w.-]+(\/[!-~]*)?|(?!\w+:\/|~)[^\0\n]+)$/, A_DESTINATION),
   everyMinutes: z.number(MINUTES).min(0.01, MINUTES).max(1440, MINUTES).default(5),
   keepDays: wholeNumber(1, 3650).default(7),
 });

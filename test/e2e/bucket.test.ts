@@ -99,6 +99,14 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
 
   const gatewaySecret = readFileSync(at('mine/keys/gateway.secret'));
   copyFileSync(at('mine/keys/recovery.key'), at('saved.key'));
+  const recovery = readFileSync(at('saved.key'), 'utf8');
+  writeFileSync(
+    at('mine/keys/recovery.key'),
+    recovery.replace(/.\n$/, (last) => (last === 'Q\n' ? 'P' : 'Q')),
+  );
+  expect((await attempt('mine', ['backup'])).stderr).toMatch(/^synod: \S+: its key is mistyped[^A-Z]+$/);
+  rmSync(at('mine/keys/recovery.key'));
+  expect((await attempt('mine', ['keygen'], s3)).stderr).toContain('put your copy of it back');
   await stop('mine');
   rmSync(at('mine'), { recursive: true, maxRetries: 10 });
   await must('new', ['restore', at('saved.key')]);

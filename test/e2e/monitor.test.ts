@@ -1,6 +1,6 @@
 /** A cluster as its operator sees it: metrics, probes, logs, `synod doctor`, and the files in ops/. */
 import { execFileSync, spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ServerStatus } from '../../src/protocol/wire/peer';
@@ -70,6 +70,18 @@ test('a backup is recorded on every server, and shown by synod doctor', async ()
     return servers.every(({ backup }: ServerStatus) => backup?.round);
   });
   expect(await doctor()).toMatch(/^warning +backup +the last backup is \d+ s old, and on the same disk/m);
+});
+
+test('a continuous backup does not recreate its folder when that is gone, as after an unmount', async () => {
+  const [to, config] = [path.join(cluster.folder, 'continuous'), path.join(cluster.folder, 'with-backup.json')];
+  writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(cluster.config, 'utf8')), backup: { to } }));
+  expect(await synod(['backup', '--config', config])).toMatchObject({ status: 0 });
+  await cluster.untilEqual();
+  rmSync(to, { recursive: true });
+  expect(await synod(['backup', '--config', config])).toMatchObject({
+    status: 74,
+    stderr: expect.stringContaining('mount'),
+  });
 });
 
 test('synod doctor probes all ports from all servers, and names a server that is down', async () => {

@@ -1,10 +1,12 @@
 /** Finds a backup by what the user names: its folder, or the recovery file of its bucket. */
+
 import { statSync } from 'node:fs';
 import { type Recovery, readRecovery } from '../../config/keys/recovery-file';
 import { isBucket } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
 import type { Backup } from '../../tools/backup/folder';
+import { Points } from '../../tools/backup/points';
 import { type ReadOptions, withPoint } from '../../tools/backup/reading';
 import { tell } from './context';
 import { usageError } from './errors';
@@ -21,7 +23,16 @@ export function isRecoveryFile(source: string): boolean {
 
 /** The libraries for buckets take long to load, so they are loaded only here. */
 export async function bucketOf(recovery: Recovery): Promise<Destination> {
-  return new (await import('../../tools/backup/bucket')).Bucket(recovery);
+  const { Bucket, checkIdentity } = await import('../../tools/backup/bucket');
+  await checkIdentity(recovery);
+  return new Bucket(recovery);
+}
+
+/** Whether a folder or bucket has a point. Listing a bucket needs no identity. @throws ExitError */
+export async function hasPoints({ file, to, settings }: Omit<Recovery, 'identity'>): Promise<boolean> {
+  const bucket = async () =>
+    new (await import('../../tools/backup/bucket')).Bucket({ file, to, settings, identity: '' });
+  return (await Points.open(isBucket(to) ? await bucket() : new FolderDestination(to))).all.length > 0;
 }
 
 /** @throws ExitError, ConfigError */

@@ -9,13 +9,11 @@ import {
 } from '../../config/keys/gateway-secret';
 import { makeKeys } from '../../config/keys/generate';
 import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
-import { type ClusterConfig, hostOf, isBucket } from '../../config/schema';
+import { type ClusterConfig, hostOf } from '../../config/schema';
 import { PRIVATE_NETWORKS } from '../../gateway/net/client-addresses';
 import { EXIT, ExitError } from '../../lib/exit';
 import { isFree, permitFounding } from '../../store/journal/server-storage';
-import { FolderDestination } from '../../tools/backup/destination';
-import { Points } from '../../tools/backup/points';
-import { bucketOf } from '../common/backup-source';
+import { hasPoints } from '../common/backup-source';
 import { saveConfig } from '../common/context';
 import { belongsHere, folderOf } from '../hosts/host-folders';
 import { configurationOf, DEFAULTS } from '../install/init';
@@ -50,10 +48,7 @@ export async function refuseSecondChat({ backup, keys }: ClusterConfig): Promise
   if (!backup) return;
   const { to } = backup;
   const file = recoveryFileOf({ keys });
-  // Listing a bucket needs no identity.
-  const recovery = existsSync(file) ? readRecovery(file) : { file, to, identity: '', settings: {} };
-  const points = await Points.open(isBucket(to) ? await bucketOf(recovery) : new FolderDestination(to));
-  if (points.all.length === 0) return;
+  if (!(await hasPoints({ file, to, settings: existsSync(file) ? readRecovery(file).settings : {} }))) return;
   const advice = 'mount its volume, or restore it as docs/how-to/containers.md says. A new chat needs another place';
   throw new ExitError(EXIT.data, `${to}: has the backup of a chat, so no second one is founded; ${advice}`);
 }

@@ -2,6 +2,8 @@
 
 import path from 'node:path';
 import { restoreTestOf } from '../../chat/values/backup-report';
+import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
+import { isBucket } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { loadStored } from '../../store/data-folder/load';
 import { openStorage } from '../../store/journal/server-storage';
@@ -9,14 +11,14 @@ import { type Destination, FolderDestination } from '../../tools/backup/destinat
 import { Points } from '../../tools/backup/points';
 import { withScratch } from '../../tools/backup/reading';
 import { restoreBackup } from '../../tools/backup/restore';
-import { destinationAt, withSource } from '../common/backup-source';
+import { bucketOf, destinationAt, withSource } from '../common/backup-source';
 import type { ConfigFlags } from '../common/context';
 import { showProgress } from '../common/progress';
 import { requestFrom } from '../common/server-requests';
 import { readSetup } from '../hosts/recovery';
 import { contentOf } from './backup';
 import { recordResult, withServers } from './backup-reports';
-import { destinationOf, writerOf } from './continuous-backup';
+import { backupConfigOf, writerOf } from './continuous-backup';
 
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 
@@ -27,7 +29,10 @@ const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 export async function checkBackup(source: string | undefined, flags: ConfigFlags): Promise<string> {
   if (source !== undefined) return restoreAsTest(await destinationAt(source));
   const { config, subject } = writerOf(flags);
-  const destination = await destinationOf(config);
+  const { to } = backupConfigOf(config);
+  const destination = isBucket(to)
+    ? await bucketOf({ ...readRecovery(recoveryFileOf(config)), to })
+    : new FolderDestination(to);
   return withServers(config, async (transport) => {
     const ids = config.servers.map(({ id }) => id);
     const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');

@@ -1,10 +1,11 @@
 /** `synod backup` without a folder adds a point to the continuous backup. `synod run` calls it at each interval. */
 
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { restoreTestOf } from '../../chat/values/backup-report';
 import { type BackupConfig, type ClusterConfig, isBucket } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
+import { EXIT, ExitError } from '../../lib/exit';
 import { counted, formatBytes } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
 import type { Transport } from '../../protocol/transport/transport';
@@ -36,15 +37,6 @@ export interface ContinuousFlags extends BackupFlags {
 export function backupConfigOf({ backup, file }: ClusterConfig): BackupConfig {
   if (backup) return backup;
   throw usageError(`${file}: has no backup.to; set that, or name a folder: synod backup FOLDER`);
-}
-
-/** @throws ExitError, ConfigError */
-export async function destinationOf(config: ClusterConfig): Promise<Destination> {
-  const recovery = await recoveryOf(config);
-  if (recovery) return bucketOf(recovery);
-  const folder = new FolderDestination(backupConfigOf(config).to);
-  await folder.refuseOtherContent();
-  return folder;
 }
 
 /** This host's part in the continuous backup. */
@@ -118,11 +110,24 @@ async function isDue({ config, subject, local }: Writer, transport: Transport, h
   return local.includes(firstIn('follower') ?? firstIn('leader') ?? 0);
 }
 
+/** @throws ExitError, ConfigError */
+async function destinationOf({ config, subject }: Writer, health: Health): Promise<Destination> {
+  const recovery = await recoveryOf(config);
+  if (recovery) return bucketOf(recovery);
+  const { to } = backupConfigOf(config);
+  const hasSucceeded = health[0]?.backups.some((one) => one.subject === subject && one.successAgeMs !== undefined);
+  if (hasSucceeded && !existsSync(to))
+    throw new ExitError(EXIT.disk, `${to}: is gone; mount its disk, or create this folder to begin a new backup`);
+  becomeOwnerOf(to);
+  const folder = new FolderDestination(to);
+  await folder.refuseOtherContent();
+  return folder;
+}
+
 async function run(writer: Writer, transport: Transport, health: Health, isScheduled: boolean): Promise<string> {
   const { config, subject, local } = writer;
   const { to, everyMinutes, keepDays } = backupConfigOf(config);
-  if (!isBucket(to)) becomeOwnerOf(to);
-  const points = await Points.open(await destinationOf(config));
+  const points = await Points.open(await destinationOf(writer, health));
   const hasFailedTest = health[0]?.backups.some((one) => one.subject === restoreTestOf(subject) && one.problem !== '');
   const scrubMinutes = 60 * (isBucket(to) ? BUCKET_SCRUB_HOURS : config.scrubHours);
   const { point, tail, repaired, incomplete } = await addPoint(points, {

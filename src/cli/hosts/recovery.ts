@@ -23,7 +23,7 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { inFolder } from '../../tools/backup/folder';
 import { Points } from '../../tools/backup/points';
 import { choosePoint, noPoint, type ReadOptions } from '../../tools/backup/reading';
-import { bucketOf, isRecoveryFile, type PointFlags, readOptionsOf } from '../common/backup-source';
+import { bucketOf, hasPoints, isRecoveryFile, type PointFlags, readOptionsOf } from '../common/backup-source';
 import { type ConfigFlags, tell } from '../common/context';
 import { FILE, KEYS } from './host-folders';
 
@@ -43,13 +43,22 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   const earlier = hasAllKeys && !existsSync(file) ? undefined : readRecovery(file);
   if (earlier?.to === to) return earlier;
   if (!hasAllKeys) throw new ExitError(EXIT.config, `${file}: is for ${earlier?.to}; run synod deploy, or correct it`);
-  const identity = earlier?.identity ?? (await (await import('../../tools/backup/bucket')).newIdentity());
-  const text = formatRecovery({ file, to, identity, settings: { ...earlier?.settings, ...settingsInEnvironment() } });
+  const text = formatRecovery(earlier ? { ...earlier, to } : await newRecovery(file, to));
   inFolder(file, 'cannot be written', () =>
     earlier ? replaceFile(file, text, { flush: true }) : createSecretFile(file, text),
   );
   tell(`wrote ${file}. Copy it to a safe place away from the hosts NOW: without it, nobody can read the backup`);
   return readRecovery(file);
+}
+
+/** Tries the credentials first, if there are any. @throws ExitError */
+async function newRecovery(file: string, to: string): Promise<Recovery> {
+  const settings = settingsInEnvironment();
+  if (settings.AWS_ACCESS_KEY_ID && (await hasPoints({ file, to, settings }))) {
+    const advice = "put your copy of it back, or, if that backup is another chat's, set backup.to to another place";
+    throw new ExitError(EXIT.config, `${file}: not found, but ${to} has a backup; ${advice}`);
+  }
+  return { file, to, settings, identity: await (await import('../../tools/backup/bucket')).newIdentity() };
 }
 
 /** Hosts have only the recovery file, so a command here may work with credentials that they lack. */
@@ -94,6 +103,8 @@ export async function readSetup(points: Points, options: ReadOptions): Promise<z
  */
 export async function recoverSetup(source: string, flags: ConfigFlags & PointFlags): Promise<boolean> {
   const named = flags.config ?? process.env.SYNOD_CONFIG;
+  if (!isBucket(source) && !existsSync(source))
+    throw new ExitError(EXIT.data, `${source}: not found; name the folder of a backup, or a recovery file`);
   if (!named || !isRecoveryFile(source)) return false;
   const file = named.endsWith('.json') || isRecoveryFile(named) ? named : path.join(named, FILE);
   if (existsSync(file)) return false;

@@ -16,14 +16,21 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { type Destination, POINTS } from './destination';
 
 const CONNECT_MS = 10_000;
-/** A request fails when its connection has been silent for this long. */
-const SILENT_MS = 60_000;
+/** A request fails when its connection has been silent for this long. It is tried three times. */
+const SILENT_MS = 20_000;
 const MAX_QUOTED_UNITS = 200;
 /** Other keys under the prefix are not ours, and are never removed. */
 const OWN_KEY = /^(points\/[\dTZ.-]+|objects\/[\da-f]{64})$/;
 
 export function newIdentity(): Promise<string> {
   return generateX25519Identity();
+}
+
+/** @throws ExitError instead of the library's error, which would quote the secret key */
+export async function checkIdentity({ file, identity }: Recovery): Promise<void> {
+  await identityToRecipient(identity).catch(() => {
+    throw new ExitError(EXIT.config, `${file}: its key is mistyped or damaged; use another copy of this file`);
+  });
 }
 
 export class Bucket implements Destination {

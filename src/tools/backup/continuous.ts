@@ -164,7 +164,8 @@ async function placeAmong(points: Points, tail: LogTail, owner: string | undefin
     return { newest: isNewest ? manifest : undefined, generation: manifest.generation };
   }
   if (points.all.length === 0) return { newest: undefined, generation: 0 };
-  if (!newest) throw refusal("holds another chat's backup, or one that was made with another recovery file");
+  if (!newest)
+    throw refusal("its points cannot be read: they are damaged, or need another chat's or an earlier recovery file");
   if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another chat's backup");
   return { newest: undefined, generation: newest.generation + 1 };
 }

@@ -48,7 +48,7 @@ export function noPoint({ all: [first], destination }: Points, { atMs = Infinity
   const refusal = (why: string) => new ExitError(EXIT.data, `${destination.place}: ${why}`);
   if (!first) return refusal('holds no backup; check its address');
   if (atMs < first.timeMs) return refusal(`its oldest point is of ${timeOf(first)}; give --at a later time`);
-  return refusal('has no complete point that can be read; use the recovery file of that chat, or another backup');
+  return refusal('its points are incomplete, damaged, or encrypted for another recovery file; use another backup');
 }
 
 /** Opens a backup for the duration of `use`. A writer may go on meanwhile. @throws ExitError, StorageError */
@@ -125,7 +125,10 @@ async function replayPoint(points: Points, chosen: Chosen, backup: Backup, optio
   const { point, manifest, index } = chosen;
   const { place } = points.destination;
   const damage = (what: string) =>
-    new ExitError(EXIT.data, `${place}: in the point of ${timeOf(point)}, ${what}; give --at an earlier time`);
+    new ExitError(
+      EXIT.data,
+      `${place}: in the point of ${timeOf(point)}, ${what}; run synod backup, or restore an earlier one with --at`,
+    );
   options.progress('replaying the log');
   const start = index.snapshot && (await openStored(backup.files, index.snapshot));
   if (start && 'bad' in start) throw damage(`the snapshot cannot be used: ${start.bad}`);
