@@ -140,7 +140,7 @@ test("a copy of a host's folder is deployed to that host, and not to this machin
 });
 
 test('a restore is refused for a minority of the hosts, and while a host that is left out still runs', () => {
-  const restore = (...hosts: string[]) => deploy('', 'mine', '--restore', folder, ...hosts).stderr;
+  const restore = (...hosts: string[]) => deploy('', 'mine', '--restore', at('none'), ...hosts).stderr;
   expect(restore('a.example.org')).toContain('needs a majority');
   expect(restore('a.example.org', 'b.example.org')).toContain('c.example.org still runs');
 });

@@ -103,11 +103,12 @@ export async function readSetup(points: Points, options: ReadOptions): Promise<z
  */
 export async function recoverSetup(source: string, flags: ConfigFlags & PointFlags): Promise<boolean> {
   const named = flags.config ?? process.env.SYNOD_CONFIG;
-  if (!isBucket(source) && !existsSync(source))
-    throw new ExitError(EXIT.data, `${source}: not found; name the folder of a backup, or a recovery file`);
-  if (!named || !isRecoveryFile(source)) return false;
+  if (!named) return false;
   const file = named.endsWith('.json') || isRecoveryFile(named) ? named : path.join(named, FILE);
   if (existsSync(file)) return false;
+  if (!isBucket(source) && !existsSync(source))
+    throw new ExitError(EXIT.data, `${source}: not found; name the folder of a backup, or a recovery file`);
+  if (!isRecoveryFile(source)) return false;
   const recovery = readRecovery(source);
   const setup = await readSetup(await Points.open(await bucketOf(recovery)), readOptionsOf(flags));
   const config = checkConfig(file, setup.config);
