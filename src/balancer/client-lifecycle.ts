@@ -34,19 +34,21 @@ export class ClientLifecycle {
     private readonly out: EffectQueue,
   ) {}
 
-  onHello(peer: PeerKey, hello: Hello, nowMs: number): void {
+  /** @returns the client, unless it is refused or has to catch up first */
+  onHello(peer: PeerKey, hello: Hello, nowMs: number): Client | undefined {
     const known = this.clients.ofPeer(peer);
     const refusal = refuseHello(hello, this.cluster, known ? 0 : this.clients.size, this.limits.clients);
-    if (refusal !== undefined) return this.out.answer(peer, { type: 'refused', reason: refusal });
+    if (refusal !== undefined) return void this.out.answer(peer, { type: 'refused', reason: refusal });
     const client = known ?? this.admit(peer, hello.previous, nowMs);
     // A client repeats `hello` if the reply was late. Keep it on the same server.
     if (client.server !== 0) client.preferred = client.server;
     // A client that stopped reading is served again only once it has caught up, even if it sends `hello`.
     if (client.stalled ? !this.flow.hasCaughtUp(client.account) : this.flow.isFull(client.account)) {
-      return this.stall(client, nowMs);
+      return void this.stall(client, nowMs);
     }
     this.unstall(client);
     this.placement.assign(client);
+    return client;
   }
 
   onPing(peer: PeerKey, client: Client | undefined, { assignment, token }: Ping): void {

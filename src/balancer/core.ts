@@ -115,9 +115,11 @@ export class Balancer {
     const pace = client?.account.isGateway ? 'ok' : this.flow.rateOf(account, nowMs).onFrame(payload.length, nowMs);
     if (pace !== 'ok') return this.onTooFast(peer, payload.length, pace, nowMs);
     switch (frame?.type) {
-      case 'hello':
-        this.clientLifecycle.onHello(peer, frame, nowMs);
+      case 'hello': {
+        const placed = this.clientLifecycle.onHello(peer, frame, nowMs);
+        if (placed && payload.length > 0) this.passToServer(placed, placed.assignment, payload);
         break;
+      }
       case 'data':
         if (client) this.passToServer(client, frame.assignment, payload);
         else this.out.answer(peer, { type: 'unknown' });

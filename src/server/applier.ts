@@ -19,7 +19,8 @@ import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { pushTo } from '../lib/multimap';
 import { type DecodedBatch, decodeBatch } from '../protocol/wire/batch';
-import type { WireRun } from '../protocol/wire/client';
+import type { ClientRequest, WireRun } from '../protocol/wire/client';
+import type { Assignment } from '../protocol/wire/frames';
 import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
 import type { Gateways } from './clients/gateways';
@@ -38,6 +39,8 @@ import { deliveriesOf, messagesOf } from './state/delivery';
 export class Applier {
   /** All rounds below this one are applied. */
   applied: number;
+  /** The requests that came with accepted logins. The core handles them once the rounds are delivered. */
+  readonly firstRequests: [Assignment, ClientRequest][] = [];
   private isTooOld = false;
 
   constructor(
@@ -147,6 +150,7 @@ export class Applier {
       if (client && !client.opening && !opened.refusal) this.onTakenOver(client);
       return;
     }
+    const first = client.opening?.first;
     client.opening = undefined;
     if (opened.refusal) return this.refuse(client, opened.nick, opened.refusal);
     const { chat, clients, options } = this.context;
@@ -169,6 +173,10 @@ export class Applier {
       payer: chat.people.get(payerOf(chat, session.person))?.number ?? 0,
     });
     this.sync.subscribe(client, [BRANDING]);
+    if (!first) return;
+    const after = Math.min(first.after ?? opened.position, opened.position);
+    this.firstRequests.push([client.assignment, { type: 'read', after }]);
+    for (const group of first.groups) this.firstRequests.push([client.assignment, { type: 'submit', group }]);
   }
 
   /** The session was reopened on another server, so this server ends the client's assignment. */

@@ -533,6 +533,8 @@ export class ServerCore {
 
   /** Proposes what is waiting, then returns and clears the accumulated effects. */
   private take(): readonly ServerEffect[] {
+    for (const [assignment, request] of this.applier.firstRequests.splice(0))
+      this.requests.onRequest(assignment, request);
     this.uploads.settle();
     if (!this.checkpoints.isFarBehind) this.context.pending.proposeTo(this.replica, this.context.propose, this.nowMs());
     this.gateways.flush();

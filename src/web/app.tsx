@@ -41,6 +41,8 @@ const PasskeyOffer = lazy(async () => (await import('./sign-in/offer')).PasskeyO
 
 /** A connection problem gets a banner only after it has lasted this long. */
 const BANNER_DELAY_MS = 3000;
+/** The same for the banner about saved messages, which would otherwise flash at each start. */
+const SAVED_DELAY_MS = 1000;
 /** The `keyCode` of a key event that an input method (IME) has consumed. */
 const COMPOSING = 229;
 
@@ -173,7 +175,7 @@ function Banner({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
 }
 
 function statusOf({ connection, troubleSince = 0, time, connecting, current }: ChatModel): string {
-  if (connecting && current.entries.at(0)?.type === 'past')
+  if (connecting && current.entries.at(0)?.type === 'past' && time - troubleSince >= SAVED_DELAY_MS)
     return 'Connecting. Showing saved messages. Your new messages will be sent.';
   if (connection.state === 'online' || time - troubleSince < BANNER_DELAY_MS) return '';
   // Show the reason only for a rate limit or a server's refusal. An outage gets a generic text; the Servers dialog has details.

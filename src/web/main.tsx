@@ -46,6 +46,7 @@ async function start(getKey = deviceKey): Promise<void> {
     );
     redraw = throttled(() => render(app(), document.body));
     const chat = new Chat({ greeting, socket, signer, outboxes, onChange: redraw });
+    gateway.saveForReload = () => chat.drafts.save() && !chat.hasUnsaved;
   } catch (error) {
     redraw = () => {};
     socket.close();

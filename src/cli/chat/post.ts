@@ -1,9 +1,10 @@
 /** `synod post`: posts its arguments, its standard input or a file as one message. */
 
+import type { Command } from '../../chat/api/commands';
 import { isConversation } from '../../chat/values/names';
 import { isLongerThan, utf8Length } from '../../chat/values/text';
 import { bareRoom } from '../../client/commands/actions';
-import type { UploadEvent } from '../../client/session/events';
+import type { AckEvent, UploadEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
 import { asCodeBlock } from '../../client/text/code';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
@@ -48,14 +49,19 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
   const text = input.trim() === '' ? '' : messageOf(input, flags.code === true, target.limits.client.textBytes);
   if (text === '' && !file) return tell('the input is empty, so nothing was posted');
   const room = bareRoom(flags.room);
-  await withUserSession(target, flags, 'chat', async (user) => {
-    const { session, done } = user;
-    const command = { type: 'say', room, text, kind: 'message' } as const;
-    if (!isConversation(room)) await done(session.post({ type: 'join', room }));
-    const { position, ...sent } = file ? await send(user, { ...file, room, text }) : await done(session.post(command));
-    const url = file && 'id' in sent && { url: session.linkTo({ id: sent.id, name: file.name }) };
+  const commands: Command[] = isConversation(room) ? [] : [{ type: 'join', room }];
+  if (!file) commands.push({ type: 'say', room, text, kind: 'message' });
+  const work = async (user: UserSession) => {
+    const outcomes = await user.inTime(Promise.all(user.outcomes));
+    // If the join has failed too, its error says why.
+    const last = outcomes.at(-1);
+    const refusal = last?.type === 'error' && outcomes.find((outcome) => outcome.type === 'error');
+    if (refusal) throw new ExitError(EXIT.failure, refusal.message);
+    const { position, ...sent } = file ? await send(user, { ...file, room, text }) : (last as AckEvent);
+    const url = file && 'id' in sent && { url: user.session.linkTo({ id: sent.id, name: file.name }) };
     if (flags.json) print(JSON.stringify({ room, position, ...url }));
-  });
+  };
+  await withUserSession(target, flags, 'chat', work, commands);
 }
 
 /** Uploads a file, showing progress on a terminal. Ctrl-C cancels. @returns the position of its message, and the file's ID */

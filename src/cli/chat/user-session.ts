@@ -1,11 +1,11 @@
 /** A short-lived chat session, logged in as the user, for a command that does one thing and exits. */
 
 import { hostname } from 'node:os';
-import type { Visit } from '../../chat/api/commands';
+import type { Command, Visit } from '../../chat/api/commands';
 import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/api/queries';
 import { ChatSession } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
-import type { AnswerEvent, ClientEvent, ErrorEvent } from '../../client/session/events';
+import type { AckEvent, AnswerEvent, ClientEvent, ErrorEvent } from '../../client/session/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
@@ -15,8 +15,10 @@ import { connectionTo, type Target, type TargetFlags } from './target';
 
 /** How long to wait for an answer, including the time to connect. Seconds. */
 const ANSWER_S = 10;
-/** How long to wait until the session has ended, milliseconds. */
+/** How long to wait until the session has ended, if commands are still unconfirmed. Milliseconds. */
 const CLOSE_MS = 2000;
+/** Otherwise `close` only has to leave this host. If it is lost, the session expires. */
+const SEND_MS = 10;
 /** The error for a user who has no account but is on a server's host, where they can create their own invitation. */
 const NO_ACCOUNT =
   'this device has no account; get a link with synod invite USERNAME on this host, and run synod chat LINK';
@@ -30,6 +32,8 @@ export interface SessionFlags extends TargetFlags, IdentityFlags, ReportFlags {
 
 export interface UserSession {
   readonly session: ChatSession;
+  /** The outcomes of the commands that were sent with the login. */
+  readonly outcomes: readonly Promise<AckEvent | ErrorEvent>[];
   /** Adds a listener for all further events, except the outcomes of this session's own commands and queries. */
   listen(listener: (event: ClientEvent) => void): void;
   /** Awaits `answer` with a timeout, by default `ANSWER_S`. @throws ExitError on timeout */
@@ -43,6 +47,7 @@ export interface UserSession {
 /**
  * Opens a session, runs `work`, and closes the session so that the user no longer appears online.
  * @param visit whether the session only reads, sends commands, or is a full chat session, which creates an account for a new user
+ * @param commands are sent with the login, which saves a round trip
  * @throws ConfigError, ExitError
  */
 export async function withUserSession<Result>(
@@ -50,6 +55,7 @@ export async function withUserSession<Result>(
   flags: SessionFlags,
   visit: Exclude<Visit, 'passer-by'> | 'chat',
   work: (user: UserSession) => Promise<Result>,
+  commands: readonly Command[] = [],
 ): Promise<Result> {
   const { endpoints, baseLink, byToken, hostConfig } = target;
   const options = {
@@ -61,6 +67,7 @@ export async function withUserSession<Result>(
     baseLink,
     hasPersonalLinks: true,
     history: 0,
+    postsWithLogin: true,
   };
   const listeners: ((event: ClientEvent) => void)[] = [];
   const listen: UserSession['listen'] = (listener) => void listeners.push(listener);
@@ -68,11 +75,13 @@ export async function withUserSession<Result>(
     for (const listener of listeners) listener(event);
   };
   const session = new ChatSession((hooks) => new Client({ ...options, ...hooks }), { onEvent });
+  const outcomes = commands.map((command) => session.post(command));
   const inTime: UserSession['inTime'] = (answer, seconds = ANSWER_S) =>
     new Promise((resolve, reject) => {
       const giveUp = () => {
         const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; see synod status for whether a majority runs`;
-        if (session.state.unconfirmed === 0) reject(new ExitError(EXIT.unreachable, session.state.refusal || silence));
+        const isUnsent = session.id === '' ? !session.state.hasCommandsInFlight : session.state.unconfirmed === 0;
+        if (isUnsent) reject(new ExitError(EXIT.unreachable, session.state.refusal || silence));
         else
           reject(new ExitError(EXIT.unconfirmed, `not confirmed within ${seconds} s; see synod status, and try again`));
       };
@@ -90,9 +99,9 @@ export async function withUserSession<Result>(
     if (hostConfig && opened.type === 'error' && opened.code === 'not-invited')
       throw new ExitError(EXIT.failure, NO_ACCOUNT, { cause: opened });
     await done(session.opened);
-    return await work({ session, listen, inTime, done, query });
+    return await work({ session, outcomes, listen, inTime, done, query });
   } finally {
-    await settledWithin(CLOSE_MS, session.close());
+    await settledWithin(session.state.unconfirmed > 0 ? CLOSE_MS : SEND_MS, session.close());
     session.drop();
     await options.transport.close(0);
   }

@@ -12,13 +12,12 @@ export type NodeTransport = ClientTransport & Pick<Transport, 'close'>;
 export function createClientTransport(options: Parameters<typeof createZeroMqTransport>[0]): NodeTransport {
   const zeroMq = createZeroMqTransport(options);
   return {
-    connectDealer: (address, onFrames, onConnectionChange, liveness) =>
-      isGatewayUrl(address)
-        ? new GatewayDealer(address, { machine: thisMachine, openSocket, balancerKey: zeroMq.keyAt(address) }).listen(
-            onFrames,
-            onConnectionChange,
-          )
-        : zeroMq.connectDealer(address, onFrames, onConnectionChange, liveness),
+    connectDealer: (address, onFrames, onConnectionChange, liveness) => {
+      if (!isGatewayUrl(address)) return zeroMq.connectDealer(address, onFrames, onConnectionChange, liveness);
+      const gateway = { machine: thisMachine, openSocket, balancerKey: zeroMq.keyAt(address) };
+      // Such a client comes to a gateway by probing all of them.
+      return new GatewayDealer(address, gateway, 'info-request').listen(onFrames, onConnectionChange);
+    },
     keyAt: (address) => zeroMq.keyAt(address),
     close: (lingerMs) => zeroMq.close(lingerMs),
   };

@@ -62,6 +62,8 @@ export class Connection {
     private readonly out: EffectQueue,
     /** Whether the transport itself detects a silent balancer. If so, no pings are sent. */
     private readonly transportHasHeartbeat: boolean,
+    /** The request that goes with each `hello` frame. */
+    private readonly firstRequest: ClientRequest | undefined,
   ) {
     this.clusterName = cluster;
     this.helloRetry = new Retry(limits.silenceMs, limits.resendMaxMs, random);
@@ -262,7 +264,10 @@ export class Connection {
   private sendHello(nowMs: number): void {
     this.helloMs = nowMs;
     this.pingedMs = nowMs;
-    this.out.send({ type: 'hello', version: OLDEST_VERSION, cluster: this.cluster, previous: this.previousServer });
+    this.out.send(
+      { type: 'hello', version: OLDEST_VERSION, cluster: this.cluster, previous: this.previousServer },
+      this.firstRequest,
+    );
   }
 
   private unassign(phase: 'connecting' | 'waiting'): void {

@@ -6,7 +6,8 @@ import type { ClientLimits } from '../../config/client-limits';
 import { attempt } from '../../lib/attempt';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { Dealer, DialledGateway, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
-import type { GatewayGreeting } from '../../protocol/wire/greeting';
+import { decodeClient } from '../../protocol/wire/frames';
+import type { FirstFrame, GatewayGreeting } from '../../protocol/wire/greeting';
 
 export type Greeting = GatewayGreeting<ClientLimits>;
 
@@ -29,6 +30,8 @@ export interface GatewayOptions {
   readonly machine: Machine;
   /** The key that the cluster's balancers must have. Without it, the client takes the key from the greeting. */
   readonly balancerKey?: string;
+  /** A socket that has been silent for this long is replaced when it is next used. Not for a client that may pause its reading. */
+  readonly deadAfterMs?: number;
   /** @param url begins with `ws:` or `wss:` */
   openSocket(url: string, protocol: string): TextSocket;
   onGreeting?(greeting: Greeting, url: string): void;
@@ -43,20 +46,29 @@ export class GatewayDealer implements Dealer {
   isUp = false;
   private socket: TextSocket | undefined;
   private greeting: Greeting | undefined;
+  /** What the gateway has answered ahead. It is held until the client has sent its first frame, and is undefined after that. */
+  private held: (readonly Uint8Array[])[] | undefined;
+  /** On the wall clock, because the monotonic one may stop while the device sleeps. */
+  private heardMs = 0;
   private pauseMs = FIRST_PAUSE_MS;
   private cancelTimer: Cancel = () => {};
   private onFrames: OnFrames = () => {};
   private onConnectionChange: OnConnectionChange = () => {};
 
-  /** Connects at once. @param url the gateway's public address */
+  /**
+   * Connects at once.
+   * @param url the gateway's public address
+   * @param first what the client will send first, if that is known
+   */
   constructor(
     readonly url: string,
     private readonly options: GatewayOptions,
+    private first?: FirstFrame,
   ) {
     this.connect();
   }
 
-  /** Sets the callbacks. Frames cannot arrive earlier, because the gateway only answers. */
+  /** Sets the callbacks. No frame is delivered before the client has sent one. */
   listen(onFrames: OnFrames, onConnectionChange: OnConnectionChange): this {
     this.onFrames = onFrames;
     this.onConnectionChange = onConnectionChange;
@@ -66,7 +78,21 @@ export class GatewayDealer implements Dealer {
   }
 
   send(frames: readonly Uint8Array[]): void {
-    if (this.isUp) this.socket?.send(frames.map(toBase64).join(' '));
+    if (!this.isUp) return;
+    const { socket, held } = this;
+    const { machine, deadAfterMs = Number.POSITIVE_INFINITY } = this.options;
+    if (machine.clock.wallMs() - this.heardMs > deadAfterMs)
+      return void machine.timers.soon(() => socket === this.socket && this.connect());
+    socket?.send(frames.map(toBase64).join(' '));
+    // A probe has become the client's connection, so its next socket will be one too.
+    if (this.first !== 'hello' && frames[0] && decodeClient(frames[0])?.type === 'hello') this.first = 'hello';
+    if (held) machine.timers.soon(() => this.release(held));
+  }
+
+  private release(held: (readonly Uint8Array[])[]): void {
+    // The client may close the socket or replace it while it handles a frame.
+    while (held === this.held && held[0]) this.deliver(held.shift() ?? []);
+    if (held === this.held) this.held = undefined;
   }
 
   gateway(): DialledGateway | undefined {
@@ -80,9 +106,14 @@ export class GatewayDealer implements Dealer {
 
   /** Replaces the socket, or ends the pause before the next attempt. */
   connect(): void {
+    // Dial first: the loss makes the client probe the other hosts, and a browser opens one socket to an address at a time.
+    const socket = this.options.openSocket(
+      this.url.replace('http', 'ws') + (this.first ? `?first=${this.first}` : ''),
+      'synod',
+    );
     this.disconnect();
-    const socket = this.options.openSocket(this.url.replace('http', 'ws'), 'synod');
     this.socket = socket;
+    this.held = [];
     socket.addEventListener('message', ({ data }) => socket === this.socket && this.onLine(String(data)));
     for (const type of ['close', 'error'] as const)
       socket.addEventListener(type, () => socket === this.socket && this.onClosed());
@@ -103,18 +134,21 @@ export class GatewayDealer implements Dealer {
     this.cancelTimer();
     this.cancelTimer = cancelRetry;
     this.socket = undefined;
+    this.held = undefined;
     this.isUp = false;
     socket?.close();
     if (isUp) this.onConnectionChange('down');
   }
 
   private onLine(line: string): void {
+    this.heardMs = this.options.machine.clock.wallMs();
     if (line === 'ping') return this.socket?.send('pong');
     if (line.startsWith('#')) return this.options.onBaseLink?.(line);
     const message = parse(line);
     if (message === undefined) this.onClosed();
-    else if (Array.isArray(message)) this.deliver(message);
-    else this.onGreeting(message);
+    else if (!Array.isArray(message)) this.onGreeting(message);
+    else if (this.held) this.held.push(message);
+    else this.deliver(message);
   }
 
   private deliver(frames: readonly Uint8Array[]): void {

@@ -58,9 +58,14 @@ export class LogReader {
 
   /** Requests the events after the current position. */
   catchUp(nowMs: number): void {
+    this.awaitPage(nowMs);
+    this.out.read(this.position);
+  }
+
+  /** Waits for a page that has been requested. */
+  awaitPage(nowMs: number): void {
     this.live = false;
     this.retry.arm(nowMs);
-    this.out.read(this.position);
   }
 
   /** Stops reading, because there is no server now. */

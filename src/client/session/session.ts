@@ -25,8 +25,16 @@ import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
 import type { ConnectionState } from '../../protocol/transport/transport';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { AckRun, ClientRequest, Presence, ServerMessage, WireEvent } from '../../protocol/wire/client';
+import type {
+  AckRun,
+  ClientRequest,
+  OpenRequest,
+  Presence,
+  ServerMessage,
+  WireEvent,
+} from '../../protocol/wire/client';
 import type { ToClientFrame } from '../../protocol/wire/frames';
+import { MAX_LOGIN_BYTES, MAX_LOGIN_GROUPS } from '../../protocol/wire/limits';
 import { Connection, type PayloadOrder } from './connection';
 import { EffectQueue, type SessionEffect } from './effects';
 import { Erasures } from './erasures';
@@ -69,6 +77,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly outbox?: Pick<Outbox, 'saved'>;
   /** Connect without opening a session, only to download files with tickets and to query the chat's name. */
   readonly withoutSession?: boolean;
+  /** Send the first posts with the login. They then count as sent even if that is refused, so it is not for a user who waits. */
+  readonly postsWithLogin?: boolean;
   /** Replay the events after this log position. By default only new events are delivered. */
   readonly after?: number | undefined;
   /** For a gateway that sends push notifications: called when it should fetch the due notifications again. */
@@ -103,6 +113,8 @@ export class ClientSession {
   private defaultKeyError = '';
   /** Whether the client has queried `profiles`, and so is told of their changes. */
   private watchesProfiles = false;
+  /** The commands that the last login has carried; undefined if that was a plain `open`, which carries no `read` either. */
+  private loginGroups: Uint8Array[] | undefined;
 
   private readonly out = new EffectQueue();
   private readonly identity: Readonly<Identity>;
@@ -135,13 +147,15 @@ export class ClientSession {
     this.spareNicks = [...spareNicks];
     this.after = options.after ?? Number.POSITIVE_INFINITY;
     this.identity = new Identity(nick, options, resumed);
-    this.connection = new Connection(cluster, endpoint, limits, random, out, hasHeartbeat);
+    const prelogin = options.withoutSession ? undefined : ({ type: 'prelogin' } as const);
+    this.connection = new Connection(cluster, endpoint, limits, random, out, hasHeartbeat, prelogin);
     this.openRetry = new Retry(limits.resendMs, limits.resendMaxMs, random);
     this.stall = new Retry(limits.stallMs, limits.resendMaxMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
       const { session } = this.identity;
       const group = encodeEntry({ type: 'group', session, firstSeq, settled, commands: toGroupCommands(commands) });
-      request({ type: 'submit', group });
+      if (this.stage === 'opening') this.loginGroups?.push(group);
+      else request({ type: 'submit', group });
     });
     this.outstanding = this.posts.outstanding;
     this.markers = new ReadMarkers((room, index) => this.posts.addReadMarker(room, index, this.nowMs));
@@ -216,6 +230,11 @@ export class ClientSession {
   /** How many commands are neither confirmed nor refused yet. */
   get unconfirmed(): number {
     return this.outstanding.size;
+  }
+
+  /** Whether a command that has no outcome was sent, and so may still take effect. */
+  get hasCommandsInFlight(): boolean {
+    return this.outstanding.inFlight.length > 0;
   }
 
   /** How many posted messages are unconfirmed, including those abandoned when the session ended. */
@@ -519,11 +538,27 @@ export class ClientSession {
     this.queries.resendAll();
   }
 
-  private onChallenge({ nonce }: MessageOf<'challenge'>): void {
+  private onChallenge({ type, nonce }: MessageOf<'challenge' | 'login-challenge'>): void {
     if (this.stage !== 'opening') return; // A duplicate challenge, because the greeting was retried.
     const { position, epoch } = this.reader;
     const seen = { position, epoch, settled: this.outstanding.highestSettled };
-    this.connection.request(this.identity.open(nonce, this.connection.clusterName, seen), this.nowMs);
+    const signed = this.identity.open(nonce, this.connection.clusterName, seen);
+    const groups = type === 'login-challenge' && !this.watched ? [] : undefined;
+    this.loginGroups = groups;
+    if (!groups) return this.connection.request(signed, this.nowMs);
+    if (this.maySendWithLogin) this.posts.flushAll(this.nowMs);
+    const after = this.identity.logId === '' ? this.after : position;
+    const login = (open: OpenRequest) =>
+      ({ type: 'login', open, after: Number.isFinite(after) ? after : undefined, groups }) as const;
+    this.connection.request('then' in signed ? signed.then(login) : login(signed), this.nowMs);
+  }
+
+  /** Another process may have used a session that was open before, which only the `welcome` reveals. */
+  private get maySendWithLogin(): boolean {
+    const { size, bytes } = this.outstanding;
+    // The size is an estimate, and leaves out the header of each group.
+    if (this.identity.isOpened || size > MAX_LOGIN_GROUPS || bytes > MAX_LOGIN_BYTES / 2) return false;
+    return this.options.postsWithLogin || this.outstanding.pending.every(({ command }) => command.type === 'join');
   }
 
   private onWelcome(welcome: MessageOf<'welcome'>): void {
@@ -542,13 +577,16 @@ export class ClientSession {
     this.out.emit({ type: 'welcome', session, server, nick, person, device, position, ...listed });
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
-    this.resendRequests();
-    this.reader.catchUp(this.nowMs);
+    this.resendRequests(Boolean(this.loginGroups?.length));
+    if (this.loginGroups && !this.watched) this.reader.awaitPage(this.nowMs);
+    else this.reader.catchUp(this.nowMs);
   }
 
-  private resendRequests(): void {
+  /** @param hasCommands whether the server has the commands that were sent so far */
+  private resendRequests(hasCommands = false): void {
     this.connection.onMajority(true, '');
-    this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
+    if (hasCommands) this.posts.flush(this.nowMs);
+    else this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
     this.queries.resendAll();
     if (this.nowMs - this.activeMs < ACTIVE_WAIT_MS) this.connection.request({ type: 'active', on: true }, this.nowMs);
   }
@@ -631,6 +669,7 @@ export class ClientSession {
       case 'state':
         return this.onState(message.majority, message.reason);
       case 'challenge':
+      case 'login-challenge':
         return this.onChallenge(message);
       // A duplicate or late reply to an open request may refer to an earlier session or nick, and is then ignored.
       case 'welcome':

@@ -85,8 +85,9 @@ export class Multiplexer implements SharedConnection {
     if (frame.type !== 'hello') return;
     this.unassign(channel);
     const reason = refuseHello(frame, cluster, this.byNumber.size, this.limits.clients);
-    if (reason) channel.send({ type: 'refused', reason });
-    else this.assign(channel);
+    if (reason) return channel.send({ type: 'refused', reason });
+    this.assign(channel);
+    if (payload.length > 0) this.relay(channel, payload);
   }
 
   /** For too large a payload, the balancer would close the connection that all channels share. */

@@ -15,6 +15,8 @@ export interface ClientSocket {
   readonly protocol: Protocol;
   /** Set if the client must log in even in a chat that allows anonymous users. */
   readonly needsLogin?: boolean;
+  /** The parameter `first` of a WebSocket's URL (protocol/wire/greeting.ts). */
+  readonly first?: string | undefined;
   /** @param lines without line endings @param onWritten called when the kernel has accepted them; never if the connection breaks first */
   send(lines: readonly string[], onWritten?: () => void): void;
   /** Stops reading from the client until `resume` is called. */
@@ -54,7 +56,7 @@ export interface Handler {
 }
 
 /** Makes the handler for a new client. */
-export type OpenHandler = (address: string, output: Output, needsLogin?: boolean) => Handler;
+export type OpenHandler = (address: string, output: Output, needsLogin?: boolean, first?: string) => Handler;
 
 /** The maximum number of connections, including closed ones whose last lines are still being processed. */
 export const MAX_CONNECTIONS = 20_000;
@@ -139,7 +141,7 @@ export class Connections {
     this.accepted += 1;
     const entry: Entry = {
       socket,
-      handler: this.protocols[socket.protocol](socket.address, output, socket.needsLogin),
+      handler: this.protocols[socket.protocol](socket.address, output, socket.needsLogin, socket.first),
       slot: this.slots[this.accepted % SLOTS] as Set<Entry>,
       pendingLines: 0,
       isPaused: false,

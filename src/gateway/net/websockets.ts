@@ -62,7 +62,12 @@ export function acceptWebSockets(server: Server, listener: Listener, onClient: O
   );
 }
 
-function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, listener: Listener, onClient: OnClient) {
+function serve(
+  socket: WebSocket,
+  { socket: tcp, headers, url = '' }: IncomingMessage,
+  listener: Listener,
+  onClient: OnClient,
+) {
   const protocol = socket.protocol === WEB_APP ? 'web' : 'irc';
   const options = { binary: socket.protocol === BINARY_IRC };
   const address = listener.clientAddresses.addressOf(tcp, headers);
@@ -71,6 +76,7 @@ function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, lis
     protocol,
     // Otherwise any website that is open in a browser on this host could read a loopback-only chat as an anonymous user.
     needsLogin: isLoopback(address) && headers.origin !== undefined && !LOCAL_ORIGIN.test(headers.origin),
+    first: /\?first=([a-z-]+)$/.exec(url)?.[1],
     send: (lines, onWritten) => {
       const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();
       tcp.cork();

@@ -13,10 +13,13 @@ import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../protocol/transport/transport';
 import { type ClientCodec, createClientCodec } from '../../protocol/wire/client';
 import {
+  type ClientFrame,
   decodeClient,
   decodeToClient,
   encodeClient,
   encodeToClient,
+  OLDEST_VERSION,
+  refuseHello,
   type ToClientFrame,
 } from '../../protocol/wire/frames';
 import type { GatewayGreeting } from '../../protocol/wire/greeting';
@@ -47,7 +50,7 @@ const payloadText = memoizeLast(toBase64);
 export function webService(connection: ClusterConnection, view: ClusterView): OpenHandler {
   const [throttle, codec] = [new LoginThrottle(), createClientCodec(connection.cluster)];
   const gateway = { ...connection, view, throttle, codec };
-  return (address, output) => new WebConnection(gateway, address, output);
+  return (address, output, _, first) => new WebConnection(gateway, address, output, first);
 }
 
 export class WebConnection implements Handler {
@@ -66,6 +69,8 @@ export class WebConnection implements Handler {
   /** Whether the web app was last told that this gateway has no server, and for how many ticks it has had none. */
   private isWaiting = false;
   private problemTicks = 0;
+  /** Whether the client's next `hello` has been answered already, because its URL has announced it. */
+  private isHelloAnswered = false;
   private silentTicks = 0;
   private lastActiveMs: number;
   private readonly hellos: TokenBucket;
@@ -74,6 +79,7 @@ export class WebConnection implements Handler {
     private readonly gateway: WebGateway,
     private readonly address: string,
     readonly output: Output,
+    private readonly first?: string,
   ) {
     this.lastActiveMs = gateway.machine.clock.monotonicMs();
     this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLO_BURST, this.lastActiveMs);
@@ -96,6 +102,10 @@ export class WebConnection implements Handler {
       bindsLogins: url !== undefined,
     };
     this.output.send(JSON.stringify(greeting));
+    if (this.first === 'info-request') this.onProbe();
+    if (this.first !== 'hello') return;
+    this.onHello({ type: 'hello', version: OLDEST_VERSION, cluster, previous: 0 }, true);
+    this.isHelloAnswered = true;
   }
 
   onLine(line: string): void {
@@ -121,17 +131,28 @@ export class WebConnection implements Handler {
     if (frame.type === 'ping' || frame.type === 'info-request') return this.onProbe();
     // The addresses follow the login, because those of the balancers are not for strangers.
     if (frame.type === 'addresses-request') return;
-    // Each `hello` begins a new channel, which gets a new allowance of logins at the server.
-    if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
-    if (frame.type === 'hello') this.takeThrottled();
-    const passed = frame.type === 'data' ? this.filterRequest(payload, line) : EMPTY;
+    if (frame.type === 'hello') return this.onHello(frame, payload.length > 0);
+    const passed = this.filterRequest(payload, line);
     if (passed) this.dealer.send([encodeClient(frame), passed]);
+  }
+
+  /** @param hasPrelogin the payload itself is never passed on, or any request could bypass the filter */
+  private onHello(hello: Extract<ClientFrame, { readonly type: 'hello' }>, hasPrelogin: boolean): void {
+    const { cluster, codec, machine } = this.gateway;
+    const isAnswered = this.isHelloAnswered;
+    this.isHelloAnswered = false;
+    if (isAnswered && !refuseHello(hello, cluster, 0, 1)) return;
+    // Each `hello` begins a new channel, which gets a new allowance of logins at the server.
+    if (!this.hellos.take(1, machine.clock.monotonicMs())) return this.onClose();
+    this.takeThrottled();
+    this.dealer.send([encodeClient(hello), hasPrelogin ? codec.encodeRequest({ type: 'prelogin' }) : EMPTY]);
   }
 
   /** Filters a request from the web app. @returns the payload to forward to the server; undefined: drop it */
   private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
-    const request = this.gateway.codec.decodeRequest(payload);
-    if ('bad' in request) return undefined;
+    const sent = this.gateway.codec.decodeRequest(payload);
+    if ('bad' in sent) return undefined;
+    const request = sent.type === 'login' ? sent.open : sent;
     // While its login is delayed, a second challenge would make the client log in twice.
     if (request.type === 'greet') return this.throttled ? undefined : payload;
     if (request.type !== 'open') return this.isAdmitted ? payload : undefined;
@@ -149,7 +170,8 @@ export class WebConnection implements Handler {
     if (!this.isOpening) this.retries = 0;
     else if (exempt && !throttle.knows(exempt)) this.retries += 1;
     this.isOpening = true;
-    return this.gateway.codec.encodeRequest({ ...request, anonymous: false, isRelayed: true });
+    const open = { ...request, anonymous: false, isRelayed: true };
+    return this.gateway.codec.encodeRequest(sent.type === 'login' ? { ...sent, open } : open);
   }
 
   private takeThrottled(): string | undefined {

@@ -13,6 +13,8 @@
  *     │◀─────────────────────── acks / failed│ the outcomes of commands that `deliver` does not show
  *     │◀───────────────────────────── deliver│ committed events of the person's rooms, including the session's own
  *     │                                      │ messages, which this acknowledges
+ *
+ * `prelogin`, `login-challenge` and `login` do the same as the steps up to the first `submit` in two round trips (ADR 76).
  */
 
 import { Visit } from '../../chat/api/commands';
@@ -27,6 +29,7 @@ import { SidebarRow } from '../../chat/values/sidebar-row';
 import {
   bytes,
   bytesOf,
+  checked,
   converted,
   count,
   countFrom,
@@ -46,7 +49,7 @@ import {
 import { KEY_BYTES, SIGNATURE_BYTES } from '../../lib/signer';
 import { Ballot, MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { MAX_RUN, runStart, type WireEvent, type WireRun, WireRuns } from './events';
-import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES, MAX_SENT_BYTES } from './limits';
+import { MAX_LOGIN_BYTES, MAX_LOGIN_GROUPS, MAX_REQUEST_BYTES, MAX_REQUEST_VALUES, MAX_SENT_BYTES } from './limits';
 import { packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
@@ -123,6 +126,20 @@ const OpenRequest = typed('open', {
 });
 export type OpenRequest = Of<typeof OpenRequest>;
 
+/** An `open`, and the requests that the server handles for the client once it has sent the `welcome`. */
+const LoginRequest = typed('login', {
+  open: OpenRequest,
+  /** As in `read`. By default, and at most, the position of the `welcome`. */
+  after: optional(count),
+  /** Each as in `submit`. */
+  groups: checked(
+    listOf(bytes, MAX_LOGIN_GROUPS),
+    (groups) => groups.reduce((sum, { length }) => sum + length, 0) <= MAX_LOGIN_BYTES,
+    'too large',
+  ),
+});
+export type LoginRequest = Of<typeof LoginRequest>;
+
 /** Requests one sidebar row, or else a page (ADR 53). `from`: 0, or the last page's `next`. `watch` subscribes to changes. */
 const SidebarRequest = typed('sidebar', {
   id: count,
@@ -172,6 +189,9 @@ export const ClientRequest = union(
   SyncRequest,
   AttachRequest,
   RelayRequest,
+  /** Requests a `login-challenge`. It is the payload of `hello`. */
+  typed('prelogin', {}),
+  LoginRequest,
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -347,6 +367,8 @@ export const ServerMessage = union(
   SidebarChanged,
   SyncMessage,
   RelayMessage,
+  /** A `challenge` that the client may answer with `login`. */
+  typed('login-challenge', { nonce: bytesOf(NONCE_BYTES) }),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

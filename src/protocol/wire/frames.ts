@@ -80,7 +80,10 @@ export interface Addressee {
 // ---- Between a client and the balancer ----------------------------------------------------------------------------
 
 export const FromClient = union(
-  /** Requests a server. `previous` is the client's last server, or 0. `cluster` is the expected name, or '' for any. */
+  /**
+   * Requests a server. `previous` is the client's last server, or 0. `cluster` is the expected name, or '' for any. A payload goes
+   * to the server if one is assigned at once.
+   */
   typed('hello', { version, cluster: ClusterName, previous: ServerId }),
   /** A keepalive. It echoes the balancer's last flow-control token (0 if none), which proves how far the client has read. */
   typed('ping', { assignment: Assignment, token: Token }),

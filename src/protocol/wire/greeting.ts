@@ -9,6 +9,9 @@ export interface GatewayGreeting<Limits> {
   readonly bindsLogins?: boolean;
 }
 
+/** The frames that a WebSocket's URL may name as `?first=`. The gateway then answers that frame with its greeting (ADR 76). */
+export type FirstFrame = 'hello' | 'info-request';
+
 /** The web app's content security policy. It may load only its own files, and open WebSockets to these gateways too. */
 export function contentSecurityPolicy(gateways: readonly string[]): string {
   const sockets = gateways.map((url) => new URL(url).origin.replace('http', 'ws'));

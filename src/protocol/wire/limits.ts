@@ -12,6 +12,9 @@ export const MAX_REQUEST_BYTES = 128 * 1024;
  * encryption it fits in `clientIntake.frameBytes`, above which a balancer closes the connection.
  */
 export const MAX_SENT_BYTES = 71 * 1024;
+/** The maximum size and number of the groups in a `login`, which a server holds for a client that is still a stranger. */
+export const MAX_LOGIN_BYTES = 4096;
+export const MAX_LOGIN_GROUPS = 8;
 /** How deep arrays may nest. */
 export const MAX_DEPTH = 10;
 /** The maximum number of values in a payload, including those in nested arrays. */

@@ -58,7 +58,10 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type SessionRequest = Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>;
+type SessionRequest = Exclude<
+  ClientRequest,
+  RequestOf<'greet' | 'prelogin' | 'open' | 'login' | 'cluster' | 'content'>
+>;
 type Query = Exclude<SessionRequest, RequestOf<'submit' | 'active' | 'relay'>>;
 type Done = (bytes: number) => void;
 
@@ -110,8 +113,9 @@ export class ClientRequests {
       return this.context.unassign(assignment);
     }
     if ('bad' in request) this.sendError(client, 0, 'bad-request', request.bad);
-    else if (request.type === 'greet') this.openings.onGreet(client);
-    else if (request.type === 'open') this.openings.onOpen(client, request);
+    else if (request.type === 'greet' || request.type === 'prelogin')
+      this.openings.onGreet(client, request.type === 'prelogin');
+    else if (request.type === 'open' || request.type === 'login') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content') this.onContent(client, request);
     else if (request.type === 'query' && request.what === 'branding' && client.session === '')

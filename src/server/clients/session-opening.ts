@@ -11,7 +11,7 @@ import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
 import { keyText } from '../../lib/signer';
 import { isAssertion } from '../../lib/webauthn';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { OpenRequest, PasskeyProof } from '../../protocol/wire/client';
+import type { LoginRequest, OpenRequest, PasskeyProof } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import {
   hashOfCode,
@@ -44,18 +44,20 @@ export class Openings {
   private budget = 0;
   private refilledMs = Number.NEGATIVE_INFINITY;
   /** Open requests that wait for verification: the latest one of each assignment. */
-  private readonly waiting = new Map<Assignment, OpenRequest>();
+  private readonly waiting = new Map<Assignment, OpenRequest | LoginRequest>();
 
   constructor(private readonly context: ServerContext) {}
 
-  onGreet(client: AssignedClient): void {
-    // The client is retrying. Another challenge would make it sign again, and could put a second `open` into the log.
-    if (this.isOpening(client)) return;
+  onGreet(client: AssignedClient, isPrelogin: boolean): void {
+    const wasGreeted = client.isGreeted;
+    client.isGreeted = isPrelogin;
+    // Another challenge would make the client sign again, and could put a second `open` into the log.
+    if (wasGreeted || this.isOpening(client)) return;
     client.nonce ??= this.context.options.randomBytes(NONCE_BYTES);
-    this.context.sendTo(client, { type: 'challenge', nonce: client.nonce });
+    this.context.sendTo(client, { type: isPrelogin ? 'login-challenge' : 'challenge', nonce: client.nonce });
   }
 
-  onOpen(client: AssignedClient, request: OpenRequest): void {
+  onOpen(client: AssignedClient, request: OpenRequest | LoginRequest): void {
     if (client.opening) return;
     const now = this.context.nowMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
@@ -97,7 +99,8 @@ export class Openings {
     this.context.propose(again);
   }
 
-  private open(client: AssignedClient, request: OpenRequest): void {
+  private open(client: AssignedClient, sent: OpenRequest | LoginRequest): void {
+    const request = sent.type === 'login' ? sent.open : sent;
     const { options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
     const { passkey } = request;
@@ -131,7 +134,10 @@ export class Openings {
       isRelayed,
       via: client.via && { gateway: client.via.gateway.session, channel: client.via.channel },
     });
-    client.opening = { bytes, proposedAtMs: this.context.nowMs(), retries: 0 };
+    // The groups are copied, because a view would keep the whole received message in memory.
+    const first =
+      sent.type === 'login' ? { after: sent.after, groups: sent.groups.map((one) => Buffer.from(one)) } : undefined;
+    client.opening = { bytes, first, proposedAtMs: this.context.nowMs(), retries: 0 };
     this.context.propose([bytes]);
   }
 

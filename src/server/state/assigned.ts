@@ -3,6 +3,7 @@ import type { Scope } from '../../chat/rules/feature';
 import type { PersonKey, SessionId } from '../../chat/values/ids';
 import { addTo, removeFrom } from '../../lib/multimap';
 import type { TokenBucket } from '../../lib/rate';
+import type { LoginRequest } from '../../protocol/wire/client';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
 import type { ToGateway } from '../../protocol/wire/relay';
 
@@ -32,12 +33,17 @@ export interface AttachedGateway {
   toSubscribe: AssignedClient[];
 }
 
+/** What a client has asked for with its `login`, besides the session. */
+export type FirstRequests = Pick<LoginRequest, 'after' | 'groups'>;
+
 export interface AssignedClient {
   readonly assignment: Assignment;
   /** Set for a client behind a gateway. */
   readonly via: { readonly gateway: AttachedGateway; readonly channel: number } | undefined;
   /** The challenge that the client must sign to open a session; undefined until it requests one. */
   nonce: Uint8Array | undefined;
+  /** Whether the client's next `greet` has been answered already, by the answer to its `prelogin`. */
+  isGreeted: boolean;
   /** Rate limit for the client's attempts to open a session. */
   opens: TokenBucket | undefined;
   /** '' until the client requests a session. */
@@ -49,7 +55,9 @@ export interface AssignedClient {
   /** A unique ID of the client's latest `open` entry, by which this server recognizes that entry once it is committed. */
   openId: string;
   /** The encoded `open` command that is not committed yet, when it was last proposed, and how often that has timed out. */
-  opening: { readonly bytes: Uint8Array; proposedAtMs: number; retries: number } | undefined;
+  opening:
+    | { readonly bytes: Uint8Array; readonly first?: FirstRequests | undefined; proposedAtMs: number; retries: number }
+    | undefined;
   /** Whether the client has caught up, and so receives the events of its rooms as they are committed. */
   live: boolean;
   /** The case-folded nicks whose presence the client subscribes to. */
@@ -85,6 +93,7 @@ export class AssignedClients {
       assignment,
       via,
       nonce: undefined,
+      isGreeted: false,
       opens: undefined,
       session: '',
       person: '',

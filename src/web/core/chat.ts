@@ -137,7 +137,7 @@ export class Chat {
     this.listen();
     keepProbing(this.client);
     // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
-    if (code === '') this.offlineCopy.showUntilOnline();
+    if (code === '') this.offlineCopy.show();
   }
 
   /** Applies a change to the model, performs its effects and schedules a render. @param cause the event that led to the change */
@@ -297,16 +297,18 @@ export class Chat {
     this.model = { ...this.model, inputAt: systemClock.wallMs() };
   };
 
+  /** Whether messages or files would be lost with this page. */
+  get hasUnsaved(): boolean {
+    return (this.client.state.unconfirmedMessages > 0 && this.client.savedIn === '') || this.attachments.hasUnsent;
+  }
+
   private listen(): void {
     for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, this.onViewChange);
     addEventListener(
       'storage',
       ({ key }) => key === 'preferences' && this.act((model) => ({ ...model, preferences: savedPreferences() })),
     );
-    addEventListener('beforeunload', (event) => {
-      const isUnsaved = this.client.state.unconfirmedMessages > 0 && this.client.savedIn === '';
-      if (isUnsaved || this.attachments.hasUnsent) event.preventDefault();
-    });
+    addEventListener('beforeunload', (event) => this.hasUnsaved && event.preventDefault());
     for (const type of INPUTS) addEventListener(type, this.onInput, { capture: true, passive: true });
     addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
     addEventListener('drop', (event) => this.takeFiles(event, event.dataTransfer));
@@ -366,6 +368,7 @@ export class Chat {
     if (event.type === 'outage' && event.lost + event.doubled === 0) return;
     if (event.type === 'answer' && event.what === 'similar') return this.setMissingRoom(event);
     this.act((model) => onEvent(model, event), event);
+    this.offlineCopy.hideUnlessLoading();
     this.attachments.onEvent(event);
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();

@@ -53,9 +53,12 @@ export class Drafts {
     });
   }
 
-  save(): void {
+  /** @returns false if the storage is full or disabled */
+  save(): boolean {
     const drafts = this.reconcile();
-    if (JSON.stringify(drafts) !== JSON.stringify(this.stored) && save(DRAFTS, drafts) === '') this.stored = drafts;
+    const isSaved = JSON.stringify(drafts) === JSON.stringify(this.stored) || save(DRAFTS, drafts) === '';
+    if (isSaved) this.stored = drafts;
+    return isSaved;
   }
 
   /** Takes over what other tabs have stored. It bypasses `act`, which would report that the user is typing here. */

@@ -5,15 +5,31 @@ const SPREAD_MS = 3000;
 /** WebSockets count as blocked after this many failures in a row while HTTP works. One failure may just be a gateway starting up. */
 const FAILURES = 2;
 
+/** A page is not reloaded until its user has stopped typing for this long. */
+const TYPING_PAUSE_MS = 2000;
+
 export const NO_WEBSOCKETS =
   'Cannot connect: your network or a proxy blocks WebSockets. Try another network, or ask your administrator to allow them.';
 
 export class GatewayCheck {
   isOutdated = false;
+  /** Saves what the user has entered. @returns false if a reload would lose something */
+  saveForReload = () => true;
   private failures = 0;
+  private isTyping = false;
 
   constructor(private readonly onChange: () => void) {
     addEventListener('visibilitychange', () => document.hidden || this.probe());
+    addEventListener('input', () => (this.isTyping = true), { capture: true });
+    navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'outdated' && this.reload());
+  }
+
+  /** Replaces a page that came from the cache with that of the network, as soon as that loses nothing. */
+  private reload(): void {
+    const isBusy = this.isTyping || document.querySelector('dialog, .search, input:focus');
+    this.isTyping = false;
+    if (!isBusy && this.saveForReload()) location.reload();
+    else setTimeout(() => this.reload(), TYPING_PAUSE_MS);
   }
 
   get isBlocked(): boolean {

@@ -1,4 +1,4 @@
-/** Stores the offline copy of recent messages (offline-copy.ts) in the browser, and shows it until the first connection is up. */
+/** Stores the offline copy of recent messages (offline-copy.ts) in the browser, and shows it until the room's history has arrived. */
 import type { ClientEvent } from '../../client/session/events';
 import type { Chat } from './chat';
 import { type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from './offline-copy';
@@ -6,8 +6,6 @@ import { load, save } from './storage';
 
 /** The storage key. Increment its number when `OfflineCopy` changes, because a new version may find data saved by an old one. */
 const NAME = 'last seen 3';
-/** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
-const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
 const REVOKED_CODES = ['removed', 'suspended', 'device-removed', 'not-invited'];
 /** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
@@ -21,20 +19,28 @@ export function isAccessRevoked(event: ClientEvent): boolean {
 
 export class OfflineCopyStore {
   private isShown = false;
-  private showing: ReturnType<typeof setTimeout> | undefined;
   private saving: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly chat: Pick<Chat, 'model' | 'act'>) {
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }
 
-  showUntilOnline(): void {
-    this.showing = setTimeout(() => this.show(), navigator.onLine ? SHOW_AFTER_MS : 0);
+  show(): void {
+    const seen = load<OfflineCopy>(NAME);
+    if (!seen) return;
+    this.isShown = true;
+    this.chat.act((model) => withOfflineCopy(model, seen));
+  }
+
+  /** Call this after each event. The copy stays while the history is on its way, or the room would be empty for a moment. */
+  hideUnlessLoading(): void {
+    const { connecting, current } = this.chat.model;
+    if (!connecting && current.earlier !== 'requested') this.hide();
   }
 
   /** Call this before the event is passed to the model. */
   onEvent(event: ClientEvent): void {
-    if (event.type === 'welcome') this.hide();
+    if (event.type === 'history' || event.type === 'message') this.hide();
     if (isAccessRevoked(event)) return this.forget();
     // Save at once after a deletion or an edit, so that the old text does not stay in storage if the tab is killed.
     if (event.type === 'room-event' && ERASING.includes(event.event)) return this.saveAfter(0);
@@ -51,15 +57,7 @@ export class OfflineCopyStore {
     this.saving = setTimeout(() => this.save(), ms);
   }
 
-  private show(): void {
-    const seen = load<OfflineCopy>(NAME);
-    if (!seen) return;
-    this.isShown = true;
-    this.chat.act((model) => withOfflineCopy(model, seen));
-  }
-
   private hide(): void {
-    clearTimeout(this.showing);
     if (this.isShown) this.chat.act(withoutOfflineCopy);
     this.isShown = false;
   }

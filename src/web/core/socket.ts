@@ -15,6 +15,9 @@ const OWN_URL = new URL('.', location.href).href;
 /** How long the hosts that the page's policy allows may take to answer, before the page is reloaded to get a newer policy. */
 const RELOAD_AFTER_MS = 1000;
 
+/** A gateway sends something every 15 s, and closes a socket that is silent for 35 s. */
+const DEAD_AFTER_MS = 40_000;
+
 const machine: Machine = {
   clock: systemClock,
   pid: 0,
@@ -38,6 +41,7 @@ export class GatewaySockets implements ClientTransport {
     const isOpen = () => [...this.dealers].some(({ isUp }) => isUp);
     this.options = {
       machine,
+      deadAfterMs: DEAD_AFTER_MS,
       openSocket: (url, protocol) => new WebSocket(url, protocol),
       onBaseLink: (fragment) => {
         this.baseLink = fragment;
@@ -51,7 +55,7 @@ export class GatewaySockets implements ClientTransport {
       },
       onFailed: () => void check?.onFailed(isOpen),
     };
-    this.early = this.dial(OWN_URL);
+    this.early = this.dial(OWN_URL, 'hello');
     this.reloadForNewHosts();
     // The device has changed networks, so its sockets are dead or need not wait for their next attempt.
     addEventListener('online', () => {
@@ -99,8 +103,8 @@ export class GatewaySockets implements ClientTransport {
     });
   }
 
-  private dial(url: string): GatewayDealer {
-    const dealer = new GatewayDealer(url, this.options);
+  private dial(url: string, first?: 'hello'): GatewayDealer {
+    const dealer = new GatewayDealer(url, this.options, first);
     this.dealers.add(dealer);
     return dealer;
   }

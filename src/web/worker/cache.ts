@@ -4,17 +4,20 @@ import { contentSecurityPolicy } from '../../protocol/wire/greeting';
 import { HOSTS_CACHE, loadHosts } from '../core/saved-hosts';
 import { download, isDown } from './downloads';
 
+declare const self: ServiceWorkerGlobalScope;
 /** Injected by the build. `version` is derived from the contents of the files. */
 declare const WEB_APP: { readonly version: string; readonly files: readonly string[] };
 
-/** If the network takes longer than this to load the web app, its host may be gone, and the cached copy is used. */
-const NETWORK_TIMEOUT_MS = 500;
+/** If the network takes longer than this to load the page of a link, its host may be gone, and the cached copy is used. */
+const LINK_TIMEOUT_MS = 500;
 /** The same for a reload, with which the user asks for the newest version. */
 const RELOAD_TIMEOUT_MS = 3000;
 const FOLDER = new URL('.', location.href).pathname;
 
 /** The IDs of tabs whose page came from the cache. They get cached scripts and styles too, so that versions are never mixed. */
 const fromCache = new Set<string>();
+/** Whether the next page must come from the network. A tab would otherwise reload for ever if its reload looked like a start. */
+let isOutdated = false;
 
 export async function cacheVersion(): Promise<void> {
   await (await caches.open(WEB_APP.version)).addAll(WEB_APP.files.map((name) => name || '.'));
@@ -38,26 +41,44 @@ export function answer(event: FetchEvent): Promise<Response> | undefined {
   if (name.startsWith('part-'))
     return caches.match(name, { ignoreVary: true }).then((cached) => cached ?? fetch(request));
   if (request.method !== 'GET' || !WEB_APP.files.includes(name)) return undefined;
-  return networkFirst(event, name);
+  return appFile(event, name);
 }
 
-async function networkFirst({ request, clientId, resultingClientId }: FetchEvent, name: string): Promise<Response> {
-  const isNavigation = request.mode === 'navigate';
+async function appFile(event: FetchEvent, name: string): Promise<Response> {
+  const { request, clientId, resultingClientId } = event;
   const cached = await caches.match(name || '.', { cacheName: WEB_APP.version, ignoreVary: true });
-  if (cached && !isNavigation && fromCache.has(clientId)) return cached;
+  // The icons and the manifest are left out, because an admin may change them at any time.
+  if (cached && fromCache.has(clientId) && /\.(js|css)$/.test(name)) return cached;
   const fetched = fetch(request).catch(() => Response.error());
-  const timeoutMs = request.cache === 'no-cache' ? RELOAD_TIMEOUT_MS : NETWORK_TIMEOUT_MS;
-  const timeout = new Promise<Response>(
-    (resolve) => cached && isNavigation && setTimeout(resolve, timeoutMs, Response.error()),
-  );
-  const response = await Promise.race([fetched, timeout]);
-  // Fall back to the cache on errors and 5xx (a proxy's 502 while the gateway is down), but pass on a proxy's login page or
-  // redirect.
-  if (!cached || !isDown(response)) return response;
-  if (!isNavigation) return cached;
+  if (!cached) return fetched;
+  if (name !== '' || request.mode !== 'navigate') return isDown(await fetched) ? cached : fetched;
+  const isReload = request.cache === 'no-cache' || isOutdated;
+  isOutdated = false;
+  // The secret in a link can be used only once, so its page must not be reloaded.
+  if (isReload || request.url.includes('=')) {
+    const timeoutMs = isReload ? RELOAD_TIMEOUT_MS : LINK_TIMEOUT_MS;
+    const timeout = new Promise<Response>((resolve) => setTimeout(resolve, timeoutMs, Response.error()));
+    const response = await Promise.race([fetched, timeout]);
+    // Fall back to the cache on errors and 5xx (a proxy's 502 while the gateway is down), but pass on a proxy's login page or
+    // redirect.
+    if (!isDown(response)) return response;
+  } else event.waitUntil(checkPage(cached.clone(), fetched, resultingClientId));
   fromCache.add(resultingClientId);
   // The hosts may have changed since the page was cached.
   const headers = new Headers(cached.headers);
   headers.set('content-security-policy', contentSecurityPolicy((await loadHosts())?.gateways ?? []));
   return new Response(cached.body, { headers });
+}
+
+/** Tells a tab that has started from the cache if the network has another page: a new version, or a proxy's login page. */
+async function checkPage(cached: Response, fetched: Promise<Response>, tab: string): Promise<void> {
+  const response = await fetched;
+  if (isDown(response)) return;
+  const versionOf = async (page: Response) => /data-version="([^"]*)/.exec(await page.text())?.[1];
+  const version = await versionOf(response);
+  if (version === (await versionOf(cached))) return;
+  isOutdated = true;
+  (await self.clients.get(tab))?.postMessage('outdated');
+  // A cache that was filled during a rolling upgrade may have the page of another version, and no new worker would replace it.
+  if (version) await cacheVersion().catch(() => {});
 }
