@@ -73,6 +73,7 @@ async function relay(greet = (line: string) => line): Promise<readonly OpenReque
       .on('message', (data) => {
         const request = codec.decodeRequest(Buffer.from(String(data).split(' ')[1] ?? '', 'base64'));
         if ('type' in request && request.type === 'open') opens.push(request);
+        if ('type' in request && request.type === 'login') opens.push(request.open);
         chat.send(String(data));
       });
   });

@@ -205,7 +205,7 @@ export function say(text: string, room = 'lobby'): Command {
   return { type: 'say', room, text, kind: 'message' };
 }
 
-function groupOf(client: number, firstSeq: number, commands: readonly Command[], settled = 0): Uint8Array {
+export function groupOf(client: number, firstSeq: number, commands: readonly Command[], settled = 0): Uint8Array {
   return encodeEntry({
     type: 'group',
     session: sessionId(client),

@@ -1,5 +1,8 @@
 import { GatewayDealer, type TextSocket } from '../../../../src/client/session/gateway-dealer';
 import { thisMachine } from '../../../../src/lib/machine';
+import { encodeClient } from '../../../../src/protocol/wire/frames';
+
+const HELLO = [encodeClient({ type: 'hello', version: 19, cluster: '', previous: 0 })];
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
@@ -9,13 +12,14 @@ function dialled() {
   const listeners: ((event: { data: string }) => void)[] = [];
   const told: string[] = [];
   const addEventListener = (type: string, listener: () => void) => type === 'message' && listeners.push(listener);
-  const openSocket = () => ({ addEventListener, send() {}, close() {} }) as unknown as TextSocket;
-  const dealer = new GatewayDealer('https://chat/', { machine: thisMachine, openSocket, balancerKey: 'KEY' });
+  const [urls, delivered]: [string[], unknown[]] = [[], []];
+  const openSocket = (url: string) => urls.push(url) && ({ addEventListener, send() {}, close() {} });
+  const dealer = new GatewayDealer('https://chat/', { machine: thisMachine, openSocket: openSocket as unknown as () => TextSocket, balancerKey: 'KEY', deadAfterMs: 40_000 });
   dealer.listen(
-    () => {},
+    ([route]) => void delivered.push(route?.[0]),
     (state, refused) => told.push(refused ?? state),
   );
-  return { dealer, listeners, told, receive: (data: string) => listeners.at(-1)?.({ data }) };
+  return { dealer, listeners, urls, delivered, told, receive: (data: string) => listeners.at(-1)?.({ data }) };
 }
 
 test('a gateway whose balancers have another key is reported, and tried again later', () => {
@@ -34,4 +38,37 @@ test('the gateway connection is reopened after a missing greeting or a malformed
   dealer.close();
   jest.advanceTimersByTime(60_000);
   expect(listeners).toHaveLength(3);
+});
+
+test('answers that come with the greeting are held until the client has sent its first frame', () => {
+  const { dealer, delivered, receive } = dialled();
+  for (const line of ['{"balancerKey":"KEY"}', 'AQ== ', 'Ag== ']) receive(line);
+  jest.advanceTimersByTime(100);
+  expect(delivered).toEqual([]);
+  dealer.send(HELLO);
+  receive('Aw== ');
+  jest.advanceTimersByTime(100);
+  expect(delivered).toEqual([1, 2, 3]);
+});
+
+test('a socket announces hello in its URL only once the dealer has carried one', () => {
+  const { dealer, urls, receive } = dialled();
+  for (const frames of [[encodeClient({ type: 'info-request' })], HELLO]) {
+    receive('{"balancerKey":"KEY"}');
+    dealer.send(frames);
+    dealer.connect();
+  }
+  expect(urls).toEqual(['wss://chat/', 'wss://chat/', 'wss://chat/?first=hello']);
+});
+
+test('a socket that has been silent for longer than the gateway keeps it is replaced when it is next used', () => {
+  const { dealer, urls, receive } = dialled();
+  receive('{"balancerKey":"KEY"}');
+  const sockets = [39_000, 2000].map((ms) => {
+    jest.advanceTimersByTime(ms);
+    dealer.send(HELLO);
+    jest.advanceTimersByTime(10);
+    return urls.length;
+  });
+  expect(sockets).toEqual([1, 2]);
 });

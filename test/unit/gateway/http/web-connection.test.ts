@@ -8,7 +8,7 @@ import { thisMachine } from '../../../../src/lib/machine';
 import { keyText } from '../../../../src/lib/signer';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../../src/protocol/wire/client';
-import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../../src/protocol/wire/frames';
+import { type ClientFrame, decodeToClient, encodeClient, encodeToClient, OLDEST_VERSION } from '../../../../src/protocol/wire/frames';
 
 const codec = createClientCodec('test');
 const OPEN: ClientRequest = {
@@ -30,7 +30,7 @@ const OPEN: ClientRequest = {
 };
 
 /** A page with assignment 7. */
-function assigned() {
+function assigned(first?: string) {
   const passed: Frames[] = [];
   const time = { ms: 0 };
   const close = jest.fn();
@@ -55,7 +55,7 @@ function assigned() {
     throttle: new LoginThrottle(),
     codec,
   };
-  const connection = new WebConnection(gateway, '192.0.2.1', new Output(() => {}));
+  const connection = new WebConnection(gateway, '192.0.2.1', new Output(() => {}), first);
   receive([
     encodeToClient({ type: 'assigned', assignment: 7, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' }),
     Buffer.alloc(0),
@@ -256,4 +256,52 @@ test.each([
   const welcome = { type: 'welcome', ...session, server: 1, position: 0, logId: '', time: 0 } as const;
   receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(welcome)]);
   expect([1, 2, 3, 4].filter(() => throttle.mayTry('', '192.0.2.1', 0))).toHaveLength(restored);
+});
+
+const HELLO = { type: 'hello', version: OLDEST_VERSION, cluster: 'test', previous: 0 } as const;
+const LOGIN = { type: 'login', open: OPEN, groups: [] } as const;
+
+test("a socket whose URL announces hello gets one channel with the greeting, and another only for the client's second hello", () => {
+  const { connection, onConnectionChange, requests } = assigned('hello');
+  onConnectionChange('up');
+  expect(requests()).toEqual([{ type: 'prelogin' }]);
+  connection.onLine(lineOf(HELLO));
+  expect(requests()).toHaveLength(1);
+  connection.onLine(lineOf(HELLO));
+  expect(requests()).toHaveLength(2);
+});
+
+test('an announced hello that names another cluster is still passed on, to be refused', () => {
+  const { connection, onConnectionChange, requests } = assigned('hello');
+  onConnectionChange('up');
+  connection.onLine(lineOf({ ...HELLO, cluster: 'other' }));
+  expect(requests()).toHaveLength(2);
+});
+
+test.each([
+  [undefined, 1],
+  ['info-request', 2],
+])('a socket whose URL announces %s gets no channel', (first, lines) => {
+  const { connection, onConnectionChange, requests } = assigned(first);
+  onConnectionChange('up');
+  expect([requests(), connection.output.take().lines.length]).toEqual([[], lines]);
+});
+
+test('no request but prelogin reaches the server as the payload of hello', () => {
+  const { connection, requests } = assigned();
+  connection.onLine(lineOf(HELLO) + codec.encodeRequest(OPEN).toString('base64'));
+  expect(requests()).toEqual([{ type: 'prelogin' }]);
+});
+
+test('a login is marked as relayed and rate-limited like an open', () => {
+  const { send, requests } = assigned();
+  for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(LOGIN));
+  expect(requests()).toHaveLength(200);
+  expect(requests()[0]).toMatchObject({ type: 'login', open: { anonymous: false, isRelayed: true } });
+});
+
+test('a login with more than 4 KiB of commands is dropped', () => {
+  const { send, requests } = assigned();
+  for (const size of [2048, 2049]) send(codec.encodeRequest({ ...LOGIN, groups: [Buffer.alloc(2048), Buffer.alloc(size)] }));
+  expect(requests()).toHaveLength(1);
 });

@@ -4,7 +4,7 @@
  */
 import type { ServerMessage } from '../../../../src/protocol/wire/client';
 import { openRequest, salt, sessionId } from '../../../support/people';
-import { LIMITS, ServerHarness } from '../harness';
+import { groupOf, LIMITS, ServerHarness, say } from '../harness';
 
 const codes = (server: ServerHarness, assignment: number) =>
   server.toldTo(assignment, 'refused').map(({ session, code }) => `${session} ${code}`);
@@ -89,4 +89,31 @@ test('while logins are queued, an early request causes no error, and a disconnec
   const told = (type: ServerMessage['type'], assignment: number) => server.toldTo(assignment, type).length;
   expect([told('error', 100), told('welcome', 100), told('welcome', 99)]).toEqual([0, 1, 0]);
   expect(server.core.status().clients).toBe(99);
+});
+
+/** Sends a login with which client 1 reads, joins the lobby and posts. */
+function login(server: ServerHarness, signer = 1): void {
+  server.request(7, { type: 'prelogin' });
+  server.request(7, { type: 'greet' });
+  const [{ nonce } = { nonce: Buffer.of() }] = server.toldTo(7, 'login-challenge');
+  const open = { ...openRequest(1, nonce, { nick: 'alice' }), signature: openRequest(signer, nonce, { nick: '' }).signature };
+  server.request(7, { type: 'login', open, groups: [groupOf(1, 1, [{ type: 'join', room: 'lobby' }, say('hello')])] });
+  server.pass(50);
+}
+
+test('a login gets one challenge, the welcome, one live page and the outcomes of its commands', () => {
+  const server = assigned(7);
+  login(server);
+  const counts = (['login-challenge', 'challenge', 'welcome'] as const).map((type) => server.toldTo(7, type).length);
+  expect([counts, server.toldTo(7, 'page')]).toMatchObject([[1, 0, 1], [{ live: true }]]);
+  expect(server.acked(7, 1).reduce((sum, { count }) => sum + count, 0)).toBeGreaterThanOrEqual(2);
+});
+
+test('the requests of a refused login are dropped, even if a later open succeeds', () => {
+  const server = assigned(7);
+  login(server, 2);
+  server.open(7, 1, 'alice');
+  server.pass(50);
+  expect([codes(server, 7), welcomes(server, [7])]).toEqual([[`${sessionId(1)} bad-proof`], 1]);
+  expect([server.toldTo(7, 'page'), server.acked(7, 1)]).toEqual([[], []]);
 });

@@ -1,0 +1,56 @@
+/**
+ * Counts a client's round trips without a clock. The gate holds what the client sends, and lets it pass in flights. If the client
+ * reaches its goal after n flights, it has needed at most n round trips. A slow machine only makes the test wait longer.
+ */
+import type { Frames } from '../../src/protocol/transport/transport';
+import { createClientCodec } from '../../src/protocol/wire/client';
+import { decodeClient, decodeToClient } from '../../src/protocol/wire/frames';
+import { until } from '../support/harness/until';
+
+export class Gate {
+  isOpen = false;
+  flights = 0;
+  /** The types of the messages that the client has received. */
+  readonly received: string[] = [];
+  private readonly held: { readonly type: string; readonly send: () => void }[] = [];
+  private codec = createClientCodec('');
+
+  onSent([route = Buffer.of(), payload = Buffer.of()]: Frames, send: () => void): void {
+    const frame = decodeClient(route);
+    const request = frame?.type === 'data' ? this.codec.decodeRequest(payload) : frame;
+    const type = request && 'type' in request ? request.type : '';
+    // Without its keepalives, a client on a slow machine would give up the connection.
+    if (this.isOpen || ['ping', 'info-request'].includes(type)) send();
+    else this.held.push({ type, send });
+  }
+
+  onReceived([route = Buffer.of(), payload = Buffer.of()]: Frames): void {
+    const frame = decodeToClient(route);
+    if (frame?.type === 'assigned') this.codec = createClientCodec(frame.cluster);
+    const message = frame?.type === 'data' ? this.codec.decodeMessage(payload) : frame;
+    if (message && 'type' in message) this.received.push(message.type);
+  }
+
+  /** Waits until the client has sent a message of this type. */
+  async holds(type: string): Promise<void> {
+    await until(`the client sends ${type}`, () => this.held.some((one) => one.type === type));
+  }
+
+  /** Passes one flight for each type: all that the client has sent by the time that it has sent such a message. */
+  async pass(...types: readonly string[]): Promise<void> {
+    for (const type of types) {
+      await this.holds(type);
+      this.flights += 1;
+      for (const { send } of this.held.splice(0)) send();
+    }
+  }
+
+  open(): void {
+    this.isOpen = true;
+    for (const { send } of this.held.splice(0)) send();
+  }
+
+  count(type: string): number {
+    return this.received.filter((one) => one === type).length;
+  }
+}

@@ -1,0 +1,73 @@
+/** How many round trips `synod post` needs once it is connected (ADR 76). The command runs in this process. */
+import path from 'node:path';
+import { post } from '../../src/cli/chat/post';
+import type { createClientTransport } from '../../src/client/library/transport';
+import { thisMachine } from '../../src/lib/machine';
+import { Cluster } from '../support/harness/cluster';
+import { Gate } from './gate';
+
+let mockGate: Gate;
+let cluster: Cluster;
+
+jest.mock('../../src/client/library/transport', () => {
+  const actual = jest.requireActual('../../src/client/library/transport');
+  const gated: typeof createClientTransport = (options) => {
+    const transport: ReturnType<typeof createClientTransport> = actual.createClientTransport(options);
+    return {
+      ...transport,
+      connectDealer: (address, onFrames, ...rest) => {
+        const gate = mockGate;
+        const dealer = transport.connectDealer(address, (got) => (gate.onReceived(got), onFrames(got)), ...rest);
+        return { send: (frames) => gate.onSent(frames, () => dealer.send(frames)), close: () => dealer.close() };
+      },
+    };
+  };
+  return { createClientTransport: gated };
+});
+
+beforeAll(async () => {
+  cluster = await Cluster.start({ servers: 1 });
+});
+beforeEach(() => {
+  mockGate = new Gate();
+});
+afterEach(() => jest.restoreAllMocks());
+afterAll(() => cluster.stop());
+
+const postAsBob = (text: string, more = {}) =>
+  post([text], { config: cluster.config, identity: path.join(cluster.folder, 'bob.pem'), nick: 'bob', room: 'lobby', ...more });
+
+test('synod post takes two round trips, and does not wait for the outcome of its close', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  // No timeout may end the wait for the third round trip, which the gate never passes.
+  const { after } = thisMachine.timers;
+  jest.spyOn(thisMachine.timers, 'after').mockImplementation((ms, act) => (ms > 1000 ? () => {} : after(ms, act)));
+  await Promise.all([postAsBob('hello'), mockGate.pass('hello', 'login')]);
+  await mockGate.holds('submit');
+  expect([mockGate.flights, mockGate.count('page'), mockGate.count('challenge')]).toEqual([2, 1, 0]);
+  await ann.until(({ text }) => text === 'hello', 'the post');
+});
+
+test('a post to a room that cannot be joined fails with the reason of the join', async () => {
+  mockGate.open();
+  await expect(postAsBob('hello', { room: 'no spaces' })).rejects.toMatchObject({ status: 1, message: expect.stringContaining('name') });
+});
+
+test.each([
+  [69, 'before its login is sent', 'hello'],
+  [75, 'after its login is sent with the post', 'login'],
+])('synod post exits with %i if the cluster falls silent %s', async (status, _, last) => {
+  const { after } = thisMachine.timers;
+  let expire = () => {};
+  jest.spyOn(thisMachine.timers, 'after').mockImplementation((ms, act) => {
+    if (ms !== 3_600_000) return after(ms, act);
+    expire = act;
+    return () => {};
+  });
+  const posted = postAsBob('unanswered', { connectTimeout: 3600 });
+  if (last === 'login') await mockGate.pass('hello');
+  await mockGate.holds(last);
+  expire();
+  await expect(posted).rejects.toMatchObject({ status });
+});

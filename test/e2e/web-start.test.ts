@@ -1,0 +1,125 @@
+/** How the web app starts from its cache, and how many round trips it then needs (ADR 76). */
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { Page } from 'playwright-core';
+import { WebSocket, WebSocketServer } from 'ws';
+import type { JsonClient } from '../support/harness/json-client';
+import { freePorts } from '../support/harness/ports';
+import { closedLater } from '../support/harness/programs';
+import { until } from '../support/harness/until';
+import { cluster, enter, invite, ports, sees, sharedCluster } from './browser';
+import { Gate } from './gate';
+
+/** TCP, TLS and the upgrade to a WebSocket. */
+const CONNECTING = 3;
+
+let ann: JsonClient;
+let people = 0;
+const testPage = sharedCluster({}, async () => {
+  ann = cluster.client('ann');
+  await ann.joined();
+});
+
+const framesOf = (line: unknown) => String(line).split(' ').map((part) => Buffer.from(part, 'base64'));
+
+/** Forwards a request to the gateway. @param change edits the page */
+function forward(change = (page: string) => page): RequestListener {
+  return async ({ url }, response) => {
+    const answer = await fetch(`http://127.0.0.1:${ports.web}${url}`);
+    const body = url === '/' ? change(await answer.text()) : Buffer.from(await answer.arrayBuffer());
+    response.writeHead(answer.status, { 'content-type': answer.headers.get('content-type') ?? '' }).end(body);
+  };
+}
+
+/** A person who has used the web app before, behind a proxy whose behaviour the test sets. Their tab is closed. */
+async function returningUser() {
+  const proxy = { onRequest: forward(), gate: new Gate() };
+  proxy.gate.open();
+  const server = createServer((request, response) => proxy.onRequest(request, response));
+  const sockets = new WebSocketServer({ server }).on('connection', (near, { url }) => {
+    const { gate } = proxy;
+    const far = new WebSocket(`ws://127.0.0.1:${ports.web}${url}`, 'synod').on('error', () => {});
+    near.on('message', (line) => gate.onSent(framesOf(line), () => far.send(String(line))));
+    far.on('message', (line) => {
+      gate.onReceived(framesOf(line));
+      // A socket from before the last change of the gate is dead, as after sleep.
+      if (gate === proxy.gate) near.send(String(line));
+    });
+    near.on('error', () => {}).on('close', () => far.terminate());
+  });
+  const url = `http://127.0.0.1:${await freePorts(1)}/`;
+  await once(server.listen(Number(new URL(url).port), '127.0.0.1'), 'listening');
+  closedLater({
+    close: () => {
+      for (const socket of sockets.clients) socket.terminate();
+      server.close().closeAllConnections();
+    },
+  });
+  people += 1;
+  const page = await enter(await invite(`bob${people}`, '--url', url));
+  await post(`saved ${people}`);
+  await sees(page, `saved ${people}`);
+  await until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
+  await page.goto('about:blank');
+  return { page, proxy, start: () => page.goto(url, { waitUntil: 'commit' }) };
+}
+
+async function post(text: string): Promise<void> {
+  ann.post(text, text);
+  await ann.until((event) => event.text === text, text);
+}
+
+const draftIn = (page: Page) => page.inputValue('.room textarea');
+
+testPage('a start shows saved messages without the network, and the newest after five round trips; waking takes four', async () => {
+  const { page, proxy, start } = await returningUser();
+  await post('newest');
+  proxy.onRequest = () => {};
+  proxy.gate = new Gate();
+  await start();
+  await sees(page, 'saved 1', '.past');
+  await proxy.gate.pass('login');
+  await proxy.gate.holds('history');
+  await until('the page', () => proxy.gate.count('page') > 0);
+  await sees(page, 'saved 1', '.past');
+  await proxy.gate.pass('history');
+  await sees(page, 'newest', '.message');
+  expect([CONNECTING + proxy.gate.flights, ...['assigned', 'page', 'history'].map((type) => proxy.gate.count(type))]).toEqual([5, 1, 1, 1]);
+  expect(await page.locator('.past').count()).toBe(0);
+
+  for (const [text, wake] of [
+    ['the device reports its network', `dispatchEvent(new Event('online'))`],
+    ['only the clock shows the sleep', '{ const { now } = Date; Date.now = () => now() + 60_000; }'],
+  ] as const) {
+    proxy.gate.open();
+    proxy.gate = new Gate();
+    await post(text);
+    await page.evaluate(wake);
+    await proxy.gate.pass('login');
+    await sees(page, text, '.message');
+    expect([text, CONNECTING + proxy.gate.flights, proxy.gate.count('page')]).toEqual([text, 4, 1]);
+  }
+});
+
+testPage("a start from the cache goes on to a new version and to a proxy's login page by itself, and keeps the draft", async () => {
+  const { page, proxy, start } = await returningUser();
+  /** Starts, and types before the network answers. */
+  const startBehind = async (listener: RequestListener, typed: string) => {
+    const waiting: (() => void)[] = [];
+    proxy.onRequest = (request, response) => void waiting.push(() => listener(request, response));
+    await start();
+    await page.fill('.room textarea', typed);
+    proxy.onRequest = listener;
+    for (const answer of waiting) answer();
+  };
+  await startBehind((_, response) => response.writeHead(401, { 'content-type': 'text/html' }).end('<h1>Company login</h1>'), 'half');
+  await sees(page, 'Company login', 'body');
+
+  proxy.onRequest = forward();
+  await start();
+  await until('the first draft', async () => (await draftIn(page)) === 'half');
+  await page.goto('about:blank');
+  await startBehind(forward((html) => html.replace('data-version="', '$&next')), 'half a thought');
+  await page.locator('html[data-version^=next] header .members').waitFor();
+  expect(await draftIn(page)).toBe('half a thought');
+});
