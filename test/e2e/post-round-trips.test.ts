@@ -17,7 +17,11 @@ jest.mock('../../src/client/library/transport', () => {
       ...transport,
       connectDealer: (address, onFrames, ...rest) => {
         const gate = mockGate;
-        const dealer = transport.connectDealer(address, (got) => (gate.onReceived(got), onFrames(got)), ...rest);
+        const onReceived: typeof onFrames = (frames) => {
+          gate.onReceived(frames);
+          return onFrames(frames);
+        };
+        const dealer = transport.connectDealer(address, onReceived, ...rest);
         return { send: (frames) => gate.onSent(frames, () => dealer.send(frames)), close: () => dealer.close() };
       },
     };
@@ -35,7 +39,13 @@ afterEach(() => jest.restoreAllMocks());
 afterAll(() => cluster.stop());
 
 const postAsBob = (text: string, more = {}) =>
-  post([text], { config: cluster.config, identity: path.join(cluster.folder, 'bob.pem'), nick: 'bob', room: 'lobby', ...more });
+  post([text], {
+    config: cluster.config,
+    identity: path.join(cluster.folder, 'bob.pem'),
+    nick: 'bob',
+    room: 'lobby',
+    ...more,
+  });
 
 test('synod post takes two round trips, and does not wait for the outcome of its close', async () => {
   const ann = cluster.client('ann');
@@ -51,7 +61,10 @@ test('synod post takes two round trips, and does not wait for the outcome of its
 
 test('a post to a room that cannot be joined fails with the reason of the join', async () => {
   mockGate.open();
-  await expect(postAsBob('hello', { room: 'no spaces' })).rejects.toMatchObject({ status: 1, message: expect.stringContaining('name') });
+  await expect(postAsBob('hello', { room: 'no spaces' })).rejects.toMatchObject({
+    status: 1,
+    message: expect.stringContaining('name'),
+  });
 });
 
 test.each([

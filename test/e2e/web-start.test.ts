@@ -20,7 +20,10 @@ const testPage = sharedCluster({}, async () => {
   await ann.joined();
 });
 
-const framesOf = (line: unknown) => String(line).split(' ').map((part) => Buffer.from(part, 'base64'));
+const framesOf = (line: unknown) =>
+  String(line)
+    .split(' ')
+    .map((part) => Buffer.from(part, 'base64'));
 
 /** Forwards a request to the gateway. @param change edits the page */
 function forward(change = (page: string) => page): RequestListener {
@@ -71,55 +74,70 @@ async function post(text: string): Promise<void> {
 
 const draftIn = (page: Page) => page.inputValue('.room textarea');
 
-testPage('a start shows saved messages without the network, and the newest after five round trips; waking takes four', async () => {
-  const { page, proxy, start } = await returningUser();
-  await post('newest');
-  proxy.onRequest = () => {};
-  proxy.gate = new Gate();
-  await start();
-  await sees(page, 'saved 1', '.past');
-  await proxy.gate.pass('login');
-  await proxy.gate.holds('history');
-  await until('the page', () => proxy.gate.count('page') > 0);
-  await sees(page, 'saved 1', '.past');
-  await proxy.gate.pass('history');
-  await sees(page, 'newest', '.message');
-  expect([CONNECTING + proxy.gate.flights, ...['assigned', 'page', 'history'].map((type) => proxy.gate.count(type))]).toEqual([5, 1, 1, 1]);
-  expect(await page.locator('.past').count()).toBe(0);
-
-  for (const [text, wake] of [
-    ['the device reports its network', `dispatchEvent(new Event('online'))`],
-    ['only the clock shows the sleep', '{ const { now } = Date; Date.now = () => now() + 60_000; }'],
-  ] as const) {
-    proxy.gate.open();
+testPage(
+  'a start shows saved messages without the network, and the newest after five round trips; waking takes four',
+  async () => {
+    const { page, proxy, start } = await returningUser();
+    await post('newest');
+    proxy.onRequest = () => {};
     proxy.gate = new Gate();
-    await post(text);
-    await page.evaluate(wake);
-    await proxy.gate.pass('login');
-    await sees(page, text, '.message');
-    expect([text, CONNECTING + proxy.gate.flights, proxy.gate.count('page')]).toEqual([text, 4, 1]);
-  }
-});
-
-testPage("a start from the cache goes on to a new version and to a proxy's login page by itself, and keeps the draft", async () => {
-  const { page, proxy, start } = await returningUser();
-  /** Starts, and types before the network answers. */
-  const startBehind = async (listener: RequestListener, typed: string) => {
-    const waiting: (() => void)[] = [];
-    proxy.onRequest = (request, response) => void waiting.push(() => listener(request, response));
     await start();
-    await page.fill('.room textarea', typed);
-    proxy.onRequest = listener;
-    for (const answer of waiting) answer();
-  };
-  await startBehind((_, response) => response.writeHead(401, { 'content-type': 'text/html' }).end('<h1>Company login</h1>'), 'half');
-  await sees(page, 'Company login', 'body');
+    await sees(page, 'saved 1', '.past');
+    await proxy.gate.pass('login');
+    await proxy.gate.holds('history');
+    await until('the page', () => proxy.gate.count('page') > 0);
+    await sees(page, 'saved 1', '.past');
+    await proxy.gate.pass('history');
+    await sees(page, 'newest', '.message');
+    expect([
+      CONNECTING + proxy.gate.flights,
+      ...['assigned', 'page', 'history'].map((type) => proxy.gate.count(type)),
+    ]).toEqual([5, 1, 1, 1]);
+    expect(await page.locator('.past').count()).toBe(0);
 
-  proxy.onRequest = forward();
-  await start();
-  await until('the first draft', async () => (await draftIn(page)) === 'half');
-  await page.goto('about:blank');
-  await startBehind(forward((html) => html.replace('data-version="', '$&next')), 'half a thought');
-  await page.locator('html[data-version^=next] header .members').waitFor();
-  expect(await draftIn(page)).toBe('half a thought');
-});
+    for (const [text, wake] of [
+      ['the device reports its network', `dispatchEvent(new Event('online'))`],
+      ['only the clock shows the sleep', '{ const { now } = Date; Date.now = () => now() + 60_000; }'],
+    ] as const) {
+      proxy.gate.open();
+      proxy.gate = new Gate();
+      await post(text);
+      await page.evaluate(wake);
+      await proxy.gate.pass('login');
+      await sees(page, text, '.message');
+      expect([text, CONNECTING + proxy.gate.flights, proxy.gate.count('page')]).toEqual([text, 4, 1]);
+    }
+  },
+);
+
+testPage(
+  "a start from the cache goes on to a new version and to a proxy's login page by itself, and keeps the draft",
+  async () => {
+    const { page, proxy, start } = await returningUser();
+    /** Starts, and types before the network answers. */
+    const startBehind = async (listener: RequestListener, typed: string) => {
+      const waiting: (() => void)[] = [];
+      proxy.onRequest = (request, response) => void waiting.push(() => listener(request, response));
+      await start();
+      await page.fill('.room textarea', typed);
+      proxy.onRequest = listener;
+      for (const answer of waiting) answer();
+    };
+    await startBehind(
+      (_, response) => response.writeHead(401, { 'content-type': 'text/html' }).end('<h1>Company login</h1>'),
+      'half',
+    );
+    await sees(page, 'Company login', 'body');
+
+    proxy.onRequest = forward();
+    await start();
+    await until('the first draft', async () => (await draftIn(page)) === 'half');
+    await page.goto('about:blank');
+    await startBehind(
+      forward((html) => html.replace('data-version="', '$&next')),
+      'half a thought',
+    );
+    await page.locator('html[data-version^=next] header .members').waitFor();
+    expect(await draftIn(page)).toBe('half a thought');
+  },
+);

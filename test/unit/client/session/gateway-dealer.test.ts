@@ -13,8 +13,13 @@ function dialled() {
   const told: string[] = [];
   const addEventListener = (type: string, listener: () => void) => type === 'message' && listeners.push(listener);
   const [urls, delivered]: [string[], unknown[]] = [[], []];
-  const openSocket = (url: string) => urls.push(url) && ({ addEventListener, send() {}, close() {} });
-  const dealer = new GatewayDealer('https://chat/', { machine: thisMachine, openSocket: openSocket as unknown as () => TextSocket, balancerKey: 'KEY', deadAfterMs: 40_000 });
+  const openSocket = (url: string) => urls.push(url) && { addEventListener, send() {}, close() {} };
+  const dealer = new GatewayDealer('https://chat/', {
+    machine: thisMachine,
+    openSocket: openSocket as unknown as () => TextSocket,
+    balancerKey: 'KEY',
+    deadAfterMs: 40_000,
+  });
   dealer.listen(
     ([route]) => void delivered.push(route?.[0]),
     (state, refused) => told.push(refused ?? state),

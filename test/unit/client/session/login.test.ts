@@ -41,6 +41,8 @@ test('a server of 0.4.0 refuses prelogin, and the session opens without an error
   script.deaf = true;
   script.assigned(1).says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown kind' });
   const effects = script.says({ type: 'challenge', nonce: NONCE }).welcome().look();
-  expect([requestsIn(effects, 'open').length, requestsIn(effects, 'read').length, groupsIn(effects).length]).toEqual([1, 1, 1]);
+  expect([requestsIn(effects, 'open').length, requestsIn(effects, 'read').length, groupsIn(effects).length]).toEqual([
+    1, 1, 1,
+  ]);
   expect(eventsIn(effects, 'error')).toEqual([]);
 });

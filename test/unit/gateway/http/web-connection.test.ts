@@ -8,7 +8,13 @@ import { thisMachine } from '../../../../src/lib/machine';
 import { keyText } from '../../../../src/lib/signer';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../../src/protocol/wire/client';
-import { type ClientFrame, decodeToClient, encodeClient, encodeToClient, OLDEST_VERSION } from '../../../../src/protocol/wire/frames';
+import {
+  type ClientFrame,
+  decodeToClient,
+  encodeClient,
+  encodeToClient,
+  OLDEST_VERSION,
+} from '../../../../src/protocol/wire/frames';
 
 const codec = createClientCodec('test');
 const OPEN: ClientRequest = {
@@ -302,6 +308,7 @@ test('a login is marked as relayed and rate-limited like an open', () => {
 
 test('a login with more than 4 KiB of commands is dropped', () => {
   const { send, requests } = assigned();
-  for (const size of [2048, 2049]) send(codec.encodeRequest({ ...LOGIN, groups: [Buffer.alloc(2048), Buffer.alloc(size)] }));
+  for (const size of [2048, 2049])
+    send(codec.encodeRequest({ ...LOGIN, groups: [Buffer.alloc(2048), Buffer.alloc(size)] }));
   expect(requests()).toHaveLength(1);
 });

@@ -96,7 +96,10 @@ function login(server: ServerHarness, signer = 1): void {
   server.request(7, { type: 'prelogin' });
   server.request(7, { type: 'greet' });
   const [{ nonce } = { nonce: Buffer.of() }] = server.toldTo(7, 'login-challenge');
-  const open = { ...openRequest(1, nonce, { nick: 'alice' }), signature: openRequest(signer, nonce, { nick: '' }).signature };
+  const open = {
+    ...openRequest(1, nonce, { nick: 'alice' }),
+    signature: openRequest(signer, nonce, { nick: '' }).signature,
+  };
   server.request(7, { type: 'login', open, groups: [groupOf(1, 1, [{ type: 'join', room: 'lobby' }, say('hello')])] });
   server.pass(50);
 }
