@@ -43,11 +43,12 @@ export async function prepareVolume(folder: string, url: string | undefined, to?
     tell(`${folder} was empty, and now has a new chat at ${config.url}`);
   }
   const { url: found, backup } = loadConfig(file);
+  if (url !== undefined && (found === undefined || baseUrlOf(found) !== baseUrlOf(url))) {
+    const advice = 'correct the variable, or follow docs/how-to/change-url.md';
+    throw new ConfigError([`SYNOD_URL: found ${url}, but "url" in ${file} is ${found ?? 'not set'}; ${advice}`]);
+  }
   if (to !== undefined && to !== backup?.to)
     await saveConfig(file, { ...JSON.parse(readFileSync(file, 'utf8')), backup: { ...backup, to } });
-  if (url === undefined || (found !== undefined && baseUrlOf(found) === baseUrlOf(url))) return;
-  const advice = 'correct the variable, or follow docs/how-to/change-url.md';
-  throw new ConfigError([`SYNOD_URL: found ${url}, but "url" in ${file} is ${found ?? 'not set'}; ${advice}`]);
 }
 
 /** Writes the unfinished configuration, if the folder is an unused volume. @throws ConfigError */

@@ -96,9 +96,11 @@ test.each([[[]], [['keys']], [['server-1']]])(
   },
 );
 
-test('a URL other than that of the chat on the volume is refused', async () => {
+test('a URL other than that of the chat on the volume is refused, and its SYNOD_BACKUP is not saved', async () => {
   await use();
-  await expect(prepareVolume(volume, 'https://new.example.org')).rejects.toThrow(`is ${CHAT}; correct the variable`);
+  const started = prepareVolume(volume, 'https://new.example.org', '/mnt/new');
+  await expect(started).rejects.toThrow(`is ${CHAT}; correct the variable`);
+  expect(loadConfig(at('cluster.json')).backup).toBeUndefined();
 });
 
 test.each([undefined, 'chat.example.org', 'http://chat.example.org'])(
