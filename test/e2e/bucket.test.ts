@@ -107,6 +107,9 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   expect((await attempt('mine', ['backup'])).stderr).toMatch(/^synod: \S+: its key is mistyped[^A-Z]+$/);
   rmSync(at('mine/keys/recovery.key'));
   expect((await attempt('mine', ['keygen'], s3)).stderr).toContain('put your copy of it back');
+  writeFileSync(at('profiles'), '[default]\naws_access_key_id=id\naws_secret_access_key=secret\n');
+  const withProfile = { AWS_ENDPOINT_URL: s3.AWS_ENDPOINT_URL, AWS_SHARED_CREDENTIALS_FILE: at('profiles') };
+  expect((await attempt('mine', ['keygen'], withProfile)).stderr).toContain('put your copy of it back');
   await stop('mine');
   rmSync(at('mine'), { recursive: true, maxRetries: 10 });
   await must('new', ['restore', at('saved.key')]);

@@ -1,11 +1,12 @@
 /** `synod deploy`, against an ssh that only records what it is asked to run. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { synod } from '../support/harness/cluster';
 import { BIN } from '../support/harness/constants';
 import { testWith } from '../support/harness/programs';
+import { FakeBucket } from './bucket';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-deploy-'));
 const at = (name: string) => path.join(folder, name);
@@ -40,6 +41,11 @@ function withSsh(cases: string, words: readonly string[], nodeFlags: readonly st
   return { ...result, log: readFileSync(at('log'), 'utf8').trim().split('\n') };
 }
 
+function setBackup(config: string, to: string): void {
+  const file = at(`${config}/cluster.json`);
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), backup: { to } }));
+}
+
 const restarted = (log: readonly string[]) => log.filter((line) => line.includes('restart')).map(([host]) => host);
 
 test('each host gets only its own server key, a stopped host starts first, and the others restart in turn', () => {
@@ -57,6 +63,21 @@ test('only the first installation of a host gets the permit to begin a chat', as
     );
   expect(permitsSent()).toEqual(['a', 'b', 'c'].map((host, at) => `${host} gets server-${at + 1}/founding-permit`));
   expect(permitsSent()).toEqual([]);
+});
+
+test('the permit is withdrawn also if the first installation failed after the host had got it', async () => {
+  await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('failed')]);
+  expect(deploy("*install.sh* | *'[ -e /var/lib/synod/cluster.json ]'*) exit 1;;", 'failed').status).toBe(1);
+  expect(deploy('', 'failed').status).toBe(0);
+  expect(existsSync(at('failed/a.example.org/server-1/founding-permit'))).toBe(false);
+});
+
+test('data that were imported after a host was installed are refused, and not ignored', async () => {
+  await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('late')]);
+  writeFileSync(at('late/b.example.org/server-2/imported'), '');
+  const isInstalled = `*boot_id*) exit $(echo "$script" | sed -n 's,^{ \\[ ! -e [a-z/]*cluster.json ]; }.* ,,p');;`;
+  const { status, stderr } = deploy(isInstalled, 'late', 'b.example.org');
+  expect([status, stderr]).toEqual([1, expect.stringMatching(/would not get the data in \S+server-2;/)]);
 });
 
 test.each([
@@ -163,11 +184,21 @@ testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {
 test('each host gets the recovery file of a bucket, and the unit may write to a backup folder unless it is hidden', async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('backed')]);
   const deployWith = (to: string) => {
-    const content = JSON.parse(readFileSync(at('backed/cluster.json'), 'utf8'));
-    writeFileSync(at('backed/cluster.json'), JSON.stringify({ ...content, backup: { to } }));
+    setBackup('backed', to);
     return deploy('', 'backed');
   };
+  const bucket = new FakeBucket();
+  setBackup('backed', 's3://chat');
+  await synod(['keygen', '--config', at('backed')], '', { ...process.env, ...(await bucket.start()) });
+  bucket.stop();
   expect(deployWith('s3://chat').log.filter((line) => line.endsWith('gets keys/recovery.key'))).toHaveLength(3);
   expect(deployWith('/mnt/chat').log.filter((line) => line.includes('install.sh /mnt/chat'))).toHaveLength(3);
   expect(deployWith('/root/chat')).toMatchObject({ status: 2, log: [''] });
+});
+
+test('a deploy fails, and says why, if a host serves but cannot back up', async () => {
+  await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('unbacked')]);
+  setBackup('unbacked', '/mnt/chat');
+  const { status, stderr } = deploy(`b*'synod backup'*) echo synod: /mnt/chat: is full >&2; exit 74;;`, 'unbacked');
+  expect([status, stderr]).toEqual([1, 'synod: b.example.org: serves, but cannot back up: /mnt/chat: is full\n']);
 });

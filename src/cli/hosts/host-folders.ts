@@ -44,7 +44,7 @@ export function belongsHere(config: ClusterConfig): (address: string) => boolean
 }
 
 /** The folder of a host: the configuration's own if that host runs from it, and otherwise one inside it. */
-function hostFolderOf(config: ClusterConfig, host: string): string {
+export function hostFolderOf(config: ClusterConfig, host: string): string {
   const top = path.dirname(config.file);
   const inner = path.join(top, folderOf(host));
   return belongsHere(config)(`tcp://${host}`) && !existsSync(inner) ? top : inner;

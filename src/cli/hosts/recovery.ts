@@ -51,10 +51,10 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   return readRecovery(file);
 }
 
-/** Tries the credentials first, if there are any. @throws ExitError */
+/** Lists the bucket first, because a new key cannot read a backup that is there already. @throws ExitError */
 async function newRecovery(file: string, to: string): Promise<Recovery> {
   const settings = settingsInEnvironment();
-  if (settings.AWS_ACCESS_KEY_ID && (await hasPoints({ file, to, settings }))) {
+  if (await hasPoints({ file, to, settings })) {
     const advice = "put your copy of it back, or, if that backup is another chat's, set backup.to to another place";
     throw new ExitError(EXIT.config, `${file}: not found, but ${to} has a backup; ${advice}`);
   }

@@ -1,6 +1,7 @@
 /**
  * `synod deploy`: gives each host its folder, installs what it lacks (ops/install.sh), and restarts the hosts one at a time.
- * It checks all hosts before it changes any, and can be run again after any failure. It succeeds only if they all serve.
+ * It checks all hosts before it changes any, and can be run again after any failure. It succeeds only if they all serve,
+ * and back up if they should.
  */
 
 import { createHash } from 'node:crypto';
@@ -24,7 +25,16 @@ import { usageError } from '../common/errors';
 import { forgetMemberChanges } from '../data/backup';
 import { sitesOf } from '../hosts/caddyfile';
 import { checkOwnCertificate, localRootOf, OWN_FILES, ROOT_FILES, tlsPath } from '../hosts/certificates';
-import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, THIS_HOST_FILE } from '../hosts/host-folders';
+import {
+  FILE,
+  fillHostFolder,
+  HOME,
+  hostFolderOf,
+  hostsIn,
+  KEYS,
+  keyFilesOf,
+  THIS_HOST_FILE,
+} from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
 import { recoverSetup, recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
 import { inviteFirstAdmin } from '../run/first-admin';
@@ -75,12 +85,22 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   if (restore === undefined) await deployTo(config, hosts, flags);
   else await deployRestored(config, hosts, restore, flags);
   await untilServing(config, shellsOf(config, hosts), flags.timeout);
+  if (config.backup) for (const shell of shellsOf(config, hosts)) backUp(shell);
   if (localRootOf(config)) print(`Browsers must trust ${tlsPath(config, ROOT_FILES[0])}, the root of the local CA.`);
   if (config.firstNick !== undefined && !(await inviteFirstAdmin(config, config.firstNick, false, logOf('synod'))))
     throw new ExitError(
       EXIT.unreachable,
       "the hosts serve, but this machine must reach the servers' ports; see synod doctor",
     );
+}
+
+/** Runs with the service's user and variables, because this machine may have rights that the host lacks. @throws ExitError */
+function backUp(shell: Shell): void {
+  print(`${shell.host}: backing up`);
+  const asService =
+    'systemd-run --quiet --pipe --collect --uid synod -p UMask=0077 -p EnvironmentFile=-/etc/default/synod';
+  const { status, errors } = shell.attempt(`${asService} ${SYNOD} backup --config ${HOME}`);
+  if (status !== 0) throw shell.failure(`serves, but cannot back up: ${errors.replace(/^synod: /, '')}`);
 }
 
 function deployRestored(config: ClusterConfig, hosts: readonly string[], source: string, flags: DeployFlags) {
@@ -182,6 +202,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   const identity = isBucket(config.backup?.to) ? readRecovery(recoveryFileOf(config)).identity : undefined;
   const recovery = identity && createHash('sha256').update(`${identity}\n`).digest('hex');
   const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
+  const unsent = dataFoldersFor(config, host).find((folder) => readdirSync(folder).some((name) => name !== PERMIT));
   const all: readonly (Requirement | false)[] = [
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
     [
@@ -204,6 +225,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
       `has another ${hostRecovery}, which its backup needs; copy it to ${recoveryFileOf(config)}, or move it away`,
     ],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
+    unsent !== undefined && [
+      `[ ! -e ${HOME}/${FILE} ]`,
+      `is installed already, and would not get the data in ${unsent}; move that folder away. To replace the chat with a new import, use synod import --out, and deploy --restore`,
+    ],
     !flags.restore && [
       `[ ${generation} -le ${config.generation ?? 0} ]`,
       `has a newer ${FILE}; use the newest copy. If a restore left this host out, stop synod there and move ${HOME} away`,
@@ -257,8 +282,9 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   if (!lacks(NEXT_PACKAGE))
     shell.run(`chmod -R u=rwX,go=rX ${NEXT_PACKAGE}; rm -rf ${PACKAGE}; mv ${NEXT_PACKAGE} ${PACKAGE}`);
   const keys = keyFilesOf(config, shell.host).map((file) => path.join(KEYS, path.basename(file)));
-  // These data folders have the permit to begin a chat, or an import. A host that was installed before has newer data.
-  const data = lacks(`${HOME}/${FILE}`) ? config.servers.map(({ dataDir }) => path.basename(dataDir)) : [];
+  const dataFolders = dataFoldersFor(config, shell.host);
+  // A host that was installed before has newer data.
+  const data = lacks(`${HOME}/${FILE}`) ? dataFolders.map((one) => path.basename(one)) : [];
   const files = [FILE, THIS_HOST_FILE, 'Caddyfile', 'synod.service', ...keys, ...data];
   shell.send(
     folder,
@@ -272,12 +298,18 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   if (localRootOf(config)) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
   shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
   // If the host is installed again after it was lost, it must not begin the chat a second time.
-  for (const sent of data.map((name) => path.join(folder, name)).filter((one) => existsSync(one))) {
+  for (const sent of dataFolders) {
     rmSync(path.join(sent, PERMIT), { force: true });
     if (readdirSync(sent).length > 0) renameSync(sent, `${sent}.deployed-${systemClock.wallMs()}`);
   }
   if (config.certificates === 'local' && !localRootOf(config) && usesCaddy(config, shell))
     fetchLocalRoot(config, shell);
+}
+
+/** The data folders on this machine that are meant for a host. They have the permit to begin a chat, or an import. */
+function dataFoldersFor(config: ClusterConfig, host: string): readonly string[] {
+  const folders = config.servers.map(({ dataDir }) => path.join(hostFolderOf(config, host), path.basename(dataDir)));
+  return folders.filter((folder) => existsSync(folder));
 }
 
 /** Saves the root that the first host's Caddy has made, so that all other hosts get the same. */
