@@ -1,6 +1,6 @@
 /** `synod deploy`, against an ssh that only records what it is asked to run. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { synod } from '../support/harness/cluster';
@@ -201,4 +201,10 @@ test('a deploy fails, and says why, if a host serves but cannot back up', async 
   setBackup('unbacked', '/mnt/chat');
   const { status, stderr } = deploy(`b*'synod backup'*) echo synod: /mnt/chat: is full >&2; exit 74;;`, 'unbacked');
   expect([status, stderr]).toEqual([1, 'synod: b.example.org: serves, but cannot back up: /mnt/chat: is full\n']);
+});
+
+test("a deploy keeps the owner and mode of the unit's copy, so that one with sudo does not block the next", () => {
+  const unit = at('mine/a.example.org/synod.service');
+  chmodSync(unit, 0o600);
+  expect([deploy('', 'mine', 'a.example.org').status, statSync(unit).mode & 0o777]).toEqual([0, 0o600]);
 });

@@ -78,7 +78,8 @@ export async function writeHostFiles(config: ClusterConfig, host: string, folder
   const at = (name: string) => path.join(folder, name);
   const caddyfile = caddyfileOf(config, host);
   if (caddyfile) await writeFile(at('Caddyfile'), caddyfile);
-  await copyFile(path.join(ROOT, 'ops/synod.service'), at('synod.service'));
+  // With sudo, copyFile would give the file to the package's owner, and the folder's owner could not write it again.
+  await writeFile(at('synod.service'), readFileSync(path.join(ROOT, 'ops/synod.service')));
   if (existsSync(at('compose.yaml'))) return;
   await copyFile(path.join(ROOT, 'ops/compose-host.yaml'), at('compose.yaml'));
   const profiles = caddyfile ? 'COMPOSE_PROFILES=caddy\n' : '';
