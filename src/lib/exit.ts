@@ -51,3 +51,6 @@ export class ExitError extends Error {
     super(message, options);
   }
 }
+
+/** The signals that ask a process to end. */
+export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

@@ -108,6 +108,9 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   rmSync(at('mine/keys/recovery.key'));
   expect((await attempt('mine', ['keygen'], s3)).stderr).toContain('put your copy of it back');
   await stop('mine');
+  copyFileSync(at('saved.key'), at('mine/keys/recovery.key'));
+  const unrecorded = await attempt('mine', ['backup', '--check']);
+  expect(unrecorded).toMatchObject({ status: 69, stderr: expect.stringMatching(/verified .* no server answers/) });
   rmSync(at('mine'), { recursive: true, maxRetries: 10 });
   await must('new', ['restore', at('saved.key')]);
   expect(readFileSync(at('new/keys/gateway.secret'))).toEqual(gatewaySecret);

@@ -9,7 +9,7 @@ import path from 'node:path';
 import type { ProcessLimits } from '../../config/limits';
 import { attempt } from '../../lib/attempt';
 import { deferred } from '../../lib/deferred';
-import { EXIT, ExitError } from '../../lib/exit';
+import { ENDING_SIGNALS, EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
 
 const MIB = 1024 * 1024;
@@ -103,7 +103,6 @@ const FOREMAN_VARIABLES = ['FOREMAN_WORKER_NAME', 'PS'];
 const FOREMAN_CHECK_MS = 500;
 /** How long to wait after SIGHUP before testing whether the terminal has closed. The signal can arrive before it closes. */
 const HANG_UP_MS = 250;
-const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** A signal that asks a process to end. */
 export type EndingSignal = (typeof ENDING_SIGNALS)[number];

@@ -6,24 +6,25 @@ import { clipped } from '../../chat/values/text';
 import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { pause, thisMachine } from '../../lib/machine';
-import type { Transport } from '../../protocol/transport/transport';
 import { tell, transportOf } from '../common/context';
 import { toExitError } from '../common/errors';
 import { serverKeys } from '../common/security';
-import { requestFrom, requestHealth } from '../common/server-requests';
+import { type Connecting, keepingRequesters, requestFrom, requestHealth } from '../common/server-requests';
 
 /** How often, and at which interval, the servers are told of a backup until one has recorded it. */
 const RECORD_TRIES = 20;
 const RECORD_MS = 100;
+/** How much the log's clock may differ from a server's. */
+const CLOCK_SLACK_MS = 5000;
 /** Types of file systems, from linux/magic.h. */
 const OVERLAYFS = 0x794c7630;
 const TMPFS = 0x01021994;
 
 /** @throws ConfigError if this host has no server's key */
-export async function withServers<Result>(config: ClusterConfig, use: (transport: Transport) => Promise<Result>) {
+export async function withServers<Result>(config: ClusterConfig, use: (transport: Connecting) => Promise<Result>) {
   const transport = transportOf(config, serverKeys(config).security);
   try {
-    return await use(transport);
+    return await use(keepingRequesters(transport));
   } finally {
     await transport.close();
   }
@@ -32,7 +33,7 @@ export async function withServers<Result>(config: ClusterConfig, use: (transport
 /** Records a successful backup in the log. @param server the ID of the server that was copied */
 export async function recordBackup(
   config: ClusterConfig,
-  transport: Transport,
+  transport: Connecting,
   { server, round }: { readonly server: number; readonly round: number },
   report: Omit<BackupReport, 'problem'>,
 ): Promise<void> {
@@ -49,7 +50,7 @@ export async function recordBackup(
 }
 
 /** @param error why the run has failed; undefined if it has not */
-export async function recordResult(config: ClusterConfig, transport: Transport, subject: string, error?: unknown) {
+export async function recordResult(config: ClusterConfig, transport: Connecting, subject: string, error?: unknown) {
   const problem = error === undefined ? '' : (toExitError(error)?.message ?? String(error));
   const report = { subject, problem: clipped(problem, MAX_REPORT_UNITS), isOnDataDisk: false };
   await requestHealth(
@@ -58,6 +59,21 @@ export async function recordResult(config: ClusterConfig, transport: Transport, 
     transport,
     report,
   );
+}
+
+/** Records that a test of restoring has succeeded. @returns false if no server has confirmed that in time */
+export async function recordSuccess(config: ClusterConfig, transport: Connecting, subject: string): Promise<boolean> {
+  const sentMs = performance.now();
+  const ids = config.servers.map(({ id }) => id);
+  await recordResult(config, transport, subject);
+  do {
+    const reports = (await requestHealth(config, ids, transport)).flatMap(({ backups }) => backups);
+    const maxAgeMs = performance.now() - sentMs + CLOCK_SLACK_MS;
+    const successes = reports.filter((one) => one.subject === subject && one.problem === '');
+    if (successes.some(({ successAgeMs = Infinity }) => successAgeMs <= maxAgeMs)) return true;
+    await pause(thisMachine, RECORD_MS);
+  } while (performance.now() < sentMs + RECORD_TRIES * RECORD_MS);
+  return false;
 }
 
 /** Whether a folder is on the disk of a data folder on this host, or vanishes with the container or pod. */

@@ -17,7 +17,7 @@ import { showProgress } from '../common/progress';
 import { requestFrom } from '../common/server-requests';
 import { readSetup } from '../hosts/recovery';
 import { contentOf } from './backup';
-import { recordResult, withServers } from './backup-reports';
+import { recordResult, recordSuccess, withServers } from './backup-reports';
 import { backupConfigOf, writerOf } from './continuous-backup';
 
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
@@ -41,8 +41,10 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
       await recordResult(config, transport, restoreTestOf(subject), error);
       throw error;
     });
-    await recordResult(config, transport, restoreTestOf(subject));
-    return summary;
+    if (logIds.length > 0 && (await recordSuccess(config, transport, restoreTestOf(subject)))) return summary;
+    const unknown =
+      logIds.length > 0 ? 'the cluster could not record that' : 'no server answers to say whose backup it is';
+    throw new ExitError(EXIT.unreachable, `${summary}, but ${unknown}; see synod status, and check again`);
   });
 }
 

@@ -8,7 +8,6 @@ import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { counted, formatBytes } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
-import type { Transport } from '../../protocol/transport/transport';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import { addPoint } from '../../tools/backup/continuous';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
@@ -18,7 +17,7 @@ import { bucketOf } from '../common/backup-source';
 import { type ConfigFlags, configOf, print, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { showProgress } from '../common/progress';
-import { requestFrom, requestHealth } from '../common/server-requests';
+import { type Connecting, requestFrom, requestHealth } from '../common/server-requests';
 import { exitWithParent } from '../common/supervise';
 import { belongsHere } from '../hosts/host-folders';
 import { recoveryOf, setupOf } from '../hosts/recovery';
@@ -81,11 +80,7 @@ export function continueBackup(flags: ContinuousFlags): Promise<void> {
   const { config, subject } = writer;
   if (flags.scheduled) exitWithParent();
   return withServers(config, async (transport) => {
-    const health = await requestHealth(
-      config,
-      config.servers.map(({ id }) => id),
-      transport,
-    );
+    const health = await healthOf(config, transport);
     if (flags.scheduled && !(await isDue(writer, transport, health))) return;
     try {
       const summary = await run(writer, transport, health, flags.scheduled === true);
@@ -99,8 +94,18 @@ export function continueBackup(flags: ContinuousFlags): Promise<void> {
 
 type Health = Awaited<ReturnType<typeof requestHealth>>;
 
+function healthOf(config: ClusterConfig, transport: Connecting): Promise<Health> {
+  const ids = config.servers.map(({ id }) => id);
+  return requestHealth(config, ids, transport);
+}
+
+/** Until an admin has acknowledged a loss, the old points may have the only copy of what is lost. */
+function mayPrune(health: Health): boolean {
+  return health.length > 0 && health.every(({ incidents }) => incidents.every(({ kind }) => kind === 'repair'));
+}
+
 /** The host of the first follower writes to a bucket, because the leader has the most to do. If it does not succeed, all try. */
-async function isDue({ config, subject, local }: Writer, transport: Transport, health: Health): Promise<boolean> {
+async function isDue({ config, subject, local }: Writer, transport: Connecting, health: Health): Promise<boolean> {
   const { to, everyMinutes } = backupConfigOf(config);
   const { problem, successAgeMs = 0 } = health[0]?.backups.find((one) => one.subject === subject) ?? {};
   if (!isBucket(to) || problem || successAgeMs > 2 * everyMinutes * 60_000) return true;
@@ -124,7 +129,7 @@ async function destinationOf({ config, subject }: Writer, health: Health): Promi
   return folder;
 }
 
-async function run(writer: Writer, transport: Transport, health: Health, isScheduled: boolean): Promise<string> {
+async function run(writer: Writer, transport: Connecting, health: Health, isScheduled: boolean): Promise<string> {
   const { config, subject, local } = writer;
   const { to, everyMinutes, keepDays } = backupConfigOf(config);
   const points = await Points.open(await destinationOf(writer, health));
@@ -146,10 +151,8 @@ async function run(writer: Writer, transport: Transport, health: Health, isSched
     tell(`${to}: lacks parts of ${counted(incomplete, 'file')} that no server could supply; see synod status`);
   const { id: server, applied: round } = tail.status;
   await recordBackup(config, transport, { server, round }, { subject, isOnDataDisk: isOnDataDisk(config, to) });
-  // Until an admin has acknowledged a loss, the old points may have the only copy of what is lost.
-  const mayPrune =
-    health.length > 0 && health.every(({ incidents }) => incidents.every(({ kind }) => kind === 'repair'));
-  if (mayPrune && expiredOf(points.all, tail.wallMs, keepDays).length > 0) await points.prune(tail.wallMs, keepDays);
+  const hasExpired = expiredOf(points.all, tail.wallMs, keepDays).length > 0;
+  if (hasExpired && mayPrune(await healthOf(config, transport))) await points.prune(tail.wallMs, keepDays);
   const timeOf = (at: number) => new Date(points.all.at(at)?.timeMs ?? 0).toISOString();
   const added = point ? `added the point ${timeOf(-1)}` : `nothing has changed since ${timeOf(-1)}`;
   return `${to}: ${added}; wrote ${formatBytes(points.writtenBytes)}. The oldest point is ${timeOf(0)}`;

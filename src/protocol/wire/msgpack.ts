@@ -22,6 +22,8 @@ export interface PayloadBounds {
 }
 
 const WIDEST: PayloadBounds = { bytes: MAX_PAYLOAD_BYTES, values: MAX_VALUES };
+/** For stored files, whose checksums have been verified. */
+export const UNBOUNDED: PayloadBounds = { bytes: Infinity, values: Infinity };
 
 /** Encodes an array as msgpack. The result can be sent without copying, and must not be modified. */
 export function pack(value: readonly unknown[]): Buffer {

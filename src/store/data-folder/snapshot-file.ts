@@ -11,7 +11,7 @@ import { ChatMachine } from '../../chat/machine';
 import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../../chat/snapshot';
 import { ReplacedText, StoredErasure } from '../../chat/state/erasure';
 import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../../lib/schema';
-import { type Bad, pack, unpack } from '../../protocol/wire/msgpack';
+import { type Bad, pack, UNBOUNDED, unpack } from '../../protocol/wire/msgpack';
 import { History } from '../history/history';
 import { SegmentInfo } from '../history/segment';
 import { call, unlessDamaged, type Work } from '../journal/file-tasks';
@@ -23,7 +23,6 @@ const VERSION = 2;
 const CHUNK_ITEMS = 1000;
 /** Decoding needs no size limits: only servers write snapshots, and the hash in the file name protects them in transit. */
 const ANY_SIZE = Number.POSITIVE_INFINITY;
-const UNBOUNDED = { bytes: ANY_SIZE, values: ANY_SIZE };
 
 /** The length that the head gives for a chunk that is stored in a part. */
 const IN_PART = 0;

@@ -7,6 +7,7 @@ import { formatBytes } from '../../lib/format';
 import { freshRandom } from '../../lib/machine';
 import { decodeBatch } from '../../protocol/wire/batch';
 import { pack } from '../../protocol/wire/msgpack';
+import type { ServerStatus } from '../../protocol/wire/peer';
 import { filesOf } from '../../store/data-folder/snapshot-file';
 import { isSegment } from '../../store/history/copying';
 import { finish } from '../../store/journal/file-tasks';
@@ -16,7 +17,15 @@ import type { KeptFile } from '../../store/journal/storage';
 import { ROUNDS } from './destination';
 import type { Progress } from './folder';
 import { DAMAGED, type Manifest, nameOf, type Point, type Points } from './points';
-import { type CopyOptions, fromAnyServer, isMarker, type LogTail, type Source, SourceError } from './source';
+import {
+  type CopyOptions,
+  fromAnyServer,
+  isMarker,
+  type LogTail,
+  type Rounds,
+  type Source,
+  SourceError,
+} from './source';
 
 /** A restored chat writes again when the one from which it was restored has written nothing for this long. */
 const ORIGINAL_GONE_MS = 3_600_000;
@@ -47,6 +56,11 @@ export function addPoint(points: Points, options: PointOptions): Promise<Added> 
   return fromAnyServer(options, (source, others) => upload.from(source, others));
 }
 
+interface Piece extends Rounds {
+  /** The name of the object that has these rounds. */
+  readonly name: string;
+}
+
 class Upload {
   private repaired = 0;
 
@@ -59,7 +73,8 @@ class Upload {
     const { points, options } = this;
     const { file: snapshot, round: first } = await source.latestSnapshot();
     const files = snapshot ? await listedIn(snapshot, source) : [];
-    const tail = await source.tailFrom(first);
+    const earlier = await this.piecesAfter(snapshot, first, await source.status());
+    const tail = await source.tailFrom(earlier.at(-1)?.start ?? first);
     const { newest, generation } = await placeAmong(points, tail, options.owner);
     const names: string[] = [];
     for (const [at, file] of files.entries()) {
@@ -72,16 +87,37 @@ class Upload {
     }
     const index = await points.putIndex({ snapshot, files: names });
     const setup = options.setup && (await this.put('setup', options.setup));
-    const isIdle =
-      newest?.index === index && newest.setup === setup && isQuiet(tail.values.slice(newest.round - first));
-    const isIntact = isIdle && (await Promise.all(newest.rounds.map((name) => this.isStored(name)))).every(Boolean);
-    if (isIntact) return { point: undefined, tail, repaired: this.repaired, incomplete: 0 };
+    const reusable = await this.reusableOf(earlier, tail);
+    const isUnchanged = newest?.index === index && newest.setup === setup && newest.rounds.length === reusable.length;
+    if (isUnchanged && isQuiet(tail.values.slice(newest.round - tail.first)))
+      return { point: undefined, tail, repaired: this.repaired, incomplete: 0 };
     const rounds: string[] = [];
-    for (const piece of piecesOf(tail.values)) rounds.push(await this.put(ROUNDS, pack(piece)));
+    for (const piece of piecesOf(first, tail.status.applied)) {
+      const same = reusable.find(({ start, end }) => start === piece.start && end === piece.end);
+      rounds.push(same?.name ?? (await this.put(ROUNDS, pack(await source.valuesIn(piece, tail)))));
+    }
     const { logId, applied: round, digest } = tail.status;
     const manifest = { logId, generation, owner: options.owner, round, tip: tail.tip, index, rounds, digest, setup };
     const incomplete = names.filter((name) => name.endsWith(DAMAGED)).length;
     return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired, incomplete };
+  }
+
+  /** The pieces of the newest point, if it has the same snapshot and the server has reached its end. */
+  private async piecesAfter(snapshot: KeptFile | undefined, first: number, { logId, applied }: ServerStatus) {
+    const newest = this.points.all.at(-1);
+    const manifest = newest && (await this.points.manifestOf(newest));
+    if (manifest?.logId !== logId || manifest.round > applied) return [];
+    const index = await this.points.indexOf(manifest);
+    if (!index || index.snapshot?.name !== snapshot?.name) return [];
+    return Array.from(piecesOf(first, manifest.round), (range, at) => ({ ...range, name: manifest.rounds[at] ?? '' }));
+  }
+
+  /** The last piece is compared with the log, because a rollback that loses no message can still give rounds other values. */
+  private async reusableOf(pieces: readonly Piece[], { values }: LogTail): Promise<readonly Piece[]> {
+    const last = pieces.at(-1);
+    if (!last || last.name !== nameOf(ROUNDS, pack(values.slice(0, last.end - last.start)))) return [];
+    const isStored = await Promise.all(pieces.map(({ name }) => this.isStored(name)));
+    return pieces.filter((_, at) => isStored[at]);
   }
 
   /** @returns the object's name */
@@ -122,12 +158,12 @@ async function listedIn(snapshot: KeptFile, source: Source): Promise<readonly Ke
   return [snapshot, ...files];
 }
 
-/** Divides values into pieces whose lengths are powers of two. A longer list then has mostly the same pieces. */
-export function* piecesOf<Value>(values: readonly Value[]): Iterable<readonly Value[]> {
-  for (let start = 0; start < values.length; ) {
-    const end = start + 2 ** Math.floor(Math.log2(values.length - start));
-    yield values.slice(start, end);
-    start = end;
+/** Divides the rounds from `first` to below `end` into pieces whose lengths are powers of two. A longer log then has mostly the same. */
+export function* piecesOf(first: number, end: number): Iterable<Rounds> {
+  for (let start = first; start < end; ) {
+    const length = 2 ** Math.floor(Math.log2(end - start));
+    yield { start, end: start + length };
+    start += length;
   }
 }
 

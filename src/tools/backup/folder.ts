@@ -199,8 +199,8 @@ export class Backup {
     const points = await Points.open(new FolderDestination(folder));
     // A backup of 0.4.0 has no point, but a copy of it may be under way too.
     const earlier = points.all.length === 0 && (await this.openSnapshot());
-    if (earlier) await addPoint(points, earlier);
-    await addPoint(points, snapshot);
+    if (earlier) await addFullPoint(points, earlier);
+    await addFullPoint(points, snapshot);
     await this.writeLabel(chat, round, snapshot.file);
     const needed = await points.prune(systemClock.wallMs(), 0);
     for (const kind of KINDS) await files.removeOthers(kind, needed);
@@ -248,7 +248,7 @@ export class Backup {
   }
 }
 
-async function addPoint(points: Points, { chat, round, file, segments }: Snapshot): Promise<void> {
+async function addFullPoint(points: Points, { chat, round, file, segments }: Snapshot): Promise<void> {
   const index = await points.putIndex({ snapshot: file, files: segments.map(({ name }) => name) });
   await points.add(systemClock.wallMs(), { logId: chat.logId, generation: 0, round, index, rounds: [] });
 }

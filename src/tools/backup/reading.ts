@@ -3,18 +3,15 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { EXIT, ExitError } from '../../lib/exit';
+import { ENDING_SIGNALS, EXIT, ExitError } from '../../lib/exit';
 import { errorCode } from '../../lib/files';
-import { unpack } from '../../protocol/wire/msgpack';
+import { UNBOUNDED, unpack } from '../../protocol/wire/msgpack';
 import { openStored } from '../../store/data-folder/load';
 import { openFiles, openUnlocked } from '../../store/journal/server-storage';
 import { type Destination, FolderDestination, ROUNDS } from './destination';
 import { Backup, type Progress, withBackup } from './folder';
 import { replay } from './from-cluster';
 import { DAMAGED, type Index, type Manifest, objectsOf, type Point, Points } from './points';
-
-const UNBOUNDED = { bytes: Number.POSITIVE_INFINITY, values: Number.POSITIVE_INFINITY };
-const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export interface ReadOptions {
   /** Use no point after this time, in milliseconds since 1970. */

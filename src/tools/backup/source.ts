@@ -113,9 +113,16 @@ export function isMarker(entry: Entry): boolean {
   return entry.type === 'unassign' && entry.session === NO_SESSION;
 }
 
+/** The rounds from `start` to below `end`. */
+export interface Rounds {
+  readonly start: number;
+  readonly end: number;
+}
+
 /** The end of a server's log. */
 export interface LogTail {
-  /** The values of all rounds from the requested one up to `status.applied`. */
+  readonly first: number;
+  /** The values of all rounds from `first` up to `status.applied`. */
   readonly values: readonly Buffer[];
   readonly status: ServerStatus;
   readonly tip: Tip | undefined;
@@ -158,12 +165,14 @@ export class Source {
     const status = await this.status();
     const { tip, wallMs } = this.lastAnswer as PeerEnvelope;
     if (status.applied < first + values.length) throw new SourceError('was restarted during the backup');
-    while (first + values.length < status.applied) {
-      const page = await this.valuesFrom(first + values.length);
-      if (page.length === 0) throw new SourceError('was restarted during the backup');
-      values.push(...page);
-    }
-    return { values: values.slice(0, status.applied - first), status, tip, wallMs };
+    const rest = await this.valuesBetween(first + values.length, status.applied);
+    return { first, values: [...values, ...rest], status, tip, wallMs };
+  }
+
+  /** The values of these rounds. Only those before `tail` are fetched. */
+  async valuesIn({ start, end }: Rounds, { first, values }: LogTail): Promise<readonly Buffer[]> {
+    const earlier = await this.valuesBetween(start, Math.min(end, first));
+    return [...earlier, ...values.slice(Math.max(start - first, 0), Math.max(end - first, 0))];
   }
 
   /** Like `fetchIfIntact`. @throws SourceError if the file is not whole */
@@ -205,6 +214,16 @@ export class Source {
       await pause(machine, page.length === 0 ? POLL_MS : 0);
     }
     throw new SourceError('cannot commit anything to the replicated log');
+  }
+
+  private async valuesBetween(start: number, end: number): Promise<readonly Buffer[]> {
+    const values: Buffer[] = [];
+    while (start + values.length < end) {
+      const page = await this.valuesFrom(start + values.length);
+      if (page.length === 0) throw new SourceError('was restarted during the backup');
+      values.push(...page.slice(0, end - start - values.length));
+    }
+    return values;
   }
 
   private async valuesFrom(from: number): Promise<readonly Buffer[]> {

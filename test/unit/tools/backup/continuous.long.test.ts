@@ -121,6 +121,35 @@ test('a run writes only what is new, nothing for an idle chat, and each point ca
   await expect(textsIn(folder, { atMs: 1 })).rejects.toThrow('give --at a later time');
 });
 
+test('a run reads the log only from the last piece of the newest point, unless it joins earlier pieces', async () => {
+  const folder = newFolder();
+  await settled(folder);
+  const skipped: number[] = [];
+  for (let runs = 0; runs < 8; runs += 1) {
+    client.post(say('lobby', posted[posted.push(`short ${runs}`) - 1] as string));
+    await post(0);
+    let [first, lowest] = [0, Infinity];
+    const change = (answer: PeerEnvelope) => {
+      if (answer.message.type === 'LatestSnapshot') first = answer.message.round;
+      if (answer.message.type === 'Values') lowest = Math.min(lowest, answer.message.from);
+      return answer;
+    };
+    await backUp(folder, { change });
+    skipped.push(lowest - first);
+  }
+  expect(Math.max(...skipped)).toBeGreaterThan(0);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test('no piece is taken from a point whose last rounds have other values in the log', async () => {
+  const folder = newFolder();
+  await settled(folder);
+  await (await pointsIn(folder)).write('rounds/other', Buffer.of(1));
+  await addLike(folder, ({ rounds }) => ({ rounds: rounds.map(() => 'rounds/other') }));
+  await backUp(folder);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
 test('a run that is killed between two writes leaves the previous point, and the next one continues', async () => {
   const folder = newFolder();
   await backUp(folder);

@@ -32,6 +32,6 @@ test('however often points are pruned, those of the last day and of each kept mi
 });
 
 test('a log that grows is divided into few pieces, and keeps its large ones', () => {
-  const lengthsOf = (rounds: number) => Array.from(piecesOf(Array.from({ length: rounds })), ({ length }) => length);
+  const lengthsOf = (rounds: number) => Array.from(piecesOf(7, 7 + rounds), ({ start, end }) => end - start);
   expect([0, 1000, 1010].map(lengthsOf)).toEqual([[], [512, 256, 128, 64, 32, 8], [512, 256, 128, 64, 32, 16, 2]]);
 });
