@@ -155,7 +155,7 @@ export class ClientLifecycle {
   private admit(peer: PeerKey, previous: number, nowMs: number): Client {
     const client = this.clients.add(this.flow.of(peer), nowMs);
     if (previous === 0) return client;
-    const isSticky = this.startup.isSticky(nowMs);
+    const isSticky = this.startup.isSticky(nowMs) && client.account.homeServers.length === 0;
     client.preferred = isSticky ? previous : 0;
     client.reason = isSticky ? 'balancer-restarted' : 'moved';
     return client;

@@ -26,12 +26,13 @@ import type {
   BalancerInfo,
   ClientFrame,
   ServerFrame,
+  ToClientFrame,
   Token,
 } from '../protocol/wire/frames';
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
 import { type BalancerEffect, EffectQueue } from './effects';
-import { FlowControl } from './flow-control';
+import { type Account, FlowControl } from './flow-control';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';
@@ -130,9 +131,11 @@ export class Balancer {
         if (client) this.clientLifecycle.forget(client);
         break;
       case 'info-request':
-        this.out.answer(peer, { type: 'info', info: this.info(nowMs) });
-        // A peer that only polls the status sends no pings. Request an acknowledgement, or its count of unread bytes grows forever.
-        if (this.flow.isCheckDue(account)) this.out.token(peer, 'check');
+        this.answerPoll(account, { type: 'info', info: this.info(nowMs) });
+        break;
+      case 'prefer':
+        account.homeServers = frame.servers;
+        this.answerPoll(account, { type: 'preferred', servingMs: this.servingMs(frame.servers, nowMs) });
         break;
       case 'addresses-request':
         this.out.answer(peer, { type: 'addresses', addresses: this.options.addresses });
@@ -140,6 +143,18 @@ export class Balancer {
       default:
         this.out.warnThrottled(this.badFrames, 'dropped an undecodable frame from a client', nowMs);
     }
+  }
+
+  /** A peer that only polls sends no pings. It is asked for an acknowledgement, or its count of unread bytes would grow forever. */
+  private answerPoll(account: Account, frame: ToClientFrame): void {
+    this.out.answer(account.peer, frame);
+    if (this.flow.isCheckDue(account)) this.out.token(account.peer, 'check');
+  }
+
+  /** The longest time for which one of these servers has been able to serve. Without IDs, all servers count. */
+  private servingMs(ids: readonly number[], nowMs: number): number {
+    const wanted = this.servers.serving().filter(({ id }) => ids.length === 0 || ids.includes(id));
+    return Math.floor(Math.max(0, ...wanted.map(({ servingSinceMs }) => nowMs - servingSinceMs)));
   }
 
   /** Handles a message from a server. `frame` is undefined if it could not be decoded. */

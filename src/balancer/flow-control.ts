@@ -17,6 +17,8 @@ export interface Account {
   readonly peer: PeerKey;
   /** Whether a server has reported that the peer has the gateways' key. */
   isGateway: boolean;
+  /** The servers that the peer has asked for with `prefer`. */
+  homeServers: readonly number[];
   /** Total bytes sent on this connection. */
   sent: number;
   /** Total bytes that the peer has acknowledged. */
@@ -49,7 +51,7 @@ export class FlowControl {
   of(peer: PeerKey): Account {
     let account = this.accounts.get(peer);
     if (!account) {
-      account = { peer, isGateway: false, sent: 0, read: 0, checked: 0, checks: [], rate: undefined };
+      account = { peer, isGateway: false, homeServers: [], sent: 0, read: 0, checked: 0, checks: [], rate: undefined };
       this.accounts.set(peer, account);
     }
     return account;

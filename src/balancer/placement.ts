@@ -1,6 +1,7 @@
 /**
- * Chooses a server for each client: its previous server if it prefers that, otherwise the one with the fewest clients. If no
- * server can serve, the client waits and is sent the reason. A server is notified when an assignment to it ends.
+ * Chooses a server for each client: its previous server if it prefers that, otherwise the one with the fewest clients, for a
+ * gateway first among those of its own host. If no server can serve, the client waits and is sent the reason. A server is notified
+ * when an assignment to it ends.
  */
 import type { AssignReason } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
@@ -23,7 +24,7 @@ export class Placement {
   /** Assigns the client to a server, or sends it `wait` if none is available. */
   assign(client: Client): void {
     this.unassign(client);
-    const server = this.startup.isOpen ? (this.preferredOf(client) ?? this.leastOccupied()) : undefined;
+    const server = this.startup.isOpen ? (this.preferredOf(client) ?? this.leastOccupied(client)) : undefined;
     if (server) this.assignTo(client, server);
     else this.out.toClient(client.peer, this.startup.waitStatus());
   }
@@ -82,9 +83,11 @@ export class Placement {
   }
 
   /** The serving server with the fewest clients. The leader wins ties, because it does not have to forward their posts. */
-  private leastOccupied(): ConnectedServer | undefined {
+  private leastOccupied({ account }: Client): ConnectedServer | undefined {
+    const serving = this.servers.serving();
+    const atHome = serving.filter(({ id }) => account.homeServers.includes(id));
     let emptiest: ConnectedServer | undefined;
-    for (const server of this.servers.serving()) {
+    for (const server of atHome.length > 0 ? atHome : serving) {
       const more = emptiest ? this.occupancy(server) - this.occupancy(emptiest) : -1;
       if (more < 0 || (more === 0 && server.beat.leads)) emptiest = server;
     }

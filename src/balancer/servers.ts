@@ -26,6 +26,8 @@ export interface ConnectedServer {
   clientsElsewhere: number;
   /** Since when the server has been unable to serve; undefined while it can. */
   idleSinceMs: number | undefined;
+  /** While the server can serve: since when it could, and this balancer has been running, without a break. */
+  servingSinceMs: number;
 }
 
 /**
@@ -83,6 +85,7 @@ export class Servers {
     }
     if (peer === holder.formerPeer) return { type: 'known' };
     if (holder.peer !== peer) this.move(holder, peer);
+    if (!holder.beat.serving) holder.servingSinceMs = nowMs;
     holder.beat = beat;
     holder.lastHeardMs = nowMs;
     holder.idleSinceMs = beat.serving ? undefined : (holder.idleSinceMs ?? nowMs);
@@ -134,6 +137,7 @@ export class Servers {
   ignorePause(ms: number, nowMs: number): void {
     for (const server of this.connected.values()) {
       server.lastHeardMs = Math.min(nowMs, server.lastHeardMs + ms);
+      server.servingSinceMs = nowMs;
       if (server.idleSinceMs !== undefined) server.idleSinceMs = Math.min(nowMs, server.idleSinceMs + ms);
     }
   }
@@ -150,6 +154,7 @@ export class Servers {
       lastHeardMs: nowMs,
       clientsElsewhere: 0,
       idleSinceMs: beat.serving ? undefined : nowMs,
+      servingSinceMs: nowMs,
     };
     this.connected.set(server.id, server);
     this.byPeer.set(peer, server);

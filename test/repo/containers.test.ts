@@ -11,7 +11,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { initPods } from '../../src/cli/container/kubernetes';
 import { HOME, hostsIn, nameHost } from '../../src/cli/hosts/host-folders';
 import { commandLine } from '../../src/cli/program';
-import { type HostFlags, partsOf } from '../../src/cli/run/host-parts';
+import { type HostFlags, homeOf, partsOf } from '../../src/cli/run/host-parts';
 import { forbiddenFor } from '../../src/config/keys/text-file';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
@@ -112,6 +112,13 @@ test('the data are on the claimed volume, and only the init container sees the w
   expect(mountOf(main, name)).toBeUndefined();
   expect((secret?.defaultMode ?? 0o644) & forbiddenFor(0, pod.securityContext?.runAsUser).bits).toBe(0);
   expect(main.image).toBe(prepare.image);
+});
+
+test("each pod's gateway prefers the balancer and the server of that pod", async () => {
+  for (const [at, host] of hostsIn(config).entries()) {
+    await nameHost(folder, host);
+    expect(homeOf(config)).toEqual({ endpoint: expect.stringContaining(`//${host}:`), servers: [at + 1] });
+  }
 });
 
 test("the probes and the Service use each pod's ports, and readiness is that of its server", async () => {

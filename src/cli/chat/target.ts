@@ -46,7 +46,8 @@ export interface Target extends KeyTarget {
   baseLink(): string;
   /** The cluster's configuration. Set only if this host has a server key, and --key is not given. */
   readonly hostConfig?: ClusterConfig | undefined;
-  readonly signIn?: ClusterConfig['signIn'];
+  /** The configuration in which the cluster was found, if it was. */
+  readonly config?: ClusterConfig;
   /** The bot's identity, if SYNOD_TOKEN is set. */
   readonly byToken?: ReturnType<typeof identityOfToken>;
 }
@@ -135,7 +136,7 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
     isPinned: named !== undefined,
     baseLink,
     hostConfig,
-    signIn: config.signIn,
+    config,
   };
 }
 

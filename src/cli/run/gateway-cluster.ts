@@ -30,10 +30,12 @@ import { thisMachine } from '../../lib/machine';
 import { connectionTo, type Target } from '../chat/target';
 import { configOf, namesTo, tell } from '../common/context';
 import type { GatewayFlags } from './gateway';
+import { homeOf } from './host-parts';
 
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
-  const { cluster, limits, signIn, addresses } = target;
+  const { cluster, limits, config, addresses } = target;
+  const signIn = config?.signIn;
   // A gateway never connects through another gateway.
   const addressBook: AddressBook = {
     all: () => (target.isPinned ? target.endpoints : addresses.balancers),
@@ -43,7 +45,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const baseLink = () => gatewayLinkOf(target.baseLink(), flags);
   const url = baseLink();
   const secret = secretOf(flags);
-  const multiplexer = new Multiplexer({ ...balancers, signer: gatewaySigner(secret), log }, limits.balancer);
+  const home = config && !target.isPinned ? homeOf(config) : undefined;
+  const multiplexer = new Multiplexer({ ...balancers, home, signer: gatewaySigner(secret), log }, limits.balancer);
   const { upstream } = multiplexer;
   const connection = { ...balancers, sharedConnection: multiplexer, baseLink };
   const view: ClusterView = { addresses: () => addresses.reported, problem: () => upstream.problem };

@@ -13,7 +13,7 @@ import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { usageError } from '../common/errors';
 import type { CommandLine } from '../common/supervise';
-import { FILE } from '../hosts/host-folders';
+import { FILE, THIS_HOST_FILE } from '../hosts/host-folders';
 import type { GatewayFlags } from './gateway';
 
 export class GatewayUser {
@@ -50,6 +50,7 @@ export class GatewayUser {
     this.originals.clear();
     for (const file of [publicKeysFile(config), keyFileOf(config, CLIENT), gatewaySecretFile(config)])
       share(file, path.basename(file));
+    share(path.join(path.dirname(config.file), THIS_HOST_FILE), THIS_HOST_FILE);
     const content = { ...JSON.parse(readFileSync(config.file, 'utf8')), keys: '.' };
     if (config.signIn) content.signIn.oidc.clientSecretFile = share(config.signIn.oidc.clientSecretFile, 'oidc.secret');
     this.write(FILE, JSON.stringify(content));

@@ -1,8 +1,9 @@
 /** Which servers, balancers and gateway of a cluster belong on this host, and with which options they run. */
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig } from '../../config/schema';
+import type { Home } from '../../gateway/multiplexer/homing';
 import type { ConfigFlags } from '../common/context';
-import { belongsHere, THIS_HOST_FILE } from '../hosts/host-folders';
+import { belongsHere, hostsIn, THIS_HOST_FILE } from '../hosts/host-folders';
 import type { BalancerFlags } from './balancer';
 import type { GatewayFlags } from './gateway';
 import type { MonitorFlags } from './monitor';
@@ -22,6 +23,14 @@ export type HostPart = { readonly name: string } & (
 
 /** Metrics ports are assigned in this order, counting up from `--metrics`. Further servers or balancers get the next ports. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
+
+/** The balancer and the servers that a gateway on this host prefers; undefined if there is no choice, or no single balancer. */
+export function homeOf(config: ClusterConfig): Home | undefined {
+  const isHere = belongsHere(config);
+  const [balancer, another] = config.balancers.filter(({ servers }) => isHere(servers));
+  if (!balancer || another || hostsIn(config).length === 1) return undefined;
+  return { endpoint: balancer.clients, servers: config.servers.filter(({ pub }) => isHere(pub)).map(({ id }) => id) };
+}
 
 /** Lists the parts to run on this host. Each host with a balancer runs a gateway. @throws ConfigError if there are none */
 export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostPart[] {

@@ -59,6 +59,8 @@ export interface Balancers {
   readonly cluster: string;
   readonly transport: ClientTransport;
   readonly machine: Machine;
+  /** What to send first on each connection to an endpoint. It needs an `addressBook`. */
+  readonly preambleFor?: (endpoint: string) => Frames | undefined;
   /** If set, the client uses this shared connection instead of opening its own. */
   readonly sharedConnection?: SharedConnection;
 }
@@ -72,6 +74,8 @@ export interface AddressBook {
 }
 
 export interface BalancerConnection extends Dealer {
+  /** The endpoint in use, if there is a choice. */
+  readonly endpoint?: string;
   /** Reports that the cluster has confirmed nothing for some time, so that another endpoint is tried. */
   onStall?(): void;
   /** Reports that the client has refused one of its own requests for its size, so that a gateway can log it. */
@@ -166,6 +170,10 @@ class Failover implements BalancerConnection {
     else sendIfUp(this.current, frames);
   }
 
+  get endpoint(): string {
+    return this.current.endpoint;
+  }
+
   gateway(): DialledGateway | undefined {
     return this.current.dealer.gateway?.();
   }
@@ -236,6 +244,8 @@ class Failover implements BalancerConnection {
 
   private onConnectionChange(connection: Connection, state: ConnectionState, refused?: RefusalReason): void {
     connection.isUp = state === 'up';
+    const preamble = this.balancers.preambleFor?.(connection.endpoint);
+    if (preamble) sendIfUp(connection, preamble);
     if (connection === this.current) {
       this.availability = 'unheard';
       this.hasRequestedAddresses = false;

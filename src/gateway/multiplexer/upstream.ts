@@ -29,6 +29,7 @@ import {
   type RelayMessage,
   type ToGateway,
 } from '../../protocol/wire/relay';
+import { type Home, Homing } from './homing';
 
 /** How a gateway opens a session for itself. */
 export const AS_GATEWAY = { nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
@@ -51,6 +52,7 @@ export interface UpstreamOptions extends Balancers {
   /** Signs with the key that the servers know as `people.gatewayKey`. */
   readonly signer: Signer;
   readonly log: Logger;
+  readonly home?: Home | undefined;
 }
 
 interface Listener {
@@ -67,7 +69,8 @@ export class Upstream {
   /** Resolves if the servers do not accept the gateway's key. */
   readonly keyRefused = deferred();
   private session: ClientSession;
-  private readonly dealer: BalancerConnection;
+  private dealer: BalancerConnection;
+  private readonly homing: Homing | undefined;
   readonly codec: ClientCodec;
   private readonly alarm: Alarm;
   private readonly outageAlarm: Alarm;
@@ -105,11 +108,8 @@ export class Upstream {
     this.attachRetry = new Retry(limits.resendMs, limits.resendMaxMs, freshRandom(machine));
     this.stopHeartbeats = machine.timers.every(limits.pingMs, () => this.heartbeat());
     this.session = this.newSession();
-    this.dealer = connectBalancers(
-      options,
-      (frames) => void this.onFrames(frames),
-      (state, refused) => this.perform(this.session.onSocket(state, this.nowMs, refused)),
-    );
+    this.homing = options.home && new Homing(options.home, options, () => this.returnHome());
+    this.dealer = this.connect();
     this.perform(this.session.start(this.nowMs));
   }
 
@@ -144,6 +144,7 @@ export class Upstream {
   /** Closes the gateway's session, which ends its anonymous users, and disconnects. If the cluster is away, it times out instead. */
   async stop(): Promise<void> {
     const stopped = deferred();
+    this.homing?.stopProbing();
     this.onStopped = stopped.resolve;
     if (this.cursor && !this.isOutageReported) {
       this.perform(this.session.close(this.nowMs));
@@ -157,6 +158,25 @@ export class Upstream {
 
   private get nowMs(): number {
     return this.options.machine.clock.monotonicMs();
+  }
+
+  private connect(): BalancerConnection {
+    return connectBalancers(
+      this.homing?.route ?? this.options,
+      (frames) => void this.onFrames(frames),
+      (state, refused) => this.perform(this.session.onSocket(state, this.nowMs, refused)),
+    );
+  }
+
+  /** A new connection starts at home. `unknown` makes the session ask for a server there, and report a move instead of a failure. */
+  private returnHome(): void {
+    this.options.log.info('returning to the balancer and the server of this host');
+    this.dealer.close();
+    this.dealer = this.connect();
+    const { session, nowMs } = this;
+    // Without a server, the session may be waiting for the answer to a `hello` that the old connection took with it.
+    if (session.server === 0) this.perform(session.onSocket('down', nowMs));
+    else this.perform(session.onFrame({ type: 'unknown' }, undefined, nowMs));
   }
 
   private newSession(): ClientSession {
@@ -177,6 +197,7 @@ export class Upstream {
     this.dealer.send(PADDED_INFO_REQUEST);
     this.request({ type: 'relay', items: [] });
     this.listener.onHeartbeat();
+    if (!this.onStopped) this.homing?.onServed(this.dealer.endpoint, this.server);
   }
 
   private attach(): void {

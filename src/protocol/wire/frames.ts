@@ -89,6 +89,8 @@ export const FromClient = union(
   typed('info-request', {}),
   /** Requests the cluster's addresses. Needs no prior `hello`. */
   typed('addresses-request', {}),
+  /** Before `hello`: the servers that this connection wants while they can serve; none for any (ADR 77). New in 0.5.0. */
+  typed('prefer', { servers: listOf(ServerId, MAX_SERVERS) }),
 );
 
 /** From a client to the balancer. */
@@ -183,6 +185,8 @@ export const ToClient = union(
   typed('addresses', { addresses: Addresses }),
   /** From a gateway that was without a server for `afterMs`. The session is still open, but its requests may be lost. */
   typed('moved', { server: ServerId, reason: OutageReason, afterMs: count }),
+  /** Answers `prefer`: the longest time for which one of those servers has been able to serve without a break. */
+  typed('preferred', { servingMs: count }),
 );
 
 /** From the balancer to a client. */

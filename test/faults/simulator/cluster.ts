@@ -29,7 +29,7 @@ import { Checks, type ShellInternals, type Watched } from './checks';
 import { configOf, FIRST_ADMIN, NEXT_VERSION, serverConfigOf } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { formatMessage } from './format-message';
-import { GatewayLink, VirtualGateway } from './gateways';
+import { GatewayLink, homeOf, VirtualGateway } from './gateways';
 import { hasAllRounds, partsIn, provisionalSegments } from './kept-files';
 import { Member } from './member';
 import { Network } from './network';
@@ -155,7 +155,7 @@ export class VirtualCluster {
     for (const self of this.config.balancers) this.balancers.push({ self, host: new Host(`balancer-${self.id}`) });
     for (const balancer of this.balancers) this.startBalancer(balancer);
     for (const server of this.servers) this.startServer(server);
-    for (let id = 1; id <= this.plan.gateways; id += 1) this.gateways.push(new VirtualGateway(this, `gateway-${id}`));
+    for (let id = 1; id <= this.plan.gateways; id += 1) this.gateways.push(new VirtualGateway(this, `gateway-${id}`, undefined, homeOf(this, id)));
     for (let count = 0; count < this.plan.clients; count += 1) this.addMember();
   }
 

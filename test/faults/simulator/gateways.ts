@@ -1,5 +1,7 @@
 /** Gateways in the virtual cluster: the real multiplexer, and clients that reach it as browsers do, over a reliable connection. */
 import type { BalancerConnection, OnFrames, SharedConnection } from '../../../src/client/session/balancers';
+import type { BalancerConfig } from '../../../src/config/schema';
+import type { Home } from '../../../src/gateway/multiplexer/homing';
 import { Multiplexer } from '../../../src/gateway/multiplexer/multiplexer';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import type { OnConnectionChange } from '../../../src/protocol/transport/transport';
@@ -9,10 +11,19 @@ import type { VirtualCluster } from './cluster';
 import { GATEWAY } from './config';
 import { pick } from './fault-context';
 import { Host, type VirtualProcess } from './process';
+import { Violation } from './trace';
 
 /** The time that a frame takes between a client and its gateway. It is constant, so frames keep their order. */
 const TRAVEL_MS = 1;
 const RECONNECT_MS = { min: 20, max: 300 };
+/** How long home must be healthy before a gateway's first return (ADR 77). */
+const PROBATION_MS = 3000;
+/** The deadline for a return, after the probation. */
+const RETURN_MS = 30_000;
+/** How long the faults of `checkReturns` last: long enough for a gateway to leave. */
+const HOME_FAULT_MS = { min: 3000, max: 5000 };
+
+type Until = (condition: () => boolean, atMs: number) => Promise<void>;
 
 export class VirtualGateway {
   readonly process: VirtualProcess;
@@ -20,16 +31,87 @@ export class VirtualGateway {
   /** For each client, the function that breaks its connection. */
   readonly links = new Set<() => void>();
 
-  constructor(cluster: VirtualCluster, name: string, signer = person(GATEWAY)) {
+  /** When the gateway returned home, each time. */
+  readonly returnsMs: number[] = [];
+
+  constructor(
+    private readonly cluster: VirtualCluster,
+    name: string,
+    signer = person(GATEWAY),
+    readonly home?: Home,
+  ) {
     const { balancers, limits, cluster: clusterName } = cluster.config;
     const machine = cluster.process(new Host(name));
     const where = { endpoints: balancers.map(({ clients }) => clients), cluster: clusterName };
     const options = { ...where, transport: cluster.transportOf(machine), machine, limits: limits.client, signer };
     this.process = machine;
-    this.multiplexer = new Multiplexer({ ...options, log: cluster.logOf(name) }, limits.balancer);
+    const log = cluster.logOf(name);
+    const info = (text: string) => {
+      log.info(text);
+      if (text.startsWith('returning')) this.onReturn();
+    };
+    this.multiplexer = new Multiplexer({ ...options, home, log: { ...log, info } }, limits.balancer);
     machine.whenKilled(() => {
       for (const breakLink of this.links) breakLink();
     });
+  }
+
+  /** Whether the gateway has its own host's server, and no connection but one to its own host's balancer. */
+  get isHome(): boolean {
+    const [one, another] = [...this.cluster.network.connections].filter(({ process }) => process === this.process);
+    return !another && one?.address === this.home?.endpoint && !!this.home?.servers.includes(this.server);
+  }
+
+  get server(): number {
+    return this.multiplexer.upstream.server;
+  }
+
+  /** How long home must be healthy before the next return. No run is so long that a return counts as a success. */
+  get probationMs(): number {
+    return PROBATION_MS * 2 ** this.returnsMs.length;
+  }
+
+  private onReturn(): void {
+    const { cluster, returnsMs, probationMs } = this;
+    const afterMs = Math.round(cluster.nowMs - (returnsMs.at(-1) ?? 0));
+    const text = `${this.process.host.name} returns again after ${afterMs} ms, instead of ${probationMs}`;
+    if (afterMs < probationMs) cluster.violate(new Violation('stays', text));
+    cluster.checks.paths.take(returnsMs.length === 0 ? 'a gateway returned home' : 'a gateway returned home again');
+    returnsMs.push(cluster.nowMs);
+  }
+}
+
+/** The home of the gateway with this number: the server with that ID, and a balancer. Links between them can fail like others. */
+export function homeOf({ config: { balancers, founders } }: VirtualCluster, id: number): Home {
+  const { clients } = balancers[(id - 1) % balancers.length] as BalancerConfig;
+  return { endpoint: clients, servers: [1 + ((id - 1) % founders.length)] };
+}
+
+/** Every gateway must come home. Then the home of one fails twice, and it must not return until that has been healthy long enough. */
+export async function checkReturns(cluster: VirtualCluster, random: Random, until: Until): Promise<void> {
+  const serverOf = ({ home }: VirtualGateway) => cluster.servers.find(({ id }) => home?.servers.includes(id));
+  const comeHome = async (gateway: VirtualGateway, fromMs: number) => {
+    const endMs = fromMs + gateway.probationMs + RETURN_MS;
+    await until(() => cluster.nowMs >= fromMs && gateway.isHome, endMs);
+    if (cluster.violation || gateway.isHome) return;
+    cluster.violate(new Violation('returns', `${gateway.process.host.name} stays away, at server ${gateway.server}`));
+  };
+  const gateways = cluster.gateways.filter(serverOf);
+  for (const gateway of gateways) await comeHome(gateway, cluster.nowMs);
+  const gateway = pick(gateways, random.next());
+  const balancer = cluster.balancers.find(({ self }) => self.clients === gateway?.home?.endpoint);
+  if (!gateway || !balancer) return;
+  for (let failures = 0; failures < 2 && gateway.returnsMs.length < 2 && !cluster.violation; failures += 1) {
+    const { probationMs, returnsMs, process } = gateway;
+    const [returns, forMs] = [returnsMs.length, randomInt(random, HOME_FAULT_MS.min, HOME_FAULT_MS.max)];
+    const healedMs = cluster.nowMs + forMs;
+    cluster.note('fault', `the home of ${process.host.name} fails for ${forMs} ms`);
+    if (random.next() < 0.5) balancer.process?.pause(forMs);
+    else cluster.conditions.cut(serverOf(gateway)?.host.name ?? '', balancer.host.name, healedMs);
+    await comeHome(gateway, healedMs);
+    const afterMs = Math.round((returnsMs[returns] ?? Number.POSITIVE_INFINITY) - healedMs);
+    const text = `${process.host.name} returns after ${afterMs} ms of health, instead of ${probationMs}`;
+    if (afterMs < probationMs) cluster.violate(new Violation('stays', text));
   }
 }
 
@@ -89,12 +171,12 @@ export class GatewayLink implements SharedConnection {
 /** Restarts, pauses or cuts off a gateway, or disconnects one of its clients. @returns a description of the fault */
 export function disturbGateway(cluster: VirtualCluster, random: Random): string {
   const at = randomInt(random, 0, cluster.gateways.length);
-  const { process, links } = cluster.gateways[at] as VirtualGateway;
+  const { process, links, home } = cluster.gateways[at] as VirtualGateway;
   const { name } = process.host;
   const [dice, forMs] = [random.next(), 3000 * random.next() ** 2];
   if (dice < 0.15) {
     process.kill();
-    cluster.gateways[at] = new VirtualGateway(cluster, name);
+    cluster.gateways[at] = new VirtualGateway(cluster, name, undefined, home);
     return `${name} is killed, and starts again`;
   }
   if (dice < 0.3) {

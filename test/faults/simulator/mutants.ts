@@ -456,6 +456,21 @@ export const mutants: readonly Mutant[] = [
     from: "if (ahead > 1 || 'bad' in message)",
     to: "if ('bad' in message)",
   }),
+  mutant('a-gateway-stays-at-another-balancer', {
+    path: 'src/gateway/multiplexer/homing.ts',
+    from: 'endpoint === home.endpoint && ',
+    to: '',
+  }),
+  mutant('a-failed-return-is-forgotten', {
+    path: 'src/gateway/multiplexer/homing.ts',
+    from: 'this.returnedMs = this.nowMs;',
+    to: '',
+  }),
+  mutant('a-gateway-returns-to-a-sick-host', {
+    path: 'src/gateway/multiplexer/homing.ts',
+    from: 'Math.min(frame.servingMs, this.nowMs - this.leftMs)',
+    to: '(this.nowMs - this.leftMs)',
+  }),
   mutant('a-replay-skips-its-first-event', {
     path: 'src/server/clients/replay.ts',
     from: '[cursor.position, 0]',

@@ -65,6 +65,8 @@ export const RARE_PATHS = [
   'a page with omitted events',
   'commands out of order refused as a gap',
   'a session moved with its gateway',
+  'a gateway returned home',
+  'a gateway returned home again',
   'the members changed',
   'a backup restored',
   'accepted values void after a change',

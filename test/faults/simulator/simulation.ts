@@ -5,7 +5,7 @@ import { Author } from './author';
 import { VirtualCluster } from './cluster';
 import { FaultInjector } from './fault-injector';
 import { FirstAdmin } from './first-admin';
-import { disturbGateway } from './gateways';
+import { checkReturns, disturbGateway } from './gateways';
 import { Greedy } from './greedy';
 import { checkHistory, roomFor } from './history';
 import { unrepairedOn } from './kept-files';
@@ -121,6 +121,7 @@ class Run {
       convergedAfterMs = cluster.nowMs - repairedAtMs;
       for (const lasting of plan.lasting) await this.checkProgressDespite(lasting);
       if (plan.balancers > 1) await this.checkBalancerLoss();
+      await checkReturns(cluster, streamOf(plan.seed, 77), (condition, atMs) => this.until(condition, atMs));
       // Waits for the deliveries that are still in flight.
       const isOver = () =>
         this.undelivered().length === 0 && this.isEqual() && cluster.checks.filesAreWritten(cluster.running);

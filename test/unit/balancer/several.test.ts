@@ -32,6 +32,41 @@ describe('one of several balancers', () => {
   });
 });
 
+describe("a gateway that prefers its own host's servers", () => {
+  test('gets one of them however occupied it is, while a terminal gets the least occupied', () => {
+    const world = World.open({ hasSiblings: true });
+    world.beat(world.server(2), { clients: 100 });
+    world.beat(world.server(3), { clients: 50 });
+    const clients = [world.join('a', 1, [2]), world.join('b', 0, [2, 3]), world.join('terminal')];
+    expect(clients.map(({ server }) => server)).toEqual([2, 3, 1]);
+  });
+
+  test('gets another server while its own cannot serve, and is not moved back by the balancer', () => {
+    const world = World.open({ hasSiblings: true });
+    world.beat(world.server(2), { serving: false });
+    const gateway = world.join('gateway', 0, [2]);
+    world.beat(world.server(2), { serving: true });
+    world.pass(10_000);
+    world.hello(gateway);
+    expect(gateway.server).toBe(1);
+  });
+
+  test('is told for how long its server has been able to serve without a break', () => {
+    const world = World.open({ hasSiblings: true });
+    const gateway = world.join('gateway');
+    const servingMs = (...servers: number[]) => {
+      world.fromClient(gateway, { type: 'prefer', servers });
+      return lastOf(gateway, 'preferred')?.servingMs;
+    };
+    world.pass(5000);
+    world.beat(world.server(2), { serving: false });
+    expect(servingMs(2)).toBe(0);
+    world.beat(world.server(2), { serving: true });
+    world.pass(1000);
+    expect([servingMs(2), servingMs(1, 2), servingMs(), servingMs(4)]).toEqual([1000, 6000, 6000, 0]);
+  });
+});
+
 describe('when the servers change', () => {
   test('a new server may register, and a removed one loses its clients and is refused', () => {
     const world = World.open();

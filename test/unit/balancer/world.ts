@@ -178,7 +178,7 @@ export class World {
   // ---- Clients ----------------------------------------------------------------------------------------------------
 
   /** Connects and says hello. */
-  join(name: string, previous = 0): FakeClient {
+  join(name: string, previous = 0, preferred?: readonly number[]): FakeClient {
     const client: FakeClient = {
       name,
       peer: this.newPeer(),
@@ -192,6 +192,7 @@ export class World {
       unreadBytes: 0,
     };
     this.clients.set(name, client);
+    if (preferred) this.fromClient(client, { type: 'prefer', servers: preferred });
     this.hello(client, { previous });
     return client;
   }

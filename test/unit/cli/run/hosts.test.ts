@@ -7,6 +7,7 @@ import { configOf } from '../../../../src/cli/common/context';
 import { refuseWrongHost } from '../../../../src/cli/hosts/host-names';
 import { init } from '../../../../src/cli/install/init';
 import { GatewayUser } from '../../../../src/cli/run/gateway-user';
+import { homeOf } from '../../../../src/cli/run/host-parts';
 
 // This host is a. The name c does not resolve.
 jest.mock('node:dns/promises', () => ({
@@ -37,6 +38,11 @@ test('a host behind NAT may start, although no configured name resolves to one o
   await refuseWrongHost(configIn('nat/y'));
 });
 
+test('a gateway has no home on a machine that is none of the hosts, or if one host has everything', async () => {
+  await init({ servers: 3, basePort: 7400, open: true, out: at('local') });
+  expect([homeOf(configIn('.')), homeOf(configIn('local'))]).toEqual([undefined, undefined]);
+});
+
 test("the gateway's user gets private copies of its files, no key of a server or balancer, and a renewed certificate", () => {
   mkdirSync(at('copies'), { mode: 0o755 });
   process.env.RUNTIME_DIRECTORY = at('copies');
@@ -44,7 +50,8 @@ test("the gateway's user gets private copies of its files, no key of a server or
   const user = new GatewayUser(os.userInfo().username);
   const flags = user.handOver(configIn('a'), { host: '::', port: 6667, tlsCert: at('a/host.pem') });
   const names = readdirSync(at('copies')).sort();
-  expect(names).toEqual(['client.key', 'cluster.json', 'gateway.secret', 'public.json', 'tls.crt']);
+  expect(names).toEqual(['client.key', 'cluster.json', 'gateway.secret', 'public.json', 'this-host', 'tls.crt']);
+  expect(homeOf(configOf(flags))).toEqual({ endpoint: 'tcp://a:7400', servers: [1] });
   for (const name of names) expect(statSync(at(`copies/${name}`)).mode & 0o777).toBe(0o600);
   expect(targetOf(flags).baseLink()).toBe(targetOf({ config: at('a') }).baseLink());
   writeFileSync(at('a/host.pem'), 'renewed');

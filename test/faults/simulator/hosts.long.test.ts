@@ -1,0 +1,92 @@
+/** Three hosts as they are installed, each with a server, a balancer and a gateway. Time is virtual. */
+import { ChatSession } from '../../../src/client/session/chat-session';
+import type { ClientEvent } from '../../../src/client/session/events';
+import { defaultLimits } from '../../../src/config/limits';
+import { homeOf, VirtualGateway } from './gateways';
+import { planOf } from './plan';
+import { PushRun } from './push-run';
+
+const HOSTS = [1, 2, 3];
+const namesOn = (host: number) => ['server', 'balancer', 'gateway'].map((part) => `${part}-${host}`);
+
+class Hosts extends PushRun {
+  readonly ownGateways = HOSTS.map(
+    (id) => new VirtualGateway(this.cluster, `gateway-${id}`, undefined, homeOf(this.cluster, id)),
+  );
+  readonly events = HOSTS.map((): ClientEvent[] => []);
+  readonly users = this.ownGateways.map(
+    ({ process, multiplexer: sharedConnection }, at) =>
+      new ChatSession((hooks) => this.client(process, at + 1, { nick: `user${at}`, sharedConnection, ...hooks }), {
+        onEvent: (event) => this.events[at]?.push(event),
+      }),
+  );
+
+  static async start(): Promise<Hosts> {
+    const hosts = new Hosts(1, { ...planOf(1, { servers: 3, kinds: [] }), balancers: 3 }, defaultLimits());
+    await hosts.settled(Promise.all(hosts.users.map((user) => user.post({ type: 'join', room: 'dev' }))));
+    await hosts.until(() => hosts.areHome, 10_000);
+    await hosts.pass(1000);
+    for (const events of hosts.events) events.length = 0;
+    return hosts;
+  }
+
+  get areHome(): boolean {
+    return this.ownGateways.every(({ isHome }) => isHome);
+  }
+
+  get follower(): number {
+    return this.cluster.leader?.id === 1 ? 2 : 1;
+  }
+
+  pass(ms: number): Promise<void> {
+    return this.until(() => false, ms);
+  }
+
+  /** Calls `act` for each link between this host and the others, in both directions. */
+  forLinksOf(host: number, act: (from: string, to: string) => void): void {
+    for (const inside of namesOn(host))
+      for (const outside of HOSTS.filter((other) => other !== host).flatMap(namesOn)) {
+        act(inside, outside);
+        act(outside, inside);
+      }
+  }
+
+  /** @returns how long a post of this host's user waits for its confirmation */
+  async waitAt(host: number, text = 'hello'): Promise<number> {
+    const sinceMs = this.cluster.nowMs;
+    const posted = (this.users[host - 1] as ChatSession).post({ type: 'say', room: 'dev', text, kind: 'message' });
+    expect((await this.settled(posted))?.type).toBe('ack');
+    return this.cluster.nowMs - sinceMs;
+  }
+
+  outagesAt(host: number) {
+    return this.events[host - 1]?.filter((event) => event.type === 'outage');
+  }
+}
+
+test('when a host that does not lead vanishes and comes back, users of the others neither wait nor move', async () => {
+  const hosts = await Hosts.start();
+  const { cluster, follower } = hosts;
+  const others = HOSTS.filter((host) => host !== follower);
+  hosts.forLinksOf(follower, (from, to) => cluster.conditions.cut(from, to, cluster.nowMs + 4000));
+  for (let turn = 0; turn < 16; turn += 1) {
+    for (const host of others) expect(await hosts.waitAt(host)).toBeLessThan(50);
+    await hosts.pass(500);
+  }
+  expect(others.map((host) => hosts.outagesAt(host))).toEqual([[], []]);
+  await hosts.until(() => hosts.areHome, 10_000);
+  expect(hosts.areHome).toBe(true);
+});
+
+test("while a host's own server hangs, another serves its users, and the return is reported as a move", async () => {
+  const hosts = await Hosts.start();
+  const { cluster, follower } = hosts;
+  cluster.servers[follower - 1]?.process?.pause(5000);
+  expect(await hosts.waitAt(follower)).toBeLessThan(1500);
+  await hosts.pass(10_000);
+  expect(hosts.areHome).toBe(true);
+  expect(hosts.outagesAt(follower)).toMatchObject([
+    { reason: 'lost', from: follower },
+    { reason: 'moved', to: follower, lost: 0, doubled: 0 },
+  ]);
+});
