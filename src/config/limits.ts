@@ -158,7 +158,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       reconnectMaxMs: 500,
       handshakeMs: 5000,
       unreadMs: 30_000,
-      zmtpHeartbeatMs: 1000,
+      zmtpHeartbeatMs: 2000,
       zmtpTimeoutMs: 5000,
     },
     process: PROCESS_LIMITS,

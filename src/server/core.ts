@@ -51,6 +51,7 @@ import { Leases } from './housekeeping/leases';
 import { Divergence } from './peers/divergence';
 import { FileSender } from './peers/file-sender';
 import { Founding } from './peers/founding';
+import { LinkTests } from './peers/link-tests';
 import { Members } from './peers/members';
 import { PeerLogs } from './peers/peer-logs';
 import { Restoring } from './peers/restoring';
@@ -114,6 +115,7 @@ export class ServerCore {
   private readonly logs: PeerLogs;
   private readonly founding: Founding;
   private readonly divergence: Divergence;
+  readonly linkTests: LinkTests;
   /** The latest message of each type from each peer, buffered until this server knows which peers have its cluster's log. */
   private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
@@ -214,7 +216,8 @@ export class ServerCore {
     );
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
-    this.balancers = new Balancers(this.context, this.housekeeping);
+    this.linkTests = new LinkTests(this.context);
+    this.balancers = new Balancers(this.context, this.housekeeping, this.linkTests);
     const { openings, typing, uploads, gateways, balancers } = this;
     this.requests = new ClientRequests(context, openings, typing, uploads, indexer, pushes, sync, gateways, balancers);
     this.leases = new Leases(this.context);
@@ -256,7 +259,10 @@ export class ServerCore {
     tip?: Tip,
   ): readonly ServerEffect[] {
     const { logs, founding } = this;
-    if (!IDLE_MESSAGES.includes(message.type)) this.isActive = true;
+    if (!IDLE_MESSAGES.includes(message.type)) {
+      this.isActive = true;
+      this.linkTests.prolong();
+    }
     logs.onHeard(from, logId, tip, message);
     if (message.type === 'NoLogId') founding.onNoLogId(from, logId, message.disk);
     if (message.type === 'Values' && founding.isWaiting) {
@@ -286,6 +292,7 @@ export class ServerCore {
   /** The transport reports that the connection to a peer opened or closed. This is only a hint. */
   onConnectionChange(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
     this.isActive = true;
+    this.linkTests.onOwnReason();
     this.members.onConnectionChange(peer, state);
     if (state === 'down') this.logs.onConnectionDown(peer);
     this.execute(this.replica.onConnectionChange(peer, state, this.nowMs()));
@@ -398,6 +405,7 @@ export class ServerCore {
   onClient(assignment: Assignment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
     const isHeartbeat = 'items' in request && request.items.length === 0;
     this.isActive ||= !isHeartbeat;
+    if (!isHeartbeat) this.linkTests.onOwnReason();
     this.requests.onRequest(assignment, request);
     return this.take();
   }
@@ -413,6 +421,7 @@ export class ServerCore {
 
   /** Call this about every `tickMs`. Nothing depends on the exact interval. */
   tick(): readonly ServerEffect[] {
+    this.linkTests.tick(this.housekeeping.serving());
     this.founding.tick();
     if (!this.founding.isWaiting) this.execute(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
@@ -563,7 +572,7 @@ export class ServerCore {
       return this.divergence.onDigest(from, message);
     }
     if (message.type === 'Typing') return this.typing.deliver(message);
-    if (message.type === 'NoLogId' || message.type === 'Declined') return;
+    if (message.type === 'NoLogId' || message.type === 'Declined' || message.type === 'TestLinks') return;
     this.agreementTimer.onMessage(message, this.nowMs());
     switch (message.type) {
       case 'FindSnapshot':

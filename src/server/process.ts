@@ -328,8 +328,8 @@ class ServerProcess implements RunningServer {
   }
 
   private encode(message: PeerMessage, requestId: number): Uint8Array {
-    const { logId, logClock, tip, members } = this.core;
-    const padding = paddingOf(message);
+    const { logId, logClock, tip, members, linkTests } = this.core;
+    const padding = paddingOf(message, linkTests.areRunning);
     const envelope = { from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message, tip, padding };
     return this.peerCodec.encodePeer(envelope, members.version);
   }

@@ -261,8 +261,12 @@ export const MAX_TYPING = 32;
 const Typing = typed('Typing', { people: listOf(record({ person: text, room: text, on: flag }), MAX_TYPING) });
 export type Typing = Of<typeof Typing>;
 
+/** Asks all servers to test their links for large packets now (ADR 78). Only a server that speaks version 20 can decode it. */
+const TestLinks = typed('TestLinks', {});
+export type TestLinks = Of<typeof TestLinks>;
+
 /** The messages that servers exchange with each other, as opposed to those for command-line tools. */
-export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLogId | Declined | Typing;
+export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLogId | Declined | Typing | TestLinks;
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
@@ -287,6 +291,7 @@ export const PeerMessage = union(
   Typing,
   HealthRequest,
   HealthReply,
+  TestLinks,
 );
 
 export const PeerEnvelope = record({
@@ -306,12 +311,12 @@ export const PeerEnvelope = record({
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 
 /**
- * Pads the messages that test a link for large packets: each server's digest, an idle follower's probe of its leader, and pre-votes,
- * so that a server behind such a link wins no election.
+ * Pads the messages that test a link for large packets: during a test, each server's digest and an idle follower's probe of its
+ * leader; and always pre-votes, so that a server behind such a link wins no election.
  */
-export function paddingOf(message: PeerEnvelope['message']): string | undefined {
-  const isProbe = message.type === 'Forward' && message.commands.length === 0;
-  return isProbe || ['StateDigest', 'PreVote', 'PreVoteReply'].includes(message.type) ? PADDING : undefined;
+export function paddingOf(message: PeerEnvelope['message'], isTesting: boolean): string | undefined {
+  const isProbe = message.type === 'StateDigest' || (message.type === 'Forward' && message.commands.length === 0);
+  return (isProbe && isTesting) || ['PreVote', 'PreVoteReply'].includes(message.type) ? PADDING : undefined;
 }
 
 export type PeerCodec = ReturnType<typeof createPeerCodec>;

@@ -12,7 +12,7 @@ import type { ServerContext } from '../state/context';
 
 /** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
 const UNANSWERED_BEATS = 8;
-/** One of this many heartbeats is padded. All are while the server takes no clients, so that a new connection is tested first. */
+/** While links are tested, one of this many heartbeats is padded. All are while the server takes no clients, to test a new connection. */
 const PADDED_EVERY = 4;
 /** When a balancer has been silent for this long, the clients still assigned through it are dropped. Milliseconds. */
 const ABANDONED_MS = 10_000;
@@ -43,6 +43,7 @@ export class Balancers {
   constructor(
     private readonly context: ServerContext,
     private readonly housekeeping: Pick<Housekeeping, 'serving' | 'onGone'>,
+    private readonly linkTests: { readonly areRunning: boolean },
   ) {
     this.all = context.options.balancers.map((name) => ({
       name,
@@ -152,7 +153,7 @@ export class Balancers {
     balancer.beatDueMs = nowMs + options.limits.server.beatMs;
     balancer.reported = { serving: this.takesClients(at, nowMs), clients: clients.size };
     balancer.beats += 1;
-    const isPadded = !balancer.reported.serving || balancer.beats % PADDED_EVERY === 0;
+    const isPadded = !balancer.reported.serving || (this.linkTests.areRunning && balancer.beats % PADDED_EVERY === 0);
     send({
       type: 'toBalancer',
       balancer: at,

@@ -11,7 +11,7 @@ import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../../paxos/mes
 import type { ReplicaView } from '../../paxos/view';
 import type { ServerMessage } from '../../protocol/wire/client';
 import type { Addressee, Assignment, ServerFrame } from '../../protocol/wire/frames';
-import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, Typing } from '../../protocol/wire/peer';
+import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, TestLinks, Typing } from '../../protocol/wire/peer';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import type { History } from '../../store/history/history';
 import type { FileTask } from '../../store/journal/file-tasks';
@@ -110,7 +110,7 @@ export type ServerEffect =
   | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
   /** Mark the data folder with the current format version (`Storage.raiseFormat`). */
   | { readonly type: 'raiseFormat' }
-  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | NoLogId | Typing }
+  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | NoLogId | Typing | TestLinks }
   | { readonly type: 'request'; readonly to: number; readonly message: PaxosRequest | RestoreMessage }
   | {
       readonly type: 'reply';

@@ -2,6 +2,7 @@
 import { ChatSession } from '../../../src/client/session/chat-session';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { defaultLimits } from '../../../src/config/limits';
+import { PADDING } from '../../../src/protocol/wire/frames';
 import { homeOf, VirtualGateway } from './gateways';
 import { planOf } from './plan';
 import { PushRun } from './push-run';
@@ -59,6 +60,17 @@ class Hosts extends PushRun {
     return this.cluster.nowMs - sinceMs;
   }
 
+  /** @returns how many messages larger than a packet the servers send in this time */
+  async largeMessagesIn(ms: number): Promise<number> {
+    const sent = jest.spyOn(this.cluster.network.tap, 'sent');
+    await this.pass(ms);
+    const large = sent.mock.calls.filter(
+      ([{ host }, , , frames]) => host.name.startsWith('server') && frames.some(({ length }) => length > PADDING.length),
+    );
+    sent.mockRestore();
+    return large.length;
+  }
+
   outagesAt(host: number) {
     return this.events[host - 1]?.filter((event) => event.type === 'outage');
   }
@@ -89,4 +101,39 @@ test("while a host's own server hangs, another serves its users, and the return 
     { reason: 'lost', from: follower },
     { reason: 'moved', to: follower, lost: 0, doubled: 0 },
   ]);
+});
+
+test('idle servers send padding only briefly once a minute, and again as soon as somebody posts', async () => {
+  const hosts = await Hosts.start();
+  await hosts.waitAt(1);
+  const inUse = await hosts.largeMessagesIn(4000);
+  expect(inUse).toBeGreaterThan(20);
+  expect(await hosts.largeMessagesIn(55_000)).toBe(0);
+  expect(await hosts.largeMessagesIn(8000)).toBeGreaterThan(20);
+  expect(await hosts.largeMessagesIn(2000)).toBe(0);
+});
+
+describe.each(['sent', 'received'])('when an idle host begins to drop large packets that are %s', (direction) => {
+  test.each(['leader', 'follower'])('after a post at the %s, its gateway is soon not ready, and stays so', async (role) => {
+    const hosts = await Hosts.start();
+    const { cluster, ownGateways, users } = hosts;
+    const host = role === 'leader' ? (cluster.leader?.id as number) : hosts.follower;
+    const problem = () => ownGateways[host - 1]?.multiplexer.upstream.problem;
+    await hosts.pass(4000);
+    hosts.forLinksOf(host, (from, to) => {
+      if (namesOn(host).includes(direction === 'sent' ? from : to)) cluster.conditions.dropLarge(from, to);
+    });
+    await hosts.pass(3000);
+    expect(problem()).toBe('');
+    void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
+    const sinceMs = cluster.nowMs;
+    await hosts.until(() => problem() !== '', 20000);
+    console.log(direction, role, cluster.nowMs - sinceMs);
+    expect(problem()).not.toBe('');
+    for (let seconds = 0; seconds < 10; seconds += 1) {
+      await hosts.pass(1000);
+      expect(problem()).not.toBe('');
+    }
+    expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
+  });
 });

@@ -47,19 +47,22 @@ test("a silent balancer's clients are unassigned, and it is told so when it retu
   expect(beat(1)).toEqual([]);
 });
 
-test('a server pads every fourth heartbeat to test large packets, and all of them if the balancer is silent', () => {
-  const { server, beat } = withTwo();
+test('a server in use pads every fourth heartbeat, an idle one none, and both all if the balancer is silent', () => {
+  const { server, beat, assigned } = withTwo();
   const paddedShareOf = (at: number) => {
     const beats = server.effects.flatMap((effect) =>
       effect.type === 'toBalancer' && effect.balancer === at && effect.frame.type === 'beat' ? [effect.frame] : [],
     );
     return beats.slice(-8).filter(({ padding }) => padding === PADDING).length / 8;
   };
-  for (let seconds = 0; seconds < 6; seconds += 1) {
-    beat(0);
-    server.pass(1000, 50);
+  for (const isUsed of [true, false]) {
+    for (let seconds = 0; seconds < 6; seconds += 1) {
+      beat(0);
+      if (isUsed) assigned();
+      server.pass(1000, 50);
+    }
+    expect([0, 1].map(paddedShareOf)).toEqual([isUsed ? 1 / 4 : 0, 1]);
   }
-  expect([0, 1].map(paddedShareOf)).toEqual([1 / 4, 1]);
 });
 
 test("a server resends `unassign` at the balancer's next heartbeat", () => {
