@@ -23,7 +23,7 @@ import type {
 import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
 import { decodeToServer } from '../protocol/wire/frames';
-import { type Checkup, createPeerCodec, type PeerEnvelope, paddingOf, type ServerStatus } from '../protocol/wire/peer';
+import { createPeerCodec, type PeerEnvelope, paddingOf, type ServerStatus } from '../protocol/wire/peer';
 import { loadStored, type StoredServer } from '../store/data-folder/load';
 import { HistoryError } from '../store/history/bytes';
 import { executeTask, type FileTask } from '../store/journal/file-tasks';
@@ -35,7 +35,7 @@ import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import { MAX_REQUEST_ID, NO_ANSWER, PeerRequests } from './peers/peer-requests';
 import { isBackupMessage } from './reports/backup-requests';
-import { HostCheck, isToolMessage } from './reports/tool-requests';
+import { HostCheck, type HostReport, isToolMessage } from './reports/tool-requests';
 import { assignmentOf } from './state/assigned';
 import type { ServerEffect } from './state/context';
 import type { ServerFigures } from './state/metrics';
@@ -67,7 +67,7 @@ export interface RunServerOptions {
   readonly maxVersion?: number;
   readonly loginUrls?: readonly string[];
   /** Examines this host for `synod doctor`. Never rejects. */
-  readonly checkHost?: () => Promise<Checkup>;
+  readonly checkHost?: () => Promise<HostReport>;
   /** The latest measurements of this host, for the server's status. */
   readonly measured?: () => Pick<ServerStatus, 'disk' | 'probes'>;
 }
@@ -417,6 +417,8 @@ class ServerProcess implements RunningServer {
         return { type: 'StatusReply', status: this.figures().status };
       case 'CheckupRequest':
         return this.hostCheck.poll(request.begin);
+      case 'RoundTripsRequest':
+        return { type: 'RoundTripsReply', roundTrips: this.hostCheck.roundTrips };
       case 'MembersRequest':
         if (request.change) this.perform(this.core.proposeChange(request.change));
         return { type: 'MembersReply', report: this.core.memberReport() };

@@ -87,6 +87,7 @@ test('a continuous backup does not recreate its folder when that is gone, as aft
 test('synod doctor probes all ports from all servers, and names a server that is down', async () => {
   const well = await synod(['doctor', '--config', cluster.config]);
   expect(well.stdout).toMatch(/^ok +ports +23 connections.*\nok +keys.*\nok +versions.*\nok +settings.*\nok +clocks/);
+  expect(well.stdout).toMatch(/distance +round trips: (\d+ ms between server \d and server \d(, |\n)){3}/);
   await cluster.signal('server 3', 'SIGKILL');
   const { stdout, status } = await synod(['doctor', '--config', cluster.config]);
   expect(stdout).toMatch(/server 1, server 2 and this host cannot reach server 3 .* refused\n +→ start it/);

@@ -2,11 +2,14 @@
 import type { BackupReport } from '../../chat/values/backup-report';
 import { VERSION_0_5 } from '../../chat/values/cluster';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { systemClock } from '../../lib/machine';
 import type { Requester, Transport } from '../../protocol/transport/transport';
 import { createPeerCodec, type PeerEnvelope } from '../../protocol/wire/peer';
 
 /** How long to wait for an answer, milliseconds. */
 export const ANSWER_TIMEOUT_MS = 1500;
+/** How many times a server's clock is sampled. The sample with the shortest round trip is used. */
+const CLOCK_READINGS = 5;
 
 type PeerMessage = PeerEnvelope['message'];
 
@@ -51,6 +54,28 @@ export function withServer<Result>(
     return 'bad' in envelope ? undefined : envelope;
   };
   return act(sendRequest).finally(() => requester.close());
+}
+
+/** Estimates a server's clock offset, assuming that it read its clock halfway through the round trip (Cristian, 1989). */
+export async function clockOf(sendRequest: SendRequest) {
+  let best: { readonly aheadMs: number; readonly errorMs: number } | undefined;
+  for (let reading = 0; reading < CLOCK_READINGS; reading += 1) {
+    const sentMs = systemClock.monotonicMs();
+    const answer = await sendRequest({ type: 'StatusRequest' });
+    if (!answer) break;
+    const errorMs = (systemClock.monotonicMs() - sentMs) / 2;
+    if (!best || errorMs < best.errorMs) best = { aheadMs: answer.wallMs + errorMs - systemClock.wallMs(), errorMs };
+  }
+  return best;
+}
+
+/** Measures the round trip from this host to each of these servers. Those that do not answer are left out. */
+export async function roundTripsTo(config: ClusterConfig, servers: readonly ServerConfig[], transport: Connecting) {
+  const measure = async (server: ServerConfig) => {
+    const clock = await withServer(config, server, transport, clockOf);
+    return clock ? [{ server: server.id, ms: Math.ceil(2 * clock.errorMs) }] : [];
+  };
+  return (await Promise.all(servers.map(measure))).flat();
 }
 
 /** Sends `request` to the servers with these IDs, in parallel. @returns the replies of type `replyType` that arrive in time */

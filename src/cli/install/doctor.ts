@@ -1,5 +1,6 @@
 /** `synod doctor`: has every server run checks on its host, compares the results, and prints problems with advice. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { VERSION_0_5 } from '../../chat/values/cluster';
 import { portsOf } from '../../config/keys/holders';
 import { webAppAddress } from '../../config/keys/invitation-link';
 import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
@@ -14,11 +15,9 @@ import { showFindings } from '../../tools/monitor/findings';
 import { addressesOf, probeWebApp } from '../../tools/monitor/web-probe';
 import { configOf, printResult, type ReportFlags } from '../common/context';
 import { serverKeys } from '../common/security';
-import { type SendRequest, withServer } from '../common/server-requests';
+import { clockOf, type SendRequest, withServer } from '../common/server-requests';
 import { fetchFullReport } from '../maintain/status';
 
-/** How many times each server's clock is sampled. The sample with the shortest round trip is used. */
-const CLOCK_READINGS = 5;
 /** The interval at which a server is polled for the result of its host checks. */
 const POLL_MS = 200;
 const POLLS = 60;
@@ -71,21 +70,12 @@ function examine(config: ClusterConfig, server: ServerConfig, transport: Transpo
   return withServer(config, server, transport, async (sendRequest): Promise<Host> => {
     const host = { name: `server ${server.id}`, isServer: true };
     const clock = await clockOf(sendRequest);
-    return clock ? { ...host, clock, checkup: await checkupOf(sendRequest) } : { ...host, checkup: 'silent' };
+    if (!clock) return { ...host, checkup: 'silent' };
+    const checkup = await checkupOf(sendRequest);
+    const isAble = checkup !== 'silent' && checkup.protocol >= VERSION_0_5;
+    const reply = isAble ? (await sendRequest({ type: 'RoundTripsRequest' }))?.message : undefined;
+    return { ...host, clock, checkup, roundTrips: reply?.type === 'RoundTripsReply' ? reply.roundTrips : [] };
   });
-}
-
-/** Estimates a server's clock offset, assuming that it read its clock halfway through the round trip (Cristian, 1989). */
-async function clockOf(sendRequest: SendRequest): Promise<Host['clock']> {
-  let best: Host['clock'];
-  for (let reading = 0; reading < CLOCK_READINGS; reading += 1) {
-    const sentMs = systemClock.monotonicMs();
-    const answer = await sendRequest({ type: 'StatusRequest' });
-    if (!answer) break;
-    const errorMs = (systemClock.monotonicMs() - sentMs) / 2;
-    if (!best || errorMs < best.errorMs) best = { aheadMs: answer.wallMs + errorMs - systemClock.wallMs(), errorMs };
-  }
-  return best;
 }
 
 async function checkupOf(sendRequest: SendRequest): Promise<Host['checkup']> {

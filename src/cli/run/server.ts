@@ -39,6 +39,7 @@ import { type ConfigFlags, configOf, serverOf, transportOf } from '../common/con
 import { checkDataFolders, correctOwner, identityOf, noteIncident, withoutOwner } from '../common/folders';
 import { type Running, untilSignal } from '../common/lifetime';
 import { securityOf } from '../common/security';
+import { roundTripsTo } from '../common/server-requests';
 import { exitWithParent, preventRestart } from '../common/supervise';
 import { keygen } from '../maintain/keygen';
 import { fetchReport, votersOf } from '../maintain/status';
@@ -96,7 +97,11 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
       machine: thisMachine,
       random: freshRandom(),
       log,
-      checkHost: () => checkHost(config, transport, portsUsedBy(self.id, config), disk),
+      checkHost: async () => {
+        const peers = config.servers.filter(({ id }) => id !== self.id);
+        const checkup = await checkHost(config, transport, portsUsedBy(self.id, config), disk);
+        return { checkup, roundTrips: await roundTripsTo(config, peers, transport) };
+      },
       measured: () => ({ disk: disk?.known, probes: cluster.probes.latest }),
     }).catch(async (error) => {
       await storage.close();

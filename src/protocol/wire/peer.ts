@@ -168,6 +168,15 @@ const CheckupRequest = typed('CheckupRequest', { begin: flag });
 
 const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
 
+/** The shortest of several round trips from the sender to another server. */
+const RoundTrip = record({ server: ServerId, ms: count });
+export type RoundTrip = Of<typeof RoundTrip>;
+
+/** Asks for the round trips that the last checkup has measured. Only a server that speaks version 20 can decode it. */
+const RoundTripsRequest = typed('RoundTripsRequest', {});
+
+const RoundTripsReply = typed('RoundTripsReply', { roundTrips: listOf(RoundTrip, MAX_SERVERS) });
+
 // ---- Changes of members -------------------------------------------------------------------------------------------
 
 const Ids = listOf(ServerId, MAX_SERVERS);
@@ -292,6 +301,8 @@ export const PeerMessage = union(
   HealthRequest,
   HealthReply,
   TestLinks,
+  RoundTripsRequest,
+  RoundTripsReply,
 );
 
 export const PeerEnvelope = record({

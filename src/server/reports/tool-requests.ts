@@ -1,5 +1,5 @@
 /** Requests from command-line tools. Every reply is immediate, because peers share the socket and would be blocked. */
-import type { Checkup, PeerEnvelope } from '../../protocol/wire/peer';
+import type { Checkup, PeerEnvelope, RoundTrip } from '../../protocol/wire/peer';
 
 type Message = PeerEnvelope['message'];
 
@@ -14,6 +14,8 @@ const TOOL_MESSAGES = [
   'RescueReply',
   'HealthRequest',
   'HealthReply',
+  'RoundTripsRequest',
+  'RoundTripsReply',
 ] as const;
 
 /** Whether the message is a tool's request, or the reply to one. */
@@ -21,23 +23,32 @@ export function isToolMessage(message: Message): message is Extract<Message, { t
   return (TOOL_MESSAGES as readonly string[]).includes(message.type);
 }
 
+export interface HostReport {
+  readonly checkup: Checkup;
+  readonly roundTrips: readonly RoundTrip[];
+}
+
 /** Examines the host in the background for `synod doctor`, which polls for the result. */
 export class HostCheck {
   private isChecking = false;
-  private checkup: Checkup | undefined;
+  private report: HostReport | undefined;
 
   /** @param checkHost examines the host of this server, if it has a real one; never rejects */
-  constructor(private readonly checkHost: () => Promise<Checkup> | undefined) {}
+  constructor(private readonly checkHost: () => Promise<HostReport> | undefined) {}
 
   poll(begin: boolean): Message {
     if (begin && !this.isChecking) void this.check();
-    return { type: 'CheckupReply', checkup: this.checkup };
+    return { type: 'CheckupReply', checkup: this.report?.checkup };
+  }
+
+  get roundTrips(): readonly RoundTrip[] {
+    return this.report?.roundTrips ?? [];
   }
 
   private async check(): Promise<void> {
     this.isChecking = true;
-    this.checkup = undefined;
-    this.checkup = await this.checkHost();
+    this.report = undefined;
+    this.report = await this.checkHost();
     this.isChecking = false;
   }
 }

@@ -3,7 +3,7 @@
 import type { Port } from '../../config/keys/holders';
 import { isLoopbackHost } from '../../config/schema';
 import { counted, formatDuration } from '../../lib/format';
-import type { Checkup, DiskCheck, Reach } from '../../protocol/wire/peer';
+import type { Checkup, DiskCheck, Reach, RoundTrip } from '../../protocol/wire/peer';
 import type { Check } from './checks';
 import { type Finding, fails, ok, problem, type Verdict, warning } from './findings';
 import type { WebProbe } from './web-probe';
@@ -12,6 +12,11 @@ import type { WebProbe } from './web-probe';
 const CLOCK_MS = 1000;
 /** An fsync slower than this is reported, because users notice the delay. */
 const SLOW_SYNC_MS = 50;
+/**
+ * The shortest election timeout, in round trips between hosts, that outlasts TCP's repair of lost packets. The advice is longer, so
+ * that the next measurement does not ask for another change.
+ */
+const TIMEOUT_ROUND_TRIPS = { least: 8, advised: 10 };
 const PROCESSES: readonly Check['subject'][] = ['cluster', 'servers', 'balancers'];
 /** Stands for an address that no host has, such as a load balancer or a floating address. */
 export const ELSEWHERE = '';
@@ -23,6 +28,8 @@ export interface Host {
   readonly checkup: Checkup | 'silent';
   /** How far this host's clock is ahead of the clock where the command runs, accurate to within `errorMs`. */
   readonly clock?: { readonly aheadMs: number; readonly errorMs: number };
+  /** A server of 0.4.0 measures none. */
+  readonly roundTrips?: readonly RoundTrip[];
 }
 
 export interface Examination {
@@ -52,6 +59,7 @@ export function diagnose(examination: Examination): readonly Finding[] {
     versions: ofVersions(checked),
     settings: ofSettings(checked),
     clocks: ofClocks(hosts),
+    distance: ofDistance(hosts, electionTimeoutMs),
     disks: [
       ...checked.filter(({ isServer }) => isServer).flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
       ...about('disks'),
@@ -153,6 +161,21 @@ function ofClocks(hosts: readonly Host[]): readonly Verdict[] {
   });
   const bounds = clocks.flatMap(({ aheadMs, errorMs }) => [aheadMs - errorMs, aheadMs + errorMs]);
   return orElse(verdicts, `within ${Math.ceil(Math.max(...bounds) - Math.min(...bounds))} ms on ${names(clocks)}`);
+}
+
+function ofDistance(hosts: readonly Host[], electionTimeoutMs: number): readonly Verdict[] {
+  const trips = hosts.flatMap(({ name, roundTrips = [] }) =>
+    roundTrips.map(({ server, ms }) => ({ pair: listed([name, `server ${server}`].sort()), ms })),
+  );
+  // Both ends measure. A busy process makes a round trip look longer, and nothing makes it look shorter.
+  const pairs = grouped(trips, ({ pair }) => pair).map((same) => same.sort((one, other) => one.ms - other.ms)[0]);
+  if (pairs.length === 0) return [];
+  const text = `round trips: ${pairs.map(({ pair, ms }) => `${ms} ms between ${pair}`).join(', ')}`;
+  const longestMs = Math.max(...pairs.map(({ ms }) => ms));
+  if (TIMEOUT_ROUND_TRIPS.least * longestMs <= electionTimeoutMs) return [ok(text)];
+  const advisedMs = 100 * Math.ceil((TIMEOUT_ROUND_TRIPS.advised * longestMs) / 100);
+  const advice = `lost packets may cause needless elections: raise timeouts.electionTimeoutMs from ${electionTimeoutMs} to ${advisedMs} on all hosts`;
+  return [warning(text, advice)];
 }
 
 function ofDisk(name: string, disk: DiskCheck | undefined, electionTimeoutMs: number): readonly Verdict[] {

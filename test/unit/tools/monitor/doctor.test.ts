@@ -134,8 +134,31 @@ test('synod doctor blames the clock that differs from the majority, and does not
   expect(found({ clock: { aheadMs: 1500, errorMs: 700 } })).toEqual([]);
 });
 
+test('the doctor shows the round trips between servers, and advises a timeout that it then accepts', () => {
+  const distance = (ms: number, electionTimeoutMs: number) => {
+    const trips = [
+      [
+        { server: 2, ms: 900 },
+        { server: 3, ms },
+      ],
+      [{ server: 1, ms: 2 }],
+      [],
+    ];
+    const hosts = trips.map((roundTrips, at) => ({ name: `server ${at + 1}`, isServer: true, checkup: WELL, roundTrips }));
+    const findings = diagnose({ hosts, ports: [], checks: [], chatHosts: [], electionTimeoutMs });
+    return findings.find(({ subject }) => subject === 'distance');
+  };
+  expect(distance(50, 400)).toMatchObject({
+    level: 'ok',
+    text: 'round trips: 2 ms between server 1 and server 2, 50 ms between server 1 and server 3',
+  });
+  expect(distance(51, 400)?.level).toBe('warning');
+  expect(distance(151, 400)?.advice).toContain('timeouts.electionTimeoutMs from 400 to 1600');
+  expect(distance(170, 1600)?.level).toBe('ok');
+});
+
 test('a server runs one health check at a time, replies "not yet" meanwhile, and returns no stale result', async () => {
-  const check = jest.fn(async () => WELL);
+  const check = jest.fn(async () => ({ checkup: WELL, roundTrips: [] }));
   const hostCheck = new HostCheck(check);
   const sendRequest = (begin: boolean) => hostCheck.poll(begin);
   const notYet = { type: 'CheckupReply' };
