@@ -153,6 +153,7 @@ export class Balancer {
 
   /** The longest time for which one of these servers has been able to serve. Without IDs, all servers count. */
   private servingMs(ids: readonly number[], nowMs: number): number {
+    if (!this.startup.isOpen) return 0;
     const wanted = this.servers.serving().filter(({ id }) => ids.length === 0 || ids.includes(id));
     return Math.floor(Math.max(0, ...wanted.map(({ servingSinceMs }) => nowMs - servingSinceMs)));
   }

@@ -349,7 +349,8 @@ export class ServerCore {
 
   /** Call with the result of the file operation that a `files` effect requested. */
   onFiles(id: number, result: unknown): readonly ServerEffect[] {
-    this.isActive = true;
+    // The next tick comes soon, to continue the work. That is no activity, or the scrubber would keep an idle server awake.
+    this.idleTickMs = 0;
     this.files.onResult(id, result);
     return this.take();
   }

@@ -11,7 +11,15 @@ import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../../paxos/mes
 import type { ReplicaView } from '../../paxos/view';
 import type { ServerMessage } from '../../protocol/wire/client';
 import type { Addressee, Assignment, ServerFrame } from '../../protocol/wire/frames';
-import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, TestLinks, Typing } from '../../protocol/wire/peer';
+import type {
+  Declined,
+  NoLogId,
+  RestoreMessage,
+  ServerStatus,
+  StateDigest,
+  TestLinks,
+  Typing,
+} from '../../protocol/wire/peer';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import type { History } from '../../store/history/history';
 import type { FileTask } from '../../store/journal/file-tasks';

@@ -155,7 +155,8 @@ export class VirtualCluster {
     for (const self of this.config.balancers) this.balancers.push({ self, host: new Host(`balancer-${self.id}`) });
     for (const balancer of this.balancers) this.startBalancer(balancer);
     for (const server of this.servers) this.startServer(server);
-    for (let id = 1; id <= this.plan.gateways; id += 1) this.gateways.push(new VirtualGateway(this, `gateway-${id}`, undefined, homeOf(this, id)));
+    for (let id = 1; id <= this.plan.gateways; id += 1)
+      this.gateways.push(new VirtualGateway(this, `gateway-${id}`, undefined, homeOf(this, id)));
     for (let count = 0; count < this.plan.clients; count += 1) this.addMember();
   }
 

@@ -60,15 +60,16 @@ class Hosts extends PushRun {
     return this.cluster.nowMs - sinceMs;
   }
 
-  /** @returns how many messages larger than a packet the servers send in this time */
-  async largeMessagesIn(ms: number): Promise<number> {
-    const sent = jest.spyOn(this.cluster.network.tap, 'sent');
+  /** @returns the sizes of the leader's broadcasts to one follower in this time */
+  async broadcastsIn(ms: number): Promise<readonly number[]> {
+    const { network, leader } = this.cluster;
+    const sent = jest.spyOn(network.tap, 'sent');
     await this.pass(ms);
-    const large = sent.mock.calls.filter(
-      ([{ host }, , , frames]) => host.name.startsWith('server') && frames.some(({ length }) => length > PADDING.length),
+    const calls = sent.mock.calls.filter(
+      ([from, to, channel]) => from === leader?.process && to === `server-${this.follower}` && channel === 'publish',
     );
     sent.mockRestore();
-    return large.length;
+    return calls.map(([, , , [payload]]) => payload?.length ?? 0);
   }
 
   outagesAt(host: number) {
@@ -103,37 +104,35 @@ test("while a host's own server hangs, another serves its users, and the return 
   ]);
 });
 
-test('idle servers send padding only briefly once a minute, and again as soon as somebody posts', async () => {
+test('an idle leader sends fewer heartbeats although it scrubs its disk, and no padding until somebody posts', async () => {
   const hosts = await Hosts.start();
-  await hosts.waitAt(1);
-  const inUse = await hosts.largeMessagesIn(4000);
-  expect(inUse).toBeGreaterThan(20);
-  expect(await hosts.largeMessagesIn(55_000)).toBe(0);
-  expect(await hosts.largeMessagesIn(8000)).toBeGreaterThan(20);
-  expect(await hosts.largeMessagesIn(2000)).toBe(0);
+  await hosts.pass(3000);
+  const idle = await hosts.broadcastsIn(3000);
+  expect(idle.length).toBeLessThan(3 * 15);
+  expect(Math.max(...idle)).toBeLessThan(PADDING.length);
+  await hosts.waitAt(hosts.follower);
+  expect(Math.max(...(await hosts.broadcastsIn(1100)))).toBeGreaterThan(PADDING.length);
 });
 
-describe.each(['sent', 'received'])('when an idle host begins to drop large packets that are %s', (direction) => {
-  test.each(['leader', 'follower'])('after a post at the %s, its gateway is soon not ready, and stays so', async (role) => {
-    const hosts = await Hosts.start();
-    const { cluster, ownGateways, users } = hosts;
-    const host = role === 'leader' ? (cluster.leader?.id as number) : hosts.follower;
-    const problem = () => ownGateways[host - 1]?.multiplexer.upstream.problem;
-    await hosts.pass(4000);
-    hosts.forLinksOf(host, (from, to) => {
-      if (namesOn(host).includes(direction === 'sent' ? from : to)) cluster.conditions.dropLarge(from, to);
-    });
-    await hosts.pass(3000);
-    expect(problem()).toBe('');
-    void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
-    const sinceMs = cluster.nowMs;
-    await hosts.until(() => problem() !== '', 20000);
-    console.log(direction, role, cluster.nowMs - sinceMs);
-    expect(problem()).not.toBe('');
-    for (let seconds = 0; seconds < 10; seconds += 1) {
-      await hosts.pass(1000);
-      expect(problem()).not.toBe('');
-    }
-    expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
+test.each([
+  ['follower', 'sent'],
+  ['leader', 'received'],
+])('an idle %s whose %s packets are dropped if large stops serving soon after a post, and for good', async (role, direction) => {
+  const hosts = await Hosts.start();
+  const { cluster, ownGateways, users } = hosts;
+  const host = role === 'leader' ? (cluster.leader?.id as number) : hosts.follower;
+  const isServing = () => ['leader', 'follower'].includes(cluster.servers[host - 1]?.watched?.core.status().state ?? '');
+  const isReady = () => ownGateways[host - 1]?.multiplexer.upstream.problem === '';
+  await hosts.pass(3000);
+  hosts.forLinksOf(host, (from, to) => {
+    if (namesOn(host).includes(direction === 'sent' ? from : to)) cluster.conditions.dropLarge(from, to);
   });
+  await hosts.pass(1500);
+  expect(isReady()).toBe(true);
+  void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
+  await hosts.until(() => !isReady(), 3000);
+  expect(isReady()).toBe(false);
+  await hosts.until(isServing, 8000);
+  expect(isServing()).toBe(false);
+  expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
 });

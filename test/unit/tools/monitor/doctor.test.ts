@@ -144,7 +144,12 @@ test('the doctor shows the round trips between servers, and advises a timeout th
       [{ server: 1, ms: 2 }],
       [],
     ];
-    const hosts = trips.map((roundTrips, at) => ({ name: `server ${at + 1}`, isServer: true, checkup: WELL, roundTrips }));
+    const hosts = trips.map((roundTrips, at) => ({
+      name: `server ${at + 1}`,
+      isServer: true,
+      checkup: WELL,
+      roundTrips,
+    }));
     const findings = diagnose({ hosts, ports: [], checks: [], chatHosts: [], electionTimeoutMs });
     return findings.find(({ subject }) => subject === 'distance');
   };
