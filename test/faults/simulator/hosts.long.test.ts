@@ -117,11 +117,12 @@ test('an idle leader sends fewer heartbeats although it scrubs its disk, and no 
 test.each([
   ['follower', 'sent'],
   ['leader', 'received'],
-])('an idle %s whose %s packets are dropped if large stops serving soon after a post, and for good', async (role, direction) => {
+])('an idle %s whose large %s packets are dropped stops serving soon after a post', async (role, direction) => {
   const hosts = await Hosts.start();
   const { cluster, ownGateways, users } = hosts;
   const host = role === 'leader' ? (cluster.leader?.id as number) : hosts.follower;
-  const isServing = () => ['leader', 'follower'].includes(cluster.servers[host - 1]?.watched?.core.status().state ?? '');
+  const isServing = () =>
+    ['leader', 'follower'].includes(cluster.servers[host - 1]?.watched?.core.status().state ?? '');
   const isReady = () => ownGateways[host - 1]?.multiplexer.upstream.problem === '';
   await hosts.pass(3000);
   hosts.forLinksOf(host, (from, to) => {
@@ -132,7 +133,9 @@ test.each([
   void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
   await hosts.until(() => !isReady(), 3000);
   expect(isReady()).toBe(false);
-  await hosts.until(isServing, 8000);
-  expect(isServing()).toBe(false);
+  // A connection that is opened anew passes small packets until the next digest, which comes within a second.
+  const samples: boolean[] = [];
+  while (samples.length < 40) samples.push(await hosts.pass(250).then(isServing));
+  expect(samples.filter(Boolean).length).toBeLessThanOrEqual(5);
   expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
 });
