@@ -72,7 +72,8 @@ export async function clockOf(sendRequest: SendRequest) {
 /** Measures the round trip from this host to each of these servers. Those that do not answer are left out. */
 export async function roundTripsTo(config: ClusterConfig, servers: readonly ServerConfig[], transport: Connecting) {
   const measure = async (server: ServerConfig) => {
-    const clock = await withServer(config, server, transport, clockOf);
+    // At a distance, the first request may time out during the handshake.
+    const clock = await withServer(config, server, transport, async (send) => (await clockOf(send)) ?? clockOf(send));
     return clock ? [{ server: server.id, ms: Math.ceil(2 * clock.errorMs) }] : [];
   };
   return (await Promise.all(servers.map(measure))).flat();

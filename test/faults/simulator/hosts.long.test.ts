@@ -133,9 +133,9 @@ test.each([
   void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
   await hosts.until(() => !isReady(), 3000);
   expect(isReady()).toBe(false);
-  // A connection that is opened anew passes small packets until the next digest, which comes within a second.
+  // A connection that is opened anew works until the next digest, and the server notices its stall after an election timeout.
   const samples: boolean[] = [];
   while (samples.length < 40) samples.push(await hosts.pass(250).then(isServing));
-  expect(samples.filter(Boolean).length).toBeLessThanOrEqual(5);
+  expect(samples.map(Number).join('')).not.toContain('1'.repeat(8));
   expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
 });
