@@ -168,6 +168,15 @@ const CheckupRequest = typed('CheckupRequest', { begin: flag });
 
 const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
 
+/** The shortest of several round trips from the sender to another server. */
+const RoundTrip = record({ server: ServerId, ms: count });
+export type RoundTrip = Of<typeof RoundTrip>;
+
+/** Asks for the round trips that the last checkup has measured. Only a server that speaks version 20 can decode it. */
+const RoundTripsRequest = typed('RoundTripsRequest', {});
+
+const RoundTripsReply = typed('RoundTripsReply', { roundTrips: listOf(RoundTrip, MAX_SERVERS) });
+
 // ---- Changes of members -------------------------------------------------------------------------------------------
 
 const Ids = listOf(ServerId, MAX_SERVERS);
@@ -261,8 +270,12 @@ export const MAX_TYPING = 32;
 const Typing = typed('Typing', { people: listOf(record({ person: text, room: text, on: flag }), MAX_TYPING) });
 export type Typing = Of<typeof Typing>;
 
+/** Asks all servers to test their links for large packets now (ADR 78). Only a server that speaks version 20 can decode it. */
+const TestLinks = typed('TestLinks', {});
+export type TestLinks = Of<typeof TestLinks>;
+
 /** The messages that servers exchange with each other, as opposed to those for command-line tools. */
-export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLogId | Declined | Typing;
+export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLogId | Declined | Typing | TestLinks;
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
@@ -287,6 +300,9 @@ export const PeerMessage = union(
   Typing,
   HealthRequest,
   HealthReply,
+  TestLinks,
+  RoundTripsRequest,
+  RoundTripsReply,
 );
 
 export const PeerEnvelope = record({
@@ -306,12 +322,12 @@ export const PeerEnvelope = record({
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 
 /**
- * Pads the messages that test a link for large packets: each server's digest, an idle follower's probe of its leader, and pre-votes,
- * so that a server behind such a link wins no election.
+ * Pads the messages that test a link for large packets: during a test, each server's digest and an idle follower's probe of its
+ * leader; and always pre-votes, so that a server behind such a link wins no election.
  */
-export function paddingOf(message: PeerEnvelope['message']): string | undefined {
-  const isProbe = message.type === 'Forward' && message.commands.length === 0;
-  return isProbe || ['StateDigest', 'PreVote', 'PreVoteReply'].includes(message.type) ? PADDING : undefined;
+export function paddingOf(message: PeerEnvelope['message'], isTesting: boolean): string | undefined {
+  const isProbe = message.type === 'StateDigest' || (message.type === 'Forward' && message.commands.length === 0);
+  return (isProbe && isTesting) || ['PreVote', 'PreVoteReply'].includes(message.type) ? PADDING : undefined;
 }
 
 export type PeerCodec = ReturnType<typeof createPeerCodec>;
