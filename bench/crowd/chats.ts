@@ -131,9 +131,7 @@ export class Synod extends RealCluster implements Chat {
   /** Only the first gateway serves IRC. Resolves when it listens. */
   private async startGateway(host: number): Promise<void> {
     const ports = ['--port', String(host === 1 ? this.port : 0), '--web-port', String(this.port + host)];
-    // With a random balancer, each run would displace another share of the crowd.
-    const balancer = loadConfig(this.file).balancers[host - 1]?.clients as string;
-    this.start(`gateway ${host}`, ['gateway', ...ports, ...(this.hosts.length > 1 ? ['--connect', balancer] : [])]);
+    this.start(`gateway ${host}`, ['gateway', ...ports]);
     await untilOpen(this.port + host);
   }
 

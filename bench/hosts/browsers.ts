@@ -21,7 +21,8 @@ function trustCa(database: string): Promise<string> {
   return shell(`mkdir -p ${database}; certutil -A -d sql:${database} -n pebble -t C,, -i ${ROOT_CERTIFICATE}`);
 }
 
-export const launchChromium: Launch = async (_, home) => {
+/** Starts Chromium with the profile in this folder, which may have been used before. */
+export async function startChromium(home: string) {
   await trustCa(`${home}/.pki/nssdb`);
   const { chromium } = await import('playwright-core');
   const context = await chromium.launchPersistentContext(`${home}/profile`, {
@@ -31,7 +32,11 @@ export const launchChromium: Launch = async (_, home) => {
     viewport: { width: 800, height: 600 },
     reducedMotion: 'reduce',
   });
-  const page = context.pages()[0] ?? (await context.newPage());
+  return context.pages()[0] ?? (await context.newPage());
+}
+
+export const launchChromium: Launch = async (_, home) => {
+  const page = await startChromium(home);
   return { open: (url) => page.goto(url, { waitUntil: 'commit' }), evaluate: (script) => page.evaluate(script) };
 };
 

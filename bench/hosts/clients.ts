@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../../test/faults/chaos/tools';
 import type { ClientEvent } from '../../test/support/harness/json-client';
 import { type Launch, launchChromium, launchFirefox, type Tab } from './browsers';
-import { ROOT_CERTIFICATE, SYNOD, start, until } from './install';
+import { ROOT_CERTIFICATE, SYNOD, start, synod, until } from './install';
 import type { Site } from './network';
 
 /** How often a client sends, and so the resolution of all figures. */
@@ -46,8 +46,14 @@ export const CLIENTS: Readonly<Record<string, Create>> = {
 
 export type Terminal = Awaited<ReturnType<typeof openTerminal>>;
 
+/** The admin's terminal, at home. */
+export async function openBystander(): Promise<Terminal> {
+  const [link = ''] = /https:\S+/.exec(await synod('people', 'recover', 'ann', '--server-key')) ?? [];
+  return openTerminal('bystander', 'home', link, LOBBY);
+}
+
 /** Runs `synod chat LINK --json`. */
-export async function openTerminal(name: string, site: Site, link: string, room: string) {
+async function openTerminal(name: string, site: Site, link: string, room: string) {
   const home = path.resolve('homes', name);
   const identity = path.join(home, 'identity.pem');
   const command = [SYNOD, 'chat', link, '--json', '--room', room, '--connect-timeout', '60'];
@@ -116,7 +122,7 @@ const TAKE_NEWS = `if (!window.news) {
   document.querySelector('.to-end')?.click();
   JSON.stringify(news.splice(0))`;
 
-const submit = (text: string) => `{
+export const submit = (text: string) => `{
     const input = Object.assign(document.querySelector('textarea'), { value: ${JSON.stringify(text)} });
     input.dispatchEvent(new Event('input'));
     input.form.requestSubmit();

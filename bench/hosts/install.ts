@@ -23,7 +23,7 @@ const PEBBLE = {
   tlsPort: 443,
 };
 
-const nameOf = (host: string) => `${host}.example.org`;
+export const nameOf = (host: string) => `${host}.example.org`;
 
 /** Starts a program in a namespace, in a session and a home folder of its own. Its output is also in `logs/NAME.log`. */
 export function start(name: string, place: string, command: readonly string[], env = {}) {

@@ -2,7 +2,7 @@
  * Three hosts and three sites with clients, each a network namespace behind one router. No route leads anywhere else.
  * Faults are in the router, so that no sender learns of them. This process is in the office. Only for use below `OWN_NAMESPACES`.
  */
-import { spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { run } from '../../test/faults/chaos/tools';
@@ -46,13 +46,14 @@ export async function filter(rules: readonly string[]): Promise<void> {
 
 export async function createNetwork(): Promise<void> {
   writeFileSync('resolv.conf', `nameserver ${addressOf('office')}\n`);
+  // The routes name the usual congestion control, so that figures do not depend on this machine's default.
   const connect = (place: string) => `
     ip -n router link add name ${place} up type veth peer name eth0 netns ${place}
     ip -n router address add ${subnetOf(place)}.1/24 dev ${place}
     ip -n ${place} address add ${addressOf(place)}/24 dev eth0
     ip -n ${place} link set lo up
     ip -n ${place} link set eth0 up
-    ip -n ${place} route add default via ${subnetOf(place)}.1`;
+    ip -n ${place} route add default via ${subnetOf(place)}.1 congctl cubic`;
   // /etc/resolv.conf may be a link into /run, whose new content is empty.
   await shell(`
     mount -t tmpfs run /run
@@ -65,20 +66,43 @@ export async function createNetwork(): Promise<void> {
   await filter([]);
 }
 
-/** Delays each packet between the hosts and the office or the hotel. @returns a function that ends the delay */
-export async function delayPackets(delayMs: number): Promise<() => void> {
-  const link = spawn('ip', ['netns', 'exec', 'router', './badlink', '-device=slow', `-delay=${delayMs}ms`]);
-  await Promise.race([once(link.stdout, 'data'), once(link, 'exit')]);
-  const divert = (from: string, to: string) => `ip -n router rule add iif ${from} to ${addressOf(to)} table 1`;
-  const rules = HOSTS.flatMap((host) =>
-    ['office', 'hotel'].flatMap((site) => [divert(host, site), divert(site, host)]),
-  );
-  await shell(`
-    ip -n router link set slow up
-    ip -n router route add default dev slow table 1
-    ${rules.join('\n')}`);
-  // The device ends with the program, and its route with the device.
-  return () => link.stdin.end();
+/** One direction of a slow path. Its name is that of its device in the router. */
+export interface Line {
+  readonly name: string;
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+  readonly delayMs: number;
+  /** In Mbit/s. By default there is no limit. */
+  readonly mbits?: number;
+}
+
+let lastTable = 0;
+
+/** Delays each packet on these lines. @returns a function that ends the delay */
+export async function delayPackets(...lines: readonly Line[]): Promise<() => void> {
+  const links: ChildProcessWithoutNullStreams[] = [];
+  for (const { name, from, to, delayMs, mbits = 'Inf' } of lines) {
+    const flags = [`-device=${name}`, `-delay=${delayMs}ms`, `-mbits=${mbits}`];
+    const link = spawn('ip', ['netns', 'exec', 'router', './badlink', ...flags]);
+    links.push(link);
+    await Promise.race([once(link.stdout, 'data'), once(link, 'exit')]);
+    const table = ++lastTable;
+    const divert = (source: string) =>
+      to.map((target) => `ip -n router rule add iif ${source} to ${addressOf(target)} table ${table}`);
+    await shell(`
+      ip -n router link set ${name} txqueuelen 10000 up
+      ip -n router route add default dev ${name} table ${table}
+      ${from.flatMap(divert).join('\n')}`);
+  }
+  // A device ends with its program, and its route with the device.
+  return () => {
+    for (const link of links) link.stdin.end();
+  };
+}
+
+/** The bytes of all IP packets that have entered a line. */
+export async function bytesOn({ name }: Line): Promise<number> {
+  return JSON.parse(await shell(`ip -n router -json -statistics link show ${name}`))[0].stats64.tx.bytes;
 }
 
 export interface Connection {

@@ -4,9 +4,9 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endWith } from '../../test/support/harness/command';
 import { tableHead, tableLine } from '../lib/table';
-import { CLIENTS, type Client, LOBBY, openTerminal, type Terminal, TICK_MS } from './clients';
+import { CLIENTS, type Client, LOBBY, openBystander, type Terminal, TICK_MS } from './clients';
 import { CHAT_URL, install, putFirst, synod, until, untilHealthy } from './install';
-import { connections, createNetwork, delayPackets, FAULTS, filter, steerTo } from './network';
+import { connections, createNetwork, delayPackets, FAULTS, filter, HOSTS, steerTo } from './network';
 import { longestWaitMs, type Sent, Traffic } from './traffic';
 
 export type Settings = Readonly<Record<'faults' | 'hosts' | 'clients', readonly string[]>>;
@@ -17,8 +17,8 @@ const MAX_FAULT_MS = 20_000;
 const MAX_WEBHOOK_MS = 13_000;
 const MAX_RUN_MS = 30 * 60_000;
 const MAX_PICTURE_MS = 10_000;
-/** The slow network: the delay in each direction, and for how long moves are counted. */
-const SLOW = { delayMs: 600, forMs: 30_000 };
+/** The slow network: who has it, the delay in each direction, and for how long moves are counted. */
+const SLOW = { sites: ['office', 'hotel'], delayMs: 600, forMs: 30_000 };
 const PICTURE = path.join(__dirname, '../../src/web/static/icon.png');
 
 /** In milliseconds; infinite for a client that was not served again while the fault lasted. */
@@ -35,8 +35,7 @@ endWith(Promise.race([measure(), sleep(MAX_RUN_MS).then(() => Promise.reject(new
 async function measure(): Promise<void> {
   await createNetwork();
   console.log(`All hosts had their certificates after ${seconds(await install())}.`);
-  const [link = ''] = /https:\S+/.exec(await synod('people', 'recover', 'ann', '--server-key')) ?? [];
-  const bystander = await openTerminal('bystander', 'home', link, LOBBY);
+  const bystander = await openBystander();
   const clients: Client[] = [bystander];
   for (const [name, create] of Object.entries(CLIENTS)) {
     if (settings.clients.includes(name)) clients.push(await create(name, bystander));
@@ -143,7 +142,11 @@ async function slowDown(traffic: Traffic): Promise<{ waits: Outages; moves: Map<
   await untilHealthy();
   const used = await traffic.busiestConnections();
   const moves = new Map([...used.keys()].map((client) => [client, 0]));
-  const heal = await delayPackets(SLOW.delayMs);
+  const { sites, delayMs } = SLOW;
+  const heal = await delayPackets(
+    { name: 'up-line', from: sites, to: HOSTS, delayMs },
+    { name: 'down-line', from: HOSTS, to: sites, delayMs },
+  );
   const startMs = Date.now();
   while (Date.now() < startMs + SLOW.forMs) {
     const busiest = await traffic.busiestConnections();

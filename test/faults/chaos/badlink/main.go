@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math"
 	"math/rand"
 	"os"
 	"syscall"
@@ -21,6 +22,8 @@ import (
 const (
 	packetBytes  = 1500
 	queuePackets = 10000
+	// A line with a rate drops the packets that would wait longer than this, as a router does.
+	longestWait = 200 * time.Millisecond
 )
 
 type packet struct {
@@ -32,17 +35,23 @@ func main() {
 	name := flag.String("device", "", "the name of the device to create")
 	delay := flag.Duration("delay", 0, "how long each packet takes")
 	loss := flag.Float64("loss", 0, "the share of packets that get lost")
+	mbits := flag.Float64("mbits", math.Inf(1), "the rate of the line, in Mbit/s")
 	flag.Parse()
 
 	device := create(*name)
 	queue := make(chan packet, queuePackets)
 	go func() {
+		var free time.Time // when the line has sent all earlier packets
 		for {
 			bytes := make([]byte, packetBytes)
 			size, err := device.Read(bytes)
 			check(err)
-			if rand.Float64() >= *loss {
-				queue <- packet{bytes[:size], time.Now().Add(*delay)}
+			if now := time.Now(); free.Before(now) {
+				free = now
+			}
+			if rand.Float64() >= *loss && time.Until(free) <= longestWait {
+				free = free.Add(time.Duration(float64(8000*size) / *mbits))
+				queue <- packet{bytes[:size], free.Add(*delay)}
 			}
 		}
 	}()

@@ -1,0 +1,28 @@
+/** What `bench:distance` measures, in the order of its table. */
+export const ROWS = {
+  start: 'later start of the web app, to the newest message, ms',
+  saved: 'the same, to the saved messages, ms',
+  wake: 'back from sleep, ms',
+  post: 'a post, until it is confirmed, ms',
+  download: 'download of 10 MB, ms',
+  upload: 'upload of 10 MB in a browser, ms',
+  others: "another person's slowest post during both, ms",
+  own: "the sender's slowest post during the upload, ms",
+  command: '`synod post`, ms',
+  vanish: 'wait at the other hosts when a follower vanishes, ms',
+  idle: 'idle traffic from a host to the others, GB a month',
+};
+export type Row = keyof typeof ROWS;
+export type Figures = Partial<Record<Row, number>>;
+
+/** A run leaves its figures in this file of its folder. */
+export const FIGURES_FILE = 'figures.json';
+
+export interface Settings {
+  readonly rows: readonly Row[];
+  /** The host to which the chat's name leads first. */
+  readonly host: string;
+  /** Round-trip times. */
+  readonly userMs: number;
+  readonly hostsMs: number;
+}
