@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endWith } from '../../test/support/harness/command';
-import { openBystander, type Terminal } from '../hosts/clients';
+import { openBystander, type Terminal, TICK_MS } from '../hosts/clients';
 import { install, nameOf, putFirst, ROOT_CERTIFICATE, SYNOD, start, untilHealthy } from '../hosts/install';
 import { bytesOn, createNetwork, delayPackets, FAULTS, filter, HOSTS, peersOf } from '../hosts/network';
 import { FIGURES_FILE, type Figures, type Row, type Settings } from './rows';
@@ -78,7 +78,7 @@ async function waitWithoutFollower(admin: Terminal): Promise<number> {
     if (follower === (await untilHealthy())) continue;
     await postAtOthers();
     await filter(FAULTS.gone?.(follower) ?? []);
-    waits.push(await slowestDuring(sleep(GONE_MS), () => timed(postAtOthers)));
+    waits.push(await slowestDuring(sleep(GONE_MS), TICK_MS, () => timed(postAtOthers)));
     await filter([]);
   }
   return Math.max(...waits);

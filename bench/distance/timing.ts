@@ -1,5 +1,4 @@
 /** Times are in milliseconds. */
-import { TICK_MS } from '../hosts/clients';
 
 export async function timed(act: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();
@@ -7,10 +6,14 @@ export async function timed(act: () => Promise<unknown>): Promise<number> {
   return performance.now() - startMs;
 }
 
-/** Starts a probe in each tick until the work is done. @returns the longest time that one of them reported */
-export async function slowestDuring(work: Promise<unknown>, probe: () => Promise<number>): Promise<number> {
+/** Starts a probe at each interval until the work is done. @returns the longest time that one of them reported */
+export async function slowestDuring(
+  work: Promise<unknown>,
+  everyMs: number,
+  probe: () => Promise<number>,
+): Promise<number> {
   const probes = [probe()];
-  const timer = setInterval(() => probes.push(probe()), TICK_MS);
+  const timer = setInterval(() => probes.push(probe()), everyMs);
   await work.finally(() => clearInterval(timer));
   return Math.max(...(await Promise.all(probes)));
 }

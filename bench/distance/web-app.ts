@@ -17,6 +17,8 @@ const FILE_BYTES = 10_000_000;
 const SAVE_MS = 5000;
 /** Lets the machine finish one step before the next is timed. */
 const PAUSE_MS = 1000;
+/** The pace of each person who posts during a transfer. */
+const POST_EVERY_MS = 1000;
 const MESSAGE = '.room article.message';
 
 /** Runs before the page's scripts. `shown` resolves with the time since the page began to load. */
@@ -112,8 +114,8 @@ async function measureFiles(page: Page, say: (text: string) => Promise<number>, 
     })(performance.now())`),
   );
   const [own, others] = await Promise.all([
-    slowestDuring(upload, post),
-    slowestDuring(download, () => say('meanwhile')),
+    slowestDuring(upload, POST_EVERY_MS, post),
+    slowestDuring(download, POST_EVERY_MS, () => say('meanwhile')),
   ]);
   return { upload: await upload, download: await download, own, others };
 }

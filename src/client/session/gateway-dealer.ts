@@ -6,7 +6,7 @@ import type { ClientLimits } from '../../config/client-limits';
 import { attempt } from '../../lib/attempt';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { Dealer, DialledGateway, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
-import type { GatewayGreeting } from '../../protocol/wire/greeting';
+import { type GatewayGreeting, toBinaryMessage } from '../../protocol/wire/greeting';
 
 export type Greeting = GatewayGreeting<ClientLimits>;
 
@@ -14,12 +14,14 @@ const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
 /** An attempt is given up after this long without a greeting. The system would wait for minutes if the host is gone. */
 const CONNECT_MS = 10_000;
+/** A payload of this size is not sent as base64, if the gateway allows that. A smaller one fits in a packet either way. */
+const BINARY_BYTES = 1024;
 
 /** The part of the WebSocket API that browsers and the package `ws` share. */
 export interface TextSocket {
   addEventListener(type: 'message', listener: (event: { readonly data: unknown }) => void): void;
   addEventListener(type: 'close' | 'error', listener: () => void): void;
-  send(text: string): void;
+  send(message: string | Uint8Array<ArrayBuffer>): void;
   close(): void;
   pause?(): void;
   resume?(): void;
@@ -66,7 +68,10 @@ export class GatewayDealer implements Dealer {
   }
 
   send(frames: readonly Uint8Array[]): void {
-    if (this.isUp) this.socket?.send(frames.map(toBase64).join(' '));
+    if (!this.isUp) return;
+    const [route, payload] = frames;
+    const isBinary = this.greeting?.takesBinary && route && payload && payload.length >= BINARY_BYTES;
+    this.socket?.send(isBinary ? toBinaryMessage(route, payload) : frames.map(toBase64).join(' '));
   }
 
   gateway(): DialledGateway | undefined {

@@ -21,6 +21,8 @@ import {
 } from './events';
 import { PendingReplies } from './pending-replies';
 import type { QueryReply, SingleQuery } from './queries';
+import { MAX_PARTS, readAhead } from './read-ahead';
+import { TransferWindow } from './transfer-window';
 
 export interface FileToSend extends ReplyFields {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
@@ -65,13 +67,11 @@ interface Upload {
   isPosted: boolean;
 }
 
-/**
- * Max chunks in flight. The window is wide only while a chunk is acknowledged within `QUICK_MS`, because on a slow connection
- * the session's posts and pings wait behind the chunks.
- */
-const NARROW_WINDOW = 3;
-const WIDE_WINDOW = 8;
-const QUICK_MS = 250;
+/** The bounds on the chunks in flight. A server drops the requests of a session beyond `server.queriesOfClient`. */
+const MIN_CHUNKS = 3;
+export const MAX_CHUNKS = 16;
+/** The minimum time between two reports of progress. Each redraws the screen, which takes longer than sending a chunk. */
+const PROGRESS_MS = 250;
 
 /** The error with which a transfer fails. */
 export class TransferError extends Error {
@@ -89,6 +89,8 @@ export class Transfers {
   private lastUpload = Promise.resolve();
   private readonly replies = new PendingReplies<QueryReply | AckEvent | ErrorEvent>('transfer ');
   private interrupt = () => {};
+  /** The unanswered reads of all downloads. */
+  private reads = 0;
 
   constructor(private readonly client: TransferClient) {}
 
@@ -116,15 +118,14 @@ export class Transfers {
     return true;
   }
 
-  /** Streams the bytes in [from, to), fetching each chunk on demand. @throws TransferError */
-  async *download(file: string, from: number, to: number): AsyncGenerator<Uint8Array> {
-    for (let offset = from; offset < to; ) {
-      const query = { type: 'content', file, offset, length: to - offset, isPreview: false } as const;
-      const { bytes } = await this.sendQuery<'content'>(query);
-      if (bytes.length === 0) return;
-      offset += bytes.length;
-      yield bytes;
-    }
+  /** Streams the bytes in [from, to). @throws TransferError */
+  download(file: string, from: number, to: number): AsyncGenerator<Uint8Array> {
+    const read = async (offset: number, length: number) => {
+      this.reads += 1;
+      const answer = this.sendQuery<'content'>({ type: 'content', file, offset, length, isPreview: false });
+      return (await answer.finally(() => (this.reads -= 1))).bytes;
+    };
+    return readAhead({ read, mayReadAhead: () => this.reads < MAX_PARTS, nowMs: () => this.client.nowMs() }, from, to);
   }
 
   /** Must be called with every client event. @returns true if the event was the outcome of a transfer's internal command */
@@ -172,10 +173,11 @@ export class Transfers {
     const { chunkBytes, previewBytes } = await send(0, new Uint8Array(0));
     const fileChunks = Math.ceil(file.bytes / chunkBytes);
     const all = fileChunks + (previewBytes > 0 ? 1 : 0);
-    let window = NARROW_WINDOW;
+    const window = new TransferWindow(MIN_CHUNKS, MAX_CHUNKS);
+    let reportAtMs = 0;
     const open: { readonly bytes: Uint8Array; readonly sentMs: number; answer: ReturnType<typeof send> }[] = [];
     for (let stored = 0; stored < all && !upload.isCancelled; ) {
-      for (let at = stored + open.length; open.length < window && at < all; at += 1) {
+      for (let at = stored + open.length; open.length < window.size && at < all; at += 1) {
         const bytes =
           at === fileChunks ? (file.preview as Uint8Array) : await readPart(file, at * chunkBytes, chunkBytes);
         open.push({ bytes, sentMs: this.client.nowMs(), answer: send(at + 1, bytes) });
@@ -188,7 +190,7 @@ export class Transfers {
         for (const [at, one] of open.entries()) one.answer = send(stored + at + 1, one.bytes);
         ({ chunks } = await first.answer);
       }
-      window = this.client.nowMs() - first.sentMs < QUICK_MS ? WIDE_WINDOW : NARROW_WINDOW;
+      window.onAnswer(this.client.nowMs() - first.sentMs);
       if (chunks < stored)
         throw new TransferError(
           'no-such-file',
@@ -197,7 +199,9 @@ export class Transfers {
       if (chunks > stored) {
         open.shift();
         stored += 1;
-        if (!upload.isCancelled) this.emitProgress(upload, Math.min(file.bytes, stored * chunkBytes));
+        if (upload.isCancelled || this.client.nowMs() < reportAtMs) continue;
+        reportAtMs = this.client.nowMs() + PROGRESS_MS;
+        this.emitProgress(upload, Math.min(file.bytes, stored * chunkBytes));
       }
     }
   }

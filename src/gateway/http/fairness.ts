@@ -4,7 +4,8 @@ import { addTo, removeFrom } from '../../lib/multimap';
 
 /** A shared memory limit. When it is exceeded, the owner using the most memory loses its oldest request or response. */
 export class FairBudget<Holder> {
-  private bytes = 0;
+  /** What all holders use together. */
+  bytes = 0;
   private readonly owners = new Map<string, { bytes: number; readonly holders: Map<Holder, number> }>();
 
   /** @param evict must free the holder's memory, which the budget has already stopped counting */
@@ -37,6 +38,11 @@ export class FairQueue {
   private readonly groups = new Map<string, Map<string, Set<() => void>>>();
 
   constructor(private freeSlots: number) {}
+
+  /** Whether a new task would start at once. */
+  get hasFreeSlot(): boolean {
+    return this.freeSlots > 0;
+  }
 
   /** @returns the result of the task, and a function that withdraws it unless it has started */
   add<Result>(group: string, owner: string, task: () => Promise<Result>): [Promise<Result>, () => void] {

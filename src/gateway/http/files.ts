@@ -7,6 +7,7 @@ import { type Context, Hono } from 'hono';
 import { DOWNLOAD, safeName, urlOfFile } from '../../chat/values/attachments';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
+import { readAhead } from '../../client/session/read-ahead';
 import type { Content, FileToSend, TransferError } from '../../client/session/transfers';
 import { pause } from '../../lib/machine';
 import { TICKET, TICKET_COOKIE } from '../../protocol/wire/ticket';
@@ -63,7 +64,9 @@ const CORS_HEADERS = {
 /** The delay before retrying a failed lookup. This gateway's server may lag behind the server that confirmed a new file. */
 export const LOOKUP_RETRY_MS = 250;
 /** The memory limit for download data that is buffered for slow clients, across all downloads. */
-const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
+const MAX_UNREAD_BYTES = 48 * 1024 * 1024;
+/** Downloads read ahead only while less than this is buffered. The rest of the memory is for the parts that are being sent. */
+const READ_AHEAD_BYTES = 16 * 1024 * 1024;
 /**
  * How long a client may take to send one chunk of an upload. It is shorter than the request timeout (`HOLD_MS`), so that a
  * stalled upload is aborted before the uploads queued behind it time out.
@@ -145,9 +148,13 @@ export class Downloads {
     const { incoming, outgoing } = request.http;
     request.abortOnHangUp();
     request.setTimeout();
-    const { media, size } = await this.read(request, file, 0, 0).catch(async () => {
+    const lookUp = () => {
+      const [content, withdraw] = this.read(request, file, 0, 0);
+      return request.wait(content).finally(withdraw);
+    };
+    const { media, size } = await lookUp().catch(async () => {
       await request.wait(pause(this.connection.machine, LOOKUP_RETRY_MS));
-      return this.read(request, file, 0, 0);
+      return lookUp();
     });
     const range = rangeOf(incoming.headers.range, size);
     if (range === 'outside')
@@ -166,39 +173,63 @@ export class Downloads {
     if (incoming.method === 'HEAD') return new Response(null, { status, headers });
     outgoing.writeHead(status, headers).flushHeaders();
     try {
-      for (let offset = from; offset < to; ) {
-        request.setTimeout(STALL_MS, STALLED);
-        const { bytes } = await this.read(request, file, offset, to - offset);
-        if (bytes.length === 0) break;
-        offset += bytes.length;
-        this.unread.set(file.id, outgoing, bytes.length);
-        await request.wait(new Promise((resolve) => outgoing.write(bytes, resolve)));
-        this.unread.set(file.id, outgoing, 0);
-        if (offset >= to) outgoing.end();
-      }
+      await this.sendRange(request, file, from, to);
     } finally {
-      this.unread.set(file.id, outgoing, 0);
       // The status is sent, so only a closed connection can tell the client that the file is incomplete.
       if (!outgoing.writableEnded) incoming.socket.destroy();
     }
   }
 
-  /** @param length the maximum number of bytes; 0 only looks up the file's size and type @throws HttpError */
+  private async sendRange(request: PendingRequest, file: RequestedFile, from: number, to: number): Promise<void> {
+    const { outgoing } = request.http;
+    // For each unanswered read, the function that withdraws it.
+    const reads = new Set<() => void>();
+    let unreadBytes = 0;
+    const hold = (bytes: number) => {
+      unreadBytes += bytes;
+      this.unread.set(file.id, outgoing, unreadBytes);
+    };
+    const read = async (offset: number, length: number) => {
+      const [content, withdraw] = this.read(request, file, offset, length);
+      reads.add(withdraw);
+      const { bytes } = await content;
+      if (reads.delete(withdraw)) hold(bytes.length);
+      return bytes;
+    };
+    const mayReadAhead = () => this.queue.hasFreeSlot && this.unread.bytes < READ_AHEAD_BYTES;
+    const parts = readAhead({ read, mayReadAhead, nowMs: () => this.connection.machine.clock.monotonicMs() }, from, to);
+    try {
+      for (let offset = from; offset < to; ) {
+        request.setTimeout(STALL_MS, STALLED);
+        const { done, value: bytes } = await request.wait(parts.next());
+        if (done) break;
+        offset += bytes.length;
+        await request.wait(new Promise((resolve) => outgoing.write(bytes, resolve)));
+        hold(-bytes.length);
+        if (offset >= to) outgoing.end();
+      }
+    } finally {
+      for (const withdraw of reads) withdraw();
+      reads.clear();
+      hold(-unreadBytes);
+    }
+  }
+
+  /** @param length the maximum number of bytes; 0 only looks up the file's size and type @see FairQueue.add */
   private read(
     request: PendingRequest,
     { id, isPreview, ticket }: RequestedFile,
     offset: number,
     length: number,
-  ): Promise<Content> {
+  ): [Promise<Content>, () => void] {
     const { transfers } = this.client();
-    const [content, withdraw] = this.queue.add(length > 0 ? id : '', request.http.address, () =>
+    return this.queue.add(length > 0 ? id : '', request.http.address, () =>
       transfers
         .sendQuery<'content'>({ type: 'content', file: id, offset, length, isPreview, ticket })
         .catch((error: TransferError) => {
           throw new HttpError(error);
         }),
     );
-    return request.wait(content).finally(withdraw);
   }
 }
 

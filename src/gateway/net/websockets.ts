@@ -86,8 +86,9 @@ function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, lis
       closeSoon(tcp);
     },
   });
-  socket.on('message', (data: Buffer) => {
+  socket.on('message', (data: Buffer, isBinary) => {
     const text = data.toString('latin1', 0, protocol === 'irc' ? IRC_LINE_BYTES : undefined);
+    if (isBinary && protocol === 'web') return handlers.onLine(text);
     // WebSocket messages need no line ending, but some clients send one anyway.
     const [line] = text.split(/\r?\n|\r$/, 1);
     if (line) handlers.onLine(line);

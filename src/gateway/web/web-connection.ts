@@ -94,6 +94,7 @@ export class WebConnection implements Handler {
       // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
       url: url && baseUrlOf(baseLink?.() ?? url),
       bindsLogins: url !== undefined,
+      takesBinary: true,
     };
     this.output.send(JSON.stringify(greeting));
   }
@@ -115,7 +116,7 @@ export class WebConnection implements Handler {
   }
 
   private toCluster(line: string): void {
-    const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
+    const [route, payload] = framesOf(line);
     const frame = route && decodeClient(route);
     if (!frame || frame.type === 'bye' || !payload) return this.onClose();
     if (frame.type === 'ping' || frame.type === 'info-request') return this.onProbe();
@@ -217,6 +218,13 @@ export class WebConnection implements Handler {
     this.dealer.close();
     this.output.close();
   }
+}
+
+/** @param line two frames in base64, or the bytes of `toBinaryMessage` */
+function framesOf(line: string): Buffer[] {
+  if (!line.startsWith('\0')) return line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
+  const end = 2 + line.charCodeAt(1);
+  return [line.slice(2, end), line.slice(end)].map((part) => Buffer.from(part, 'latin1'));
 }
 
 function lineOf(frame: ToClientFrame): string {

@@ -7,6 +7,16 @@ export interface GatewayGreeting<Limits> {
   readonly url?: string | undefined;
   /** Whether a login should sign the URL that was dialled (proof.ts). Gateways of 0.4.0 leave it out. */
   readonly bindsLogins?: boolean;
+  /** Whether the gateway takes binary messages. Gateways of 0.4.0 leave it out. */
+  readonly takesBinary?: boolean;
+}
+
+/** Joins a client's two frames into a binary WebSocket message. Its first byte is 0, with which no text begins. */
+export function toBinaryMessage(route: Uint8Array, payload: Uint8Array): Uint8Array<ArrayBuffer> {
+  const message = new Uint8Array(2 + route.length + payload.length);
+  message.set([0, route.length, ...route]);
+  message.set(payload, 2 + route.length);
+  return message;
 }
 
 /** The web app's content security policy. It may load only its own files, and open WebSockets to these gateways too. */

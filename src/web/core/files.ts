@@ -4,6 +4,7 @@ import { safeName } from '../../chat/values/attachments';
 import { MAX_STRING_BYTES } from '../../chat/values/limits';
 import { withoutLocation } from '../../client/session/photo-location';
 import type { FileToSend } from '../../client/session/transfers';
+import { inBlocks } from './blocks';
 
 /** Preview settings as [longer side in pixels, quality]. They are tried in order until the result is small enough. */
 const PREVIEWS = [
@@ -24,8 +25,8 @@ export async function prepare(file: File): Promise<PreparedFile> {
   const read = (offset: number, length: number) => bytesOf(file.slice(offset, offset + length));
   // An image that the browser cannot decode is sent as an ordinary file.
   const picture = file.type.startsWith('image/') && (await describePicture(file).catch(() => undefined));
-  const original = { name: safeName(file.name), bytes: file.size, read, ...picture };
-  return { original, withoutLocation: await withoutLocation(original) };
+  const original = { name: safeName(file.name), bytes: file.size, read: inBlocks(read), ...picture };
+  return { original, withoutLocation: await withoutLocation({ bytes: file.size, read }) };
 }
 
 async function describePicture(file: File): Promise<Pick<FileToSend, 'width' | 'height' | 'preview'>> {

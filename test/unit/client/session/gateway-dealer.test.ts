@@ -9,13 +9,14 @@ function dialled() {
   const listeners: ((event: { data: string }) => void)[] = [];
   const told: string[] = [];
   const addEventListener = (type: string, listener: () => void) => type === 'message' && listeners.push(listener);
-  const openSocket = () => ({ addEventListener, send() {}, close() {} }) as unknown as TextSocket;
+  const send = jest.fn();
+  const openSocket = () => ({ addEventListener, send, close() {} }) as unknown as TextSocket;
   const dealer = new GatewayDealer('https://chat/', { machine: thisMachine, openSocket, balancerKey: 'KEY' });
   dealer.listen(
     () => {},
     (state, refused) => told.push(refused ?? state),
   );
-  return { dealer, listeners, told, receive: (data: string) => listeners.at(-1)?.({ data }) };
+  return { dealer, listeners, told, send, receive: (data: string) => listeners.at(-1)?.({ data }) };
 }
 
 test('a gateway whose balancers have another key is reported, and tried again later', () => {
@@ -34,4 +35,16 @@ test('the gateway connection is reopened after a missing greeting or a malformed
   dealer.close();
   jest.advanceTimersByTime(60_000);
   expect(listeners).toHaveLength(3);
+});
+
+test('a large payload is sent as bytes, but as base64 to a gateway of 0.4.0', () => {
+  const { dealer, send, receive } = dialled();
+  for (const greeting of ['{"balancerKey":"KEY","takesBinary":true}', '{"balancerKey":"KEY"}']) {
+    receive(greeting);
+    dealer.send([Uint8Array.of(1, 2, 3), new Uint8Array(60_000)]);
+  }
+  expect(send.mock.calls.map(([message]) => [typeof message, message.length])).toEqual([
+    ['object', 60_005],
+    ['string', 80_005],
+  ]);
 });

@@ -1,6 +1,7 @@
-/** Uploads against a scripted server. */
+/** Uploads and downloads against a scripted server. */
 import type { ClientEvent } from '../../../../src/client/session/events';
-import { Transfers } from '../../../../src/client/session/transfers';
+import { MAX_CHUNKS, Transfers } from '../../../../src/client/session/transfers';
+import { defaultLimits } from '../../../../src/config/limits';
 
 /** Sends a file of six chunks. @param onChunk gets each index, and returns how many chunks the server has then */
 async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEvent> {
@@ -44,29 +45,123 @@ test('after an upload loses a chunk, only the chunks that were in flight are res
   expect(sent).toEqual([0, 1, 2, 3, 1, 2, 3, 4, 5, 6]);
 });
 
-test.each([
-  [10, 8],
-  [1000, 3],
-])(
-  'an upload adapts to latency: with acknowledgements after %d ms, it keeps %d chunks in flight',
-  async (delayMs, window) => {
-    let nowMs = 0;
-    const unanswered: (() => void)[] = [];
-    const transfers: Transfers = new Transfers({
-      post: (_, id) => transfers.take({ type: 'ack', id } as ClientEvent),
-      sendQuery: (query, then) => {
-        const chunks = query.type === 'chunk' ? query.index : 0;
-        unanswered.push(() => then({ type: 'stored', id: 1, chunks, chunkBytes: 1, previewBytes: 0 }));
-      },
-      emit() {},
-      nowMs: () => nowMs,
-      randomBytes: (count) => new Uint8Array(count),
-    });
-    transfers.upload({ room: 'lobby', name: 'file', bytes: 99, read: async () => Uint8Array.of(1) }, 'own');
-    for (; nowMs < 5 * delayMs; nowMs += delayMs) {
-      for (const answer of unanswered.splice(0)) answer();
-      await new Promise(setImmediate);
+const [CHUNK_BYTES, PART_BYTES, FILE_BYTES] = [64 * 1024, 256 * 1024, 10_000_000];
+
+/** A server behind a line that sends one thing after the other, on a virtual clock. */
+class Line {
+  nowMs = 0;
+  /** The most requests that were unanswered at once. */
+  widest = 0;
+  /** The longest that a post would have waited for the line, in the second half of a file. */
+  longestWaitMs = 0;
+  events = 0;
+  private freeMs = 0;
+  private readonly answers: { readonly atMs: number; readonly give: () => void }[] = [];
+  readonly transfers: Transfers = new Transfers({
+    post: (_, id) => this.transfers.take({ type: 'ack', id } as ClientEvent),
+    sendQuery: (query, then) => {
+      if (query.type === 'chunk') {
+        const stored = {
+          type: 'stored',
+          id: 1,
+          chunks: query.index,
+          chunkBytes: CHUNK_BYTES,
+          previewBytes: 0,
+        } as const;
+        this.carry(query.index * CHUNK_BYTES, query.bytes.length, () => then(stored));
+      } else if (query.type === 'content') {
+        const bytes = new Uint8Array(query.length);
+        this.carry(query.offset, bytes.length, () => then({ type: 'content', id: 1, media: '', size: 0, bytes }));
+      }
+    },
+    emit: () => (this.events += 1),
+    nowMs: () => this.nowMs,
+    randomBytes: (count) => new Uint8Array(count),
+  });
+
+  constructor(
+    private readonly roundTripMs: number,
+    private readonly mbits: number,
+  ) {}
+
+  msFor(bytes: number): number {
+    return (8 * bytes) / this.mbits / 1000;
+  }
+
+  /** Answers until nothing is asked. @returns the share of the time in which the line carried a file */
+  async run(): Promise<number> {
+    for (await new Promise(setImmediate); this.answers[0]; await new Promise(setImmediate)) {
+      this.nowMs = this.answers[0].atMs;
+      this.answers.shift()?.give();
     }
-    expect(unanswered).toHaveLength(window);
-  },
-);
+    return this.msFor(FILE_BYTES) / this.nowMs;
+  }
+
+  private carry(offset: number, bytes: number, give: () => void): void {
+    this.freeMs = Math.max(this.freeMs, this.nowMs) + this.msFor(bytes);
+    if (offset > FILE_BYTES / 2) this.longestWaitMs = Math.max(this.longestWaitMs, this.freeMs - this.nowMs);
+    this.widest = Math.max(this.widest, this.answers.push({ atMs: this.freeMs + this.roundTripMs, give }));
+  }
+}
+
+function upload({ transfers }: Line): void {
+  const read = async (_: number, length: number) => new Uint8Array(length);
+  transfers.upload({ room: 'lobby', name: 'file', bytes: FILE_BYTES, read }, 'own');
+}
+
+async function download({ transfers }: Line): Promise<void> {
+  for await (const _ of transfers.download('file', 0, FILE_BYTES));
+}
+
+test.each([
+  [150, 20],
+  [300, 20],
+  [600, 5],
+])('an upload with a round trip of %d ms fills a line of %d Mbit/s, and a post waits little', async (ms, mbits) => {
+  const line = new Line(ms, mbits);
+  upload(line);
+  expect(await line.run()).toBeGreaterThan(2 / 3);
+  expect(line.longestWaitMs).toBeLessThan(150 + line.msFor(CHUNK_BYTES));
+});
+
+test('an upload on a fast line sends no more chunks at once than a server queues', async () => {
+  const line = new Line(100, 1000);
+  upload(line);
+  await line.run();
+  expect([line.widest, MAX_CHUNKS]).toEqual([MAX_CHUNKS, defaultLimits().server.queriesOfClient]);
+});
+
+test('an upload reports its progress four times a second, not for each chunk', async () => {
+  const line = new Line(150, 20);
+  upload(line);
+  await line.run();
+  expect(Math.round(line.events / (line.nowMs / 1000))).toBe(4);
+});
+
+test('an upload on a slow line keeps three chunks in flight', async () => {
+  const line = new Line(100, 1);
+  upload(line);
+  await line.run();
+  expect(line.widest).toBe(3);
+});
+
+test('a download with a round trip of 100 ms fills a line of 50 Mbit/s with four parts in flight', async () => {
+  const line = new Line(100, 50);
+  void download(line);
+  expect(await line.run()).toBeGreaterThan(0.8);
+  expect(line.widest).toBe(4);
+});
+
+test('a download on a slow line puts at most two parts in front of a post', async () => {
+  const line = new Line(100, 1);
+  void download(line);
+  await line.run();
+  expect(Math.round(line.longestWaitMs / line.msFor(PART_BYTES))).toBeLessThanOrEqual(2);
+});
+
+test('many downloads of one client do not read ahead', async () => {
+  const line = new Line(10, 10_000);
+  for (let count = 0; count < 8; count += 1) void download(line);
+  await line.run();
+  expect(line.widest).toBeLessThanOrEqual(8);
+});

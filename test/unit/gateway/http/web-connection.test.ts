@@ -9,6 +9,7 @@ import { keyText } from '../../../../src/lib/signer';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../../src/protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../../src/protocol/wire/frames';
+import { toBinaryMessage } from '../../../../src/protocol/wire/greeting';
 
 const codec = createClientCodec('test');
 const OPEN: ClientRequest = {
@@ -82,6 +83,18 @@ test('an unauthenticated browser can only open a session, which is marked relaye
   const { send, requests } = assigned();
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
   expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
+});
+
+test('binary messages are offered, and filtered as texts are; a truncated one closes the connection', () => {
+  const { connection, close, requests, onConnectionChange } = assigned();
+  onConnectionChange('up');
+  expect(JSON.parse(String(connection.output.take().lines[0]))).toMatchObject({ takesBinary: true });
+  const route = encodeClient({ type: 'data', assignment: 7 });
+  for (const request of [{ type: 'cluster', id: 1 } as const, OPEN])
+    connection.onLine(Buffer.from(toBinaryMessage(route, codec.encodeRequest(request))).toString('latin1'));
+  expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
+  connection.onLine('\0');
+  expect(close).toHaveBeenCalled();
 });
 
 test("an unauthenticated browser learns the gateway's readiness, but no statistics or balancer addresses", () => {

@@ -1,0 +1,44 @@
+/** Downloads a range of a file, and asks for the next parts before the reader needs them (ADR 79). */
+
+import { TransferWindow } from './transfer-window';
+
+/** What a server sends in one answer, with the default limits. */
+const PART_BYTES = 256 * 1024;
+/** The most parts of one download that are requested or wait for the reader. */
+export const MAX_PARTS = 4;
+
+export interface PartSource {
+  /** Resolves with the first bytes of the range; with none beyond the end of the file. */
+  read(offset: number, length: number): Promise<Uint8Array>;
+  /** Whether a part that is not needed yet can be read without harm to other downloads. */
+  mayReadAhead(): boolean;
+  /** The time on a monotonic clock. */
+  nowMs(): number;
+}
+
+/** Yields the bytes in [from, to), in order. @throws what `source.read` throws, when that part is due */
+export async function* readAhead(source: PartSource, from: number, to: number): AsyncGenerator<Uint8Array> {
+  const request = (start: number, end: number) => {
+    const answer = source.read(start, end - start);
+    // Nothing awaits the later parts once one has failed, or the reader has left.
+    answer.catch(() => {});
+    return { start, end, answer, sentMs: source.nowMs() };
+  };
+  const window = new TransferWindow(1, MAX_PARTS);
+  const open: ReturnType<typeof request>[] = [];
+  const hasRoom = () => open.length === 0 || (open.length < window.size && source.mayReadAhead());
+  for (let next = from; ; ) {
+    while (next < to && hasRoom()) {
+      const end = Math.min(to, next - (next % PART_BYTES) + PART_BYTES);
+      open.push(request(next, end));
+      next = end;
+    }
+    const part = open.shift();
+    const bytes = await part?.answer;
+    if (!part || !bytes?.length) return;
+    // This includes the wait for the reader, so a slow reader gets a narrow window.
+    window.onAnswer(source.nowMs() - part.sentMs);
+    yield bytes;
+    if (part.start + bytes.length < part.end) open.unshift(request(part.start + bytes.length, part.end));
+  }
+}
