@@ -29,9 +29,8 @@ endWith(Promise.race([measure(), sleep(MAX_RUN_MS).then(() => Promise.reject(new
 
 async function measure(): Promise<void> {
   await createNetwork();
-  // Gateways choose their balancers as they start, so the hosts are apart from the beginning.
-  await delayPackets(betweenHosts);
   await install();
+  await delayPackets(betweenHosts);
   await putFirst(host);
   const figures: Figures = wants('idle') ? { idle: await idleGbPerMonth() } : {};
   const bystander = await openBystander();
