@@ -7,7 +7,7 @@ import { attempt } from '../../lib/attempt';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { Dealer, DialledGateway, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
 import { decodeClient } from '../../protocol/wire/frames';
-import type { FirstFrame, GatewayGreeting } from '../../protocol/wire/greeting';
+import { type FirstFrame, type GatewayGreeting, toBinaryMessage } from '../../protocol/wire/greeting';
 
 export type Greeting = GatewayGreeting<ClientLimits>;
 
@@ -15,12 +15,14 @@ const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
 /** An attempt is given up after this long without a greeting. The system would wait for minutes if the host is gone. */
 const CONNECT_MS = 10_000;
+/** A payload of this size is not sent as base64, if the gateway allows that. A smaller one fits in a packet either way. */
+const BINARY_BYTES = 1024;
 
 /** The part of the WebSocket API that browsers and the package `ws` share. */
 export interface TextSocket {
   addEventListener(type: 'message', listener: (event: { readonly data: unknown }) => void): void;
   addEventListener(type: 'close' | 'error', listener: () => void): void;
-  send(text: string): void;
+  send(message: string | Uint8Array<ArrayBuffer>): void;
   close(): void;
   pause?(): void;
   resume?(): void;
@@ -83,9 +85,11 @@ export class GatewayDealer implements Dealer {
     const { machine, deadAfterMs = Number.POSITIVE_INFINITY } = this.options;
     if (machine.clock.wallMs() - this.heardMs > deadAfterMs)
       return void machine.timers.soon(() => socket === this.socket && this.connect());
-    socket?.send(frames.map(toBase64).join(' '));
+    const [route, payload] = frames;
+    const isBinary = this.greeting?.takesBinary && route && payload && payload.length >= BINARY_BYTES;
+    socket?.send(isBinary ? toBinaryMessage(route, payload) : frames.map(toBase64).join(' '));
     // A probe has become the client's connection, so its next socket will be one too.
-    if (this.first !== 'hello' && frames[0] && decodeClient(frames[0])?.type === 'hello') this.first = 'hello';
+    if (this.first !== 'hello' && route && decodeClient(route)?.type === 'hello') this.first = 'hello';
     if (held) machine.timers.soon(() => this.release(held));
   }
 

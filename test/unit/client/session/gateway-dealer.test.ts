@@ -12,8 +12,9 @@ function dialled() {
   const listeners: ((event: { data: string }) => void)[] = [];
   const told: string[] = [];
   const addEventListener = (type: string, listener: () => void) => type === 'message' && listeners.push(listener);
+  const send = jest.fn();
   const [urls, delivered]: [string[], unknown[]] = [[], []];
-  const openSocket = (url: string) => urls.push(url) && { addEventListener, send() {}, close() {} };
+  const openSocket = (url: string) => urls.push(url) && { addEventListener, send, close() {} };
   const dealer = new GatewayDealer('https://chat/', {
     machine: thisMachine,
     openSocket: openSocket as unknown as () => TextSocket,
@@ -24,7 +25,7 @@ function dialled() {
     ([route]) => void delivered.push(route?.[0]),
     (state, refused) => told.push(refused ?? state),
   );
-  return { dealer, listeners, urls, delivered, told, receive: (data: string) => listeners.at(-1)?.({ data }) };
+  return { dealer, listeners, urls, delivered, told, send, receive: (data: string) => listeners.at(-1)?.({ data }) };
 }
 
 test('a gateway whose balancers have another key is reported, and tried again later', () => {
@@ -76,4 +77,16 @@ test('a socket that has been silent for longer than the gateway keeps it is repl
     return urls.length;
   });
   expect(sockets).toEqual([1, 2]);
+});
+
+test('a large payload is sent as bytes, but as base64 to a gateway of 0.4.0', () => {
+  const { dealer, send, receive } = dialled();
+  for (const greeting of ['{"balancerKey":"KEY","takesBinary":true}', '{"balancerKey":"KEY"}']) {
+    receive(greeting);
+    dealer.send([Uint8Array.of(1, 2, 3), new Uint8Array(60_000)]);
+  }
+  expect(send.mock.calls.map(([message]) => [typeof message, message.length])).toEqual([
+    ['object', 60_005],
+    ['string', 80_005],
+  ]);
 });
