@@ -8,7 +8,10 @@ ln -sfn ../lib/node_modules/synod/src/bin.js /usr/local/bin/synod
 systemd-sysusers --inline 'u synod' 'u synod-gateway'
 mkdir -pm 700 /var/lib/synod
 [ ! -O /var/lib/synod ] || chown -hR synod: /var/lib/synod
-tar -cf - -- * | runuser -u synod -- tar -xpf - -C /var/lib/synod
+# The configuration comes last, because deploy sends no data to a host that has one.
+tar -cf - --exclude cluster.json -- * | runuser -u synod -- tar -xpf - -C /var/lib/synod
+sync -f /var/lib/synod
+tar -cf - cluster.json | runuser -u synod -- tar -xpf - -C /var/lib/synod
 install -m 644 synod.service /etc/systemd/system/
 backup_conf=/etc/systemd/system/synod.service.d/backup.conf
 rm -f $backup_conf

@@ -14,7 +14,8 @@ import { measureWebApp } from './web-app';
 /** The user's line, in Mbit/s. */
 const [UP_MBITS, DOWN_MBITS] = [20, 50];
 const SETTLE_MS = 4000;
-const IDLE_MS = 6000;
+/** Idle hosts do some things only once a minute. */
+const IDLE_MS = 60_000;
 const GONE_MS = 3000;
 const MONTH_MS = 30 * 24 * 3600_000;
 const MAX_RUN_MS = 5 * 60_000;

@@ -33,7 +33,7 @@ const WATCH = `
     observer.observe(document, { childList: true, subtree: true, characterData: true, attributes: true });
     look();
   });
-  window.firstShown = Promise.all(['an old message', 'the newest message'].map((text) => shown('${MESSAGE}', text)));
+  window.firstShown = Promise.all([shown('.room article', 'an old message'), shown('${MESSAGE}', 'the newest message')]);
   window.sockets = [];
   window.WebSocket = class extends WebSocket {
     constructor(...args) {

@@ -72,6 +72,14 @@ test('the permit is withdrawn also if the first installation failed after the ho
   expect(existsSync(at('failed/a.example.org/server-1/founding-permit'))).toBe(false);
 });
 
+test('an import is not sent or asked about again if the installation failed after the host had got it', async () => {
+  await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('half')]);
+  writeFileSync(at('half/a.example.org/server-1/imported'), '');
+  const hasConfig = `*'[ -e /var/lib/synod/cluster.json ]'*) grep -q install.sh ${at('log')}; exit;;`;
+  expect(deploy(`*install.sh*) exit 1;; ${hasConfig}`, 'half').status).toBe(1);
+  expect(existsSync(at('half/a.example.org/server-1'))).toBe(false);
+});
+
 test('data that were imported after a host was installed are refused, and not ignored', async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('late')]);
   writeFileSync(at('late/b.example.org/server-2/imported'), '');

@@ -68,9 +68,10 @@ test('a post to a room that cannot be joined fails with the reason of the join',
 });
 
 test.each([
-  [69, 'before its login is sent', 'hello'],
-  [75, 'after its login is sent with the post', 'login'],
-])('synod post exits with %i if the cluster falls silent %s', async (status, _, last) => {
+  [69, 'before its login is sent', 'hello', {}],
+  [75, 'after its login is sent with the post', 'login', {}],
+  [69, 'after its login is sent, but before its file is', 'login', { file: __filename }],
+])('synod post exits with %i if the cluster falls silent %s', async (status, _, last, flags) => {
   const { after } = thisMachine.timers;
   let expire = () => {};
   jest.spyOn(thisMachine.timers, 'after').mockImplementation((ms, act) => {
@@ -78,7 +79,7 @@ test.each([
     expire = act;
     return () => {};
   });
-  const posted = postAsBob('unanswered', { connectTimeout: 3600 });
+  const posted = postAsBob('unanswered', { connectTimeout: 3600, ...flags });
   if (last === 'login') await mockGate.pass('hello');
   await mockGate.holds(last);
   expire();

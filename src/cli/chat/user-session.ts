@@ -80,7 +80,7 @@ export async function withUserSession<Result>(
     new Promise((resolve, reject) => {
       const giveUp = () => {
         const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; see synod status for whether a majority runs`;
-        const isUnsent = session.id === '' ? !session.state.hasCommandsInFlight : session.state.unconfirmed === 0;
+        const isUnsent = session.id === '' ? !session.state.hasMessagesInFlight : session.state.unconfirmed === 0;
         if (isUnsent) reject(new ExitError(EXIT.unreachable, session.state.refusal || silence));
         else
           reject(new ExitError(EXIT.unconfirmed, `not confirmed within ${seconds} s; see synod status, and try again`));

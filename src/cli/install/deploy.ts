@@ -296,14 +296,22 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
   if (config.certificates === 'own') shell.send(tlsPath(config), OWN_FILES, `${STAGE}/tls`);
   if (localRootOf(config)) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
-  shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
-  // If the host is installed again after it was lost, it must not begin the chat a second time.
-  for (const sent of dataFolders) {
-    rmSync(path.join(sent, PERMIT), { force: true });
-    if (readdirSync(sent).length > 0) renameSync(sent, `${sent}.deployed-${systemClock.wallMs()}`);
+  try {
+    shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
+  } catch (error) {
+    // A later step may have failed, such as the installation of Caddy.
+    if (shell.attempt(`[ -e ${HOME}/${FILE} ]`).status === 0) dataFolders.forEach(markAsSent);
+    throw error;
   }
+  dataFolders.forEach(markAsSent);
   if (config.certificates === 'local' && !localRootOf(config) && usesCaddy(config, shell))
     fetchLocalRoot(config, shell);
+}
+
+/** If the host is installed again after it was lost, it must not begin the chat a second time. */
+function markAsSent(dataFolder: string): void {
+  rmSync(path.join(dataFolder, PERMIT), { force: true });
+  if (readdirSync(dataFolder).length > 0) renameSync(dataFolder, `${dataFolder}.deployed-${systemClock.wallMs()}`);
 }
 
 /** The data folders on this machine that are meant for a host. They have the permit to begin a chat, or an import. */

@@ -232,9 +232,9 @@ export class ClientSession {
     return this.outstanding.size;
   }
 
-  /** Whether a command that has no outcome was sent, and so may still take effect. */
-  get hasCommandsInFlight(): boolean {
-    return this.outstanding.inFlight.length > 0;
+  /** Whether a message that has no outcome was sent, and so may still be posted. */
+  get hasMessagesInFlight(): boolean {
+    return this.outstanding.inFlight.some(({ command }) => command.type === 'say');
   }
 
   /** How many posted messages are unconfirmed, including those abandoned when the session ended. */

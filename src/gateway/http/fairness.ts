@@ -39,9 +39,9 @@ export class FairQueue {
 
   constructor(private freeSlots: number) {}
 
-  /** Whether a new task would start at once. */
-  get hasFreeSlot(): boolean {
-    return this.freeSlots > 0;
+  /** Whether a new task would start at once, and leave a slot for somebody else's. */
+  get hasSpareSlot(): boolean {
+    return this.freeSlots > 1;
   }
 
   /** @returns the result of the task, and a function that withdraws it unless it has started */

@@ -196,7 +196,7 @@ export class Downloads {
       if (reads.delete(withdraw)) hold(bytes.length);
       return bytes;
     };
-    const mayReadAhead = () => this.queue.hasFreeSlot && this.unread.bytes < READ_AHEAD_BYTES;
+    const mayReadAhead = () => this.queue.hasSpareSlot && this.unread.bytes < READ_AHEAD_BYTES;
     const parts = readAhead({ read, mayReadAhead, nowMs: () => this.connection.machine.clock.monotonicMs() }, from, to);
     try {
       for (let offset = from; offset < to; ) {

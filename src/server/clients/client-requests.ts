@@ -451,7 +451,7 @@ export class ClientRequests {
   private onContent(client: AssignedClient, request: ContentRequest): void {
     const payer = payerOf(this.context.chat, client.person || 'links');
     const start = (done: Done) => this.sendContent(client, request, done);
-    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer))
+    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer, { key: String(request.id) }))
       this.sendTooMany(client, request.id);
   }
 

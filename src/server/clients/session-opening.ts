@@ -49,10 +49,10 @@ export class Openings {
   constructor(private readonly context: ServerContext) {}
 
   onGreet(client: AssignedClient, isPrelogin: boolean): void {
-    const wasGreeted = client.isGreeted;
-    client.isGreeted = isPrelogin;
+    const isSkipped = client.skipsNextGreet;
+    client.skipsNextGreet = isPrelogin;
     // Another challenge would make the client sign again, and could put a second `open` into the log.
-    if (wasGreeted || this.isOpening(client)) return;
+    if (isSkipped || this.isOpening(client)) return;
     client.nonce ??= this.context.options.randomBytes(NONCE_BYTES);
     this.context.sendTo(client, { type: isPrelogin ? 'login-challenge' : 'challenge', nonce: client.nonce });
   }

@@ -43,7 +43,7 @@ export interface AssignedClient {
   /** The challenge that the client must sign to open a session; undefined until it requests one. */
   nonce: Uint8Array | undefined;
   /** Whether the client's next `greet` has been answered already, by the answer to its `prelogin`. */
-  isGreeted: boolean;
+  skipsNextGreet: boolean;
   /** Rate limit for the client's attempts to open a session. */
   opens: TokenBucket | undefined;
   /** '' until the client requests a session. */
@@ -93,7 +93,7 @@ export class AssignedClients {
       assignment,
       via,
       nonce: undefined,
-      isGreeted: false,
+      skipsNextGreet: false,
       opens: undefined,
       session: '',
       person: '',

@@ -17,7 +17,7 @@ const FOLDER = new URL('.', location.href).pathname;
 /** The IDs of tabs whose page came from the cache. They get cached scripts and styles too, so that versions are never mixed. */
 const fromCache = new Set<string>();
 /** Whether the next page must come from the network. A tab would otherwise reload for ever if its reload looked like a start. */
-let isOutdated = false;
+let mustUseNetwork = false;
 
 export async function cacheVersion(): Promise<void> {
   await (await caches.open(WEB_APP.version)).addAll(WEB_APP.files.map((name) => name || '.'));
@@ -52,8 +52,8 @@ async function appFile(event: FetchEvent, name: string): Promise<Response> {
   const fetched = fetch(request).catch(() => Response.error());
   if (!cached) return fetched;
   if (name !== '' || request.mode !== 'navigate') return isDown(await fetched) ? cached : fetched;
-  const isReload = request.cache === 'no-cache' || isOutdated;
-  isOutdated = false;
+  const isReload = request.cache === 'no-cache' || mustUseNetwork;
+  mustUseNetwork = false;
   // The secret in a link can be used only once, so its page must not be reloaded.
   if (isReload || request.url.includes('=')) {
     const timeoutMs = isReload ? RELOAD_TIMEOUT_MS : LINK_TIMEOUT_MS;
@@ -77,7 +77,7 @@ async function checkPage(cached: Response, fetched: Promise<Response>, tab: stri
   const versionOf = async (page: Response) => /data-version="([^"]*)/.exec(await page.text())?.[1];
   const version = await versionOf(response);
   if (version === (await versionOf(cached))) return;
-  isOutdated = true;
+  mustUseNetwork = true;
   (await self.clients.get(tab))?.postMessage('outdated');
   // A cache that was filled during a rolling upgrade may have the page of another version, and no new worker would replace it.
   if (version) await cacheVersion().catch(() => {});
