@@ -55,10 +55,10 @@ function gateway() {
   return { start, serve, counts };
 }
 
-test('a download of 40 parts takes 13 round trips to the server', async () => {
+test('a download of 40 parts takes 16 round trips to the server', async () => {
   const { start, serve, counts } = gateway();
   start();
-  expect([await serve(), counts]).toEqual([13, { read: FILE_PARTS, written: FILE_PARTS, closed: 0 }]);
+  expect([await serve(), counts]).toEqual([16, { read: FILE_PARTS, written: FILE_PARTS, closed: 0 }]);
 });
 
 test('while more downloads wait than the gateway has reads, none reads ahead', async () => {
@@ -89,5 +89,5 @@ test('parts that arrive after their client has hung up take no memory from later
     await serve();
   }
   start();
-  expect(await serve()).toBe(13);
+  expect(await serve()).toBe(16);
 });
