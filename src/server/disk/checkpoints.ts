@@ -199,7 +199,7 @@ export class Checkpoints {
   cleanUp(nowMs: number): void {
     const isNew = this.cleanedUp.round !== (this.latest?.lastErasure.round ?? 0);
     const isDue = isNew || (this.hasUnerased && nowMs >= this.cleanupAtMs);
-    if (!isDue || this.writing > 0 || this.isCleaningUp || this.keepsAll) return;
+    if (!isDue || this.writing > 0 || this.isCleaningUp || !this.mayRemove) return;
     this.cleanupAtMs = nowMs + CLEANUP_RETRY_MS;
     this.isCleaningUp = true;
     this.context.files.run(
@@ -209,6 +209,11 @@ export class Checkpoints {
         if (this.due[0]) this.write(this.due[0]);
       },
     );
+  }
+
+  /** A server that has lost its snapshots or rounds may still have the segments after them, and perhaps the only intact copies. */
+  private get mayRemove(): boolean {
+    return !this.keepsAll && !this.context.view().hasGaps;
   }
 
   /**
@@ -310,7 +315,7 @@ export class Checkpoints {
   }
 
   private *removeUnused(): Work<void> {
-    if (this.keepsAll) return;
+    if (!this.mayRemove) return;
     const { latest, writing } = this;
     this.removing = true;
     yield* call('removeOthers', 'snapshots', new Set(this.kept.map((one) => one.file.name)));

@@ -1,0 +1,32 @@
+/** The removal of unused files. checkpoints.long.test.ts has whole servers. */
+
+import { Checkpoints } from '../../../../src/server/disk/checkpoints';
+import type { ServerContext } from '../../../../src/server/state/context';
+import { History } from '../../../../src/store/history/history';
+import { finish, type Work } from '../../../../src/store/journal/file-tasks';
+import { memoryStorage } from '../../../../src/store/journal/server-storage';
+import { LIMITS } from '../harness';
+import { played, roundsOf } from '../rounds';
+
+test.each([
+  ['stays while the server lacks rounds that it had committed, as it may be the last copy', true, 1],
+  ['is removed otherwise', false, 0],
+])('a segment that no snapshot lists %s', async (_, hasGaps, left) => {
+  const storage = memoryStorage();
+  await storage.keep('history', 16, [Buffer.from('later messages')]);
+  let written = Promise.resolve();
+  const run = (work: () => Work<void>) => {
+    written = finish(work(), storage);
+  };
+  const context = {
+    chat: played(roundsOf(3)).chat,
+    history: new History([], 0),
+    options: { limits: LIMITS },
+    files: { run },
+    view: () => ({ hasGaps }),
+  };
+  new Checkpoints(context as unknown as ServerContext, undefined).onApplied(2, 0, 0, undefined, true);
+  await written;
+  expect(await storage.names('snapshots')).toHaveLength(1);
+  expect(await storage.names('history')).toHaveLength(left);
+});
