@@ -199,7 +199,7 @@ export class Transfers {
       if (chunks > stored) {
         open.shift();
         stored += 1;
-        if (upload.isCancelled || this.client.nowMs() < reportAtMs) continue;
+        if (upload.isCancelled || (stored < all && this.client.nowMs() < reportAtMs)) continue;
         reportAtMs = this.client.nowMs() + PROGRESS_MS;
         this.emitProgress(upload, Math.min(file.bytes, stored * chunkBytes));
       }

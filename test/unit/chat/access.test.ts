@@ -894,7 +894,7 @@ describe('for queries,', () => {
     const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
     const requests = ClientRequest.members
       .map(({ type }) => type)
-      .filter((type) => !/^(greet|open|submit|query)$/.test(type));
+      .filter((type) => !/^(greet|prelogin|open|login|submit|query)$/.test(type));
     expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 
