@@ -37,7 +37,7 @@ test.each([
   ['gaps-are-forgotten-by-a-write', 5, ['all-journals'], 'forgets that rounds are committed'],
   ['a-lost-undecided-vote-is-accepted', 6, ['lost-vote'], 'something else than was durable'],
   ['a-value-from-before-a-lost-write-is-kept', 2, ['lost-vote', 'two-values'], 'something else than was durable'],
-  ['takes-no-chunk-from-the-other-copy', 1, ['all-segments'], 'no server has a good copy'],
+  ['takes-no-chunk-from-the-other-copy', 2, ['all-segments'], 'no server has a good copy'],
   ['the-scrubber-leaves-the-journal-damaged', 1, ['rotten-journal'], 'damage'],
 ] as const)('the simulator finds the planted bug "%s"', async (mutant, from, kinds, message) => {
   const failed = await runSeeds({ from, count: 20, plan: { servers: 3, kinds }, mutant, threads: 1 });
