@@ -86,8 +86,7 @@ export class Multiplexer implements SharedConnection {
     this.unassign(channel);
     const reason = refuseHello(frame, cluster, this.byNumber.size, this.limits.clients);
     if (reason) return channel.send({ type: 'refused', reason });
-    this.assign(channel);
-    if (payload.length > 0) this.relay(channel, payload);
+    this.assign(channel, payload);
   }
 
   /** For too large a payload, the balancer would close the connection that all channels share. */
@@ -116,12 +115,14 @@ export class Multiplexer implements SharedConnection {
     channel.deliver(payload);
   }
 
-  private assign(channel: Channel): void {
+  /** @param first the payload of `hello`. It is relayed first, because a client in this process answers `assigned` at once */
+  private assign(channel: Channel, first: Uint8Array): void {
     const [{ cluster }, { server }] = [this.options, this.upstream];
     this.lastNumber += 1;
     channel.number = this.lastNumber;
     channel.sent = 0;
     this.byNumber.set(channel.number, channel);
+    if (first.length > 0) this.relay(channel, first);
     channel.send({ type: 'assigned', assignment: channel.number, server, reason: 'new', unservedMs: 0, cluster });
     if (this.outageNotice) channel.deliver(this.outageNotice);
   }

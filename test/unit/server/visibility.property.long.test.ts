@@ -401,7 +401,9 @@ class Scene {
   /** Every request that a client can send in a session, about every room, and every query about every room and account. */
   private requests(): readonly ClientRequest[] {
     const { rooms } = this.model;
-    const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk|sync)$/.test(type));
+    const described = ClientRequest.members.filter(
+      ({ type }) => !/^(greet|prelogin|open|login|submit|query|chunk|sync)$/.test(type),
+    );
     const { leaver } = this.nicks;
     const given = { text: 'needle', index: 1, limit: 20, length: 100, watch: true, watched: ['neighbour', leaver] };
     const others = [...rooms, { name: '', file: idOfSecret(code('none')) }].flatMap(({ name: room, file }) =>
