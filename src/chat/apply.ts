@@ -1,5 +1,6 @@
 /** Applies the entries of a batch in order, and produces the resulting events and command outcomes. */
 
+import { takeHeartbeat } from './features/alerts/heartbeats';
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS, GUEST_COMMANDS, WEBHOOK_COMMANDS } from './api/access';
@@ -264,6 +265,8 @@ function applyNewCommand(
     if (isGateway && !session.via) forgetOverdue(application);
   } else if (session.person === HOST_ADMIN && command.type !== 'close' && !ACCOUNT_COMMANDS.has(command.type)) {
     refuseAll(refuse('not-for-server-key'));
+  } else if (takeHeartbeat(application, session.person, command.type === 'once' ? command.command : command)) {
+    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, state.position);
   } else if (command.type === 'messages') {
     const { type, room, texts, kind, tags, target, inRoom, recipients } = command;
     // Copying field by field is much faster than spreading.
@@ -318,9 +321,12 @@ function applyCommand(
     const { position } = state;
     const refusal = dispatch(one);
     const resolution = facts.resolved.find(({ part }) => carriedBy(command)[part] === one);
-    if (resolution && state.position > position) notify(application, session, resolution);
-    if ((one.type === 'say' || one.type === 'share') && state.position > position)
-      onPosted(application, session.person, one.type === 'say' && one.kind === 'urgent');
+    // A report of alerts may add several events, and notifies people by itself.
+    if (state.position === position || one.type === 'alert') return refusal;
+    if (resolution) notify(application, session, resolution);
+    if (one.type === 'say') onPosted(application, session.person, one.kind === 'urgent');
+    if (one.type === 'share' || one.type === 'post-cards')
+      onPosted(application, session.person, 'urgent' in one && one.urgent);
     return refusal;
   };
   if (command.type === 'once') return applyOnce(request, command, run);

@@ -3,6 +3,7 @@
  * log order, and gets the same state and the same digest.
  */
 
+import { notify } from './notify';
 import { toRow } from '../lib/schema';
 import type { Batch } from './api/commands';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './api/event-kinds';
@@ -26,7 +27,7 @@ const LEADERS_DIFFER_MS = 1000;
 const EMPTY_CHAIN = new Digest().hex();
 /** How many recently active rooms keep their retention marks as objects, which are quicker to change. */
 export const MAX_UNPACKED_ROOMS = 256;
-const EVENT_RULES = { messageKinds: ALL_MESSAGE_KINDS, encodeDetails };
+const EVENT_RULES = { messageKinds: ALL_MESSAGE_KINDS, encodeDetails, notify };
 const TRIGGERS = [...TABLES.map(cascadeOf), ...FEATURES.map(({ triggers }) => triggers)];
 const hashOfHead = hasherOf(ChatFacts, 'head');
 

@@ -1,5 +1,7 @@
 /** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
 
+import { alerts } from '../features/alerts/alerts';
+import { cards } from '../features/messages/cards';
 import { bots } from '../features/accounts/bots';
 import { confirmations } from '../features/accounts/confirmations';
 import { guests } from '../features/accounts/guests';
@@ -88,4 +90,6 @@ export const FEATURES = [
   unreachable,
   mail,
   channels,
+  cards,
+  alerts,
 ] as const;

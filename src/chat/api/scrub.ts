@@ -57,11 +57,10 @@ type Content = Pick<EventRun, 'texts' | 'details'>;
 
 /** The text and details that a message has after an edit. */
 export function afterEdit(message: Content, edit: Content): Content {
-  const { mentions, groups, everyone, notified } = storedDetails(edit);
-  return {
-    texts: edit.texts,
-    details: JSON.stringify({ ...storedDetails(message), edited: true, mentions, groups, everyone, notified }),
-  };
+  const { mentions, groups, everyone, notified, cards, alert } = storedDetails(edit);
+  const before = storedDetails(message);
+  const changed = alert ? { mentions, groups } : { edited: true, mentions, groups, everyone, notified };
+  return { texts: edit.texts, details: JSON.stringify({ ...before, ...changed, cards, alert }) };
 }
 
 /** @returns undefined if the message already has the edit's content, so that its segment need not be written again */

@@ -50,10 +50,11 @@ export interface Request {
   emit(room: Room, happening: Happening): undefined;
 }
 
-/** What `Application` needs to know about the event kinds of all features (event-kinds.ts). */
+/** What `Application` needs to know about the events of all features (event-kinds.ts and notify.ts). */
 interface EventRules {
   readonly messageKinds: ReadonlySet<EventRun['kind']>;
   encodeDetails(happening: Happening): string | undefined;
+  notify(application: Application, sender: Actor, resolution: Resolution): void;
 }
 
 /** Collects the events and outcomes of a batch while it is applied. */
@@ -129,6 +130,11 @@ export class Application implements Applied {
     this.runs.push(run);
     this.work.addRun(run);
     this.audiences.push(listenersOf(room));
+  }
+
+  /** Notifies people of the message that was just added. For a message that is a command's only one, apply.ts does that. */
+  notify(sender: Actor, resolution: Resolution): void {
+    this.events.notify(this, sender, resolution);
   }
 
   /** Adds a chunk of a file as an event. It gets the next position, but is delivered to no client. */

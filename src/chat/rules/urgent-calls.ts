@@ -6,7 +6,7 @@ import type { ChatState } from '../state/state';
 import { type MessageId, messageKey, table } from '../state/table';
 import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
-import { DAY_MS, MAX_CALLED, MAX_USER_GROUPS, URGENT_PER_HOUR } from '../values/limits';
+import { DAY_MS, MAX_CALLED, MAX_USER_GROUPS, URGENT_PER_HOUR, MAX_MENTIONS } from '../values/limits';
 
 /** People are given by their numbers. Steps follow the log's wall-clock time, because the monotonic one stands still in an outage. */
 const UrgentMessage = record({
@@ -19,11 +19,12 @@ const UrgentMessage = record({
   /** The account whose allowance it has used. */
   payer: PersonKey,
   /** Those whom it mentions by name, or the others in its conversation. */
-  people: listOf(count, MAX_CALLED),
+  people: listOf(count, MAX_MENTIONS),
   /** The groups that it mentions, then the fallbacks that it has reached. Each has been called from `since` on. */
   groups: listOf(record({ group: count, since: count, via: oneOf(['mention', 'fallback']) }), MAX_USER_GROUPS),
   /** Everybody whom a step has called, the latest step first. */
   called: listOf(count, MAX_CALLED),
+  /** Resolving an alert acknowledges its message. */
   state: oneOf(['waiting', 'acknowledged', 'unanswered']),
   postedAt: count,
   /** When the next step is due, while it waits. */

@@ -75,6 +75,9 @@ export const URGENT_REPEAT_MS = 5 * MINUTE_MS;
 export const MAX_CALLED = 64;
 /** How many urgent messages call people in one hour. `trusted`: admins, and bots or webhooks with a budget of their own. */
 export const URGENT_PER_HOUR = { member: 5, trusted: 60 } as const;
+/** The interval within which a webhook can expect a request. */
+export const MIN_HEARTBEAT_SECONDS = 10;
+export const MAX_HEARTBEAT_SECONDS = 35 * 24 * 3600;
 /** How many push subscriptions a person may have, besides a mailbox. A further one evicts another. */
 export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
 /** How often a person may test their notifications. */

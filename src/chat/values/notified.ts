@@ -1,5 +1,6 @@
 /** Whom a message notifies, as the log and the history record it (ADR 51). */
 
+import { type CardDetails } from './alerts';
 import { count, flag, listOf, nested, type Of, oneOf, optional, record, type ValuesOf } from '../../lib/schema';
 import { MAX_MENTIONS } from './limits';
 import { WhichMessage } from './room-address';
@@ -56,7 +57,7 @@ type Notified = { readonly [Why in Reason]?: readonly number[] } & {
 };
 
 /** The details of a stored message or edit. `notified` reveals keywords and followers, so no client may receive it. */
-export interface StoredDetails extends MentionDetails {
+export interface StoredDetails extends MentionDetails, CardDetails {
   readonly root?: number | undefined;
   readonly threadOnly?: boolean;
   readonly notified?: Notified | undefined;

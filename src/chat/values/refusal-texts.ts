@@ -124,6 +124,10 @@ export const REFUSAL_TEXTS = {
     'at-sign-in-name': () => 'a name cannot contain @',
     'name-like-whole-room': () =>
       'a name cannot begin with the word channel, all, everyone, room or here, because mentioning it would notify a whole room',
+    'alert-needs-key': () => 'a report needs at least one alert, and keys that are not empty',
+    'bad-card-link': () => 'the links of a card must begin with http:// or https://, and contain no spaces',
+    'blank-card': () => 'a card, a field or a button of the message is empty; leave it out',
+    'heartbeat-too-short': (seconds: number) => `the interval of a heartbeat must be at least ${seconds} seconds`,
     'bad-email': () => 'that is not an e-mail address; write it like maria@example.org',
     'bad-keyword': (max: number) => `a keyword is one word of at most ${max} characters`,
     'bad-lock-name': (name: string) => `${name} is not a valid name for a lock; use up to 64 of a-z, 0-9 and _.:/-`,
@@ -197,6 +201,8 @@ export const REFUSAL_TEXTS = {
   },
   'list-full': {
     'group-full': (max: number) => `a group can have at most ${max} members; remove some first`,
+    'too-many-alerts': () => 'too many alerts are open to report more in this room; resolve old ones first',
+    'too-many-heartbeats': () => 'too many webhooks expect heartbeats; remove one first',
     'too-many-groups': (max: number) => `the chat has ${max} groups, the most allowed; remove one first`,
     'cluster-full-of-locks': (max: number) =>
       hinted(`there are ${max} locks, the most allowed`, 'an admin can /unlock some'),
@@ -303,6 +309,7 @@ export const REFUSAL_TEXTS = {
   },
   'no-such-group': { 'no-such-group': (name: string) => hinted(`there is no group @${name}`, '/groups lists them') },
   'no-such-message': {
+    'not-an-alert': (index: number) => `message ${index} is no open alert`,
     'not-urgent': (index: number) => `message ${index} is no urgent message that can be acknowledged`,
     'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
     'not-kept-for-later': () => 'you have not saved that message for later',
@@ -356,6 +363,13 @@ export const REFUSAL_TEXTS = {
     'only-members-send-urgent': () =>
       'guests and anonymous users cannot send urgent messages; post it as an ordinary one',
     'only-people-acknowledge': () => 'bots and anonymous users cannot acknowledge the urgent messages of others',
+    'only-people-resolve': () => 'bots and anonymous users cannot resolve the alerts of others',
+    'alerts-need-room': () => 'alerts go to a room, and not to a direct conversation',
+    'anonymous-alert': () => 'anonymous users cannot report alerts',
+    'cards-for-bots': () => 'only bots and webhooks can post cards; post a text',
+    'alert-not-edited': () => 'the message of an alert follows its reports, and cannot be edited',
+    'webhook-has-alerts': (nick: string) =>
+      `${nick} has open alerts, and a heartbeat would hide its further ones; add another webhook for the heartbeat`,
     'own-fallback': () => 'a group cannot be its own fallback; choose another group',
     'allowance-for-members': (nick: string) => `only members are given invitations, and ${nick} has another role`,
     'anonymous-key': () => 'an anonymous user cannot use idempotency keys',

@@ -1,10 +1,18 @@
 /** What everybody in a room sees of an urgent message's state (ADR 81). Each change is an `urgency` event about the message. */
 
-import { count, listOf, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
+import { MAX_MENTIONS } from './limits';
+import { count, listOf, oneOf, optional, text, type ValuesOf, type Of, record } from '../../lib/schema';
+
+/** The numbers of the people and groups whom an urgent message is for. */
+export const Callees = record({ people: listOf(count, MAX_MENTIONS), groups: listOf(count, MAX_MENTIONS + 1) });
+export type Callees = Of<typeof Callees>;
 
 export const URGENCY_DETAILS = {
-  /** The last two are final states of a message that called nobody: it was beyond its sender's allowance, or named nobody. */
-  state: oneOf(['waiting', 'acknowledged', 'unanswered', 'over-allowance', 'no-recipient']),
+  /**
+   * `over-allowance` and `no-recipient`: it called nobody, as it was beyond its sender's allowance, or named nobody. For an alert,
+   * `held`: others of its sender are calling the same people; `resolved`: it ended before anybody acknowledged it.
+   */
+  state: oneOf(['waiting', 'acknowledged', 'unanswered', 'over-allowance', 'no-recipient', 'held', 'resolved']),
   /** While it waits: the numbers of the people whom this step has called. */
   called: optional(listOf(count)),
   /** While it waits: how many more it would have called, but for the limit of one step. */
@@ -32,6 +40,8 @@ export function formatUrgency(
 ): string {
   if (state === 'acknowledged') return `acknowledged by ${nick}`;
   if (state === 'unanswered') return 'unanswered';
+  if (state === 'resolved') return 'resolved before anybody acknowledged it';
+  if (state === 'held') return 'called nobody: other alerts were already calling';
   if (state === 'over-allowance') return 'called nobody: too many urgent messages in this hour';
   if (state === 'no-recipient') return 'called nobody: it mentions no person or group';
   const names = (groups: readonly string[]) => groups.map((name) => `@${name}`).join(', ');

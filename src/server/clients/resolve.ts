@@ -3,6 +3,9 @@
  * that receives the group does it, and logs the result (ADR 51).
  */
 
+import { shorten } from '../../chat/values/text';
+import { textOfReport } from '../../chat/values/alerts';
+import { textOfCards } from '../../chat/values/cards';
 import {
   carriedBy,
   countOf,
@@ -41,7 +44,7 @@ interface Post {
   readonly isEdit?: true;
 }
 
-function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: WhichRoom) => boolean): readonly Post[] {
+function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: WhichRoom) => boolean, maxBytes: number): readonly Post[] {
   switch (command.type) {
     case 'messages': {
       const { room, texts, target: index } = command;
@@ -51,8 +54,14 @@ function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: WhichR
     case 'say':
     case 'share':
       return [{ room: command.room, text: command.text, index: command.target }];
+    case 'post-cards':
+      return [{ room: command.room, text: textOfCards(command.cards), index: command.target }];
+    case 'alert':
+      return [{ room: command.room, text: shorten(textOfReport(command), maxBytes) }];
     case 'edit':
       return [{ ...command, isEdit: true }];
+    case 'edit-cards':
+      return [{ ...command, text: textOfCards(command.cards), isEdit: true }];
     case 'follow':
       return [{ ...command, text: '' }];
     default:
@@ -72,7 +81,7 @@ export function mayNotify(chat: ChatState, { commands }: Group): boolean {
   const hasKeywords = chat.table(Settings).customIndex.owners.size > 0;
   return commands
     .flatMap(carriedBy)
-    .some((one) => (one.type === 'messages' ? hasKeywords || mayMention(one.texts.bytes) : 'text' in one));
+    .some((one) => (one.type === 'messages' ? hasKeywords || mayMention(one.texts.bytes) : 'text' in one || 'cards' in one || 'alerts' in one));
 }
 
 /** Finds the mentions and keywords in a text. @param room a room's key */
@@ -113,7 +122,7 @@ export function resolveTexts(
     const carried = carriedBy(command);
     const max = Math.floor(MAX_RESOLVED / carried.length);
     for (const [part, one] of carried.entries()) {
-      const posts = postsOf(one, hasKeywords);
+      const posts = postsOf(one, hasKeywords, chat.limits.textBytes);
       // A resolution splits the group's batches. The sender can see that, so it must not depend on whether a keyword matches.
       const resolvesAll = hasBatch && posts[0] && hasKeywords(posts[0].room);
       for (const [offset, post] of posts.entries()) {

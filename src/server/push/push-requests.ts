@@ -330,7 +330,7 @@ export class PushRequests {
     const { isReminder, time } = due.notification;
     // The time is part of a notification's ID, and a browser shows each ID only once.
     const isCall = callIn(chat, person, due.notification) !== undefined;
-    const timed = { ...(isCall ? run : asOrdinary(run)), ...((isReminder || isCall) && { time }) };
+    const timed = { ...withUrgency(run, isCall), ...((isReminder || isCall) && { time }) };
     // The gateway reports the position of the message as shown. A notification by an edit has a later one, so it ends with this push.
     return {
       ...push,
@@ -353,8 +353,8 @@ function messageOf(
   return { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
 }
 
-/** An urgent message for somebody whom it has not called, whose device must not ring as for a call. */
-function asOrdinary(run: EventRun): EventRun {
-  const { urgent, ...others } = storedDetails(run);
-  return urgent ? { ...run, details: JSON.stringify(others) } : run;
+/** A device rings only for a message that has called its person. An alert may do that long after it was posted. */
+function withUrgency(run: EventRun, isCall: boolean): EventRun {
+  const { urgent = false, ...others } = storedDetails(run);
+  return urgent === isCall ? run : { ...run, details: JSON.stringify({ ...others, urgent: isCall || undefined }) };
 }

@@ -8,6 +8,8 @@
  * - What the clients say they have seen is ignored, and they are told that the log was rolled back.
  */
 
+import { textOfReport } from '../../chat/values/alerts';
+import { textOfCards } from '../../chat/values/cards';
 import {
   type Batch,
   type Command,
@@ -190,6 +192,8 @@ class Replay {
     return carriedBy(command).flatMap((one) => {
       if (one.type === 'messages') return one.texts.toStrings().map((text) => saved(one.room, text));
       if (one.type === 'share') return saved(one.room, `${one.text} (the file ${one.name} is lost)`);
+      if (one.type === 'post-cards') return saved(one.room, textOfCards(one.cards));
+      if (one.type === 'alert' && one.card) return saved(one.room, textOfReport(one));
       return one.type === 'say' ? saved(one.room, one.text) : [];
     });
   }

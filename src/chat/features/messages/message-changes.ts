@@ -1,5 +1,8 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
+import { AlertCards } from '../../state/alerts';
+import { type Card } from '../../values/cards';
+import { CARD_DETAILS, type CardDetails } from '../../values/alerts';
 import { count, listOf, nameOrId, text } from '../../../lib/schema';
 import type { Request } from '../../rules/application';
 import { accountsOf, usedByBudget } from '../../rules/budgets';
@@ -17,7 +20,7 @@ import {
 import { checkedMessage, notInRoom, refuseResponse, requireModerator } from '../../rules/preconditions';
 import { mayRead } from '../../rules/visibility';
 import { bytesOfEdit, DeletedMessages, ReplacedTexts, stretchOf } from '../../state/erasure';
-import { Rooms } from '../../state/rooms';
+import { Rooms, type Room } from '../../state/rooms';
 import type { CheckedMessage, EventRun } from '../../values/events';
 import type { PersonKey } from '../../values/ids';
 import {
@@ -37,7 +40,12 @@ import { refuseText } from '../../values/text';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-const edit = roomCommand('edit', { index: count, text }, (request, { index, text }, room): Result => {
+const edit = roomCommand('edit', { index: count, text }, (request, { index, text }, room): Result =>
+  applyEdit(request, room, index, text),
+).publish('replace the text of your own message, and erase the earlier text');
+
+/** Replaces the content of one of the sender's messages. @param cards those whose text is `text`; without them the message has none */
+export function applyEdit(request: Request, room: Room, index: number, text: string, cards?: readonly Card[]): Result {
   const { application, state, person, actor } = request;
   const found = checkedMessage(request, room, index);
   if ('code' in found) {
@@ -46,10 +54,12 @@ const edit = roomCommand('edit', { index: count, text }, (request, { index, text
     return found;
   }
   if (found.author !== person.number || !found.isText) return refuse('not-author', 'edit', found.index);
+  if (state.table(AlertCards).ofMessage(found).length > 0) return refuse('alert-not-edited');
+  const content = cards ? text + JSON.stringify(cards) : text;
   const refusal =
-    refuseText(text, state.limits) ?? refuseResponse(state, room, actor) ?? refuseCostlyEdit(request, found, text);
+    refuseText(text, state.limits) ?? refuseResponse(state, room, actor) ?? refuseCostlyEdit(request, found, content);
   if (refusal) return refusal;
-  request.emit(room, { kind: 'edit', target: found.index, text });
+  request.emit(room, { kind: 'edit', target: found.index, text, cards });
   const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
   state.unerased.addReplaced({
     room: room.key,
@@ -60,7 +70,7 @@ const edit = roomCommand('edit', { index: count, text }, (request, { index, text
     text,
     details,
   });
-}).publish('replace the text of your own message, and erase the earlier text');
+}
 
 /** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
 function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {
@@ -120,7 +130,7 @@ const revisions = query('revisions', {
 });
 
 type Deleted = { readonly deleted?: true };
-type Edited = { readonly edited?: boolean };
+type Edited = CardDetails & { readonly edited?: boolean };
 /** The indexes of the replies to a message. */
 type Replied = { readonly replies?: readonly number[] | undefined };
 type Summarized = { readonly thread?: ThreadSummary | undefined };
@@ -135,6 +145,8 @@ export const DELETED = {
   file: undefined,
   mentions: undefined,
   groups: undefined,
+  cards: undefined,
+  alert: undefined,
   urgent: undefined,
   urgency: undefined,
   everyone: undefined,
@@ -146,11 +158,12 @@ export const messageChanges = feature({
   queries: [revisions],
   events: [
     event('edit', {
-      details: MENTION_DETAILS,
+      details: { ...MENTION_DETAILS, ...CARD_DETAILS },
       format: ({ nick, target, text }) => `${nick} edited message ${target}: ${text}`,
-      onTarget: (_: Edited, { text, mentions, groups, everyone, notifies }): Edited => ({
-        edited: true,
-        ...{ text, mentions, groups, everyone, notifies },
+      // An alert's change of state is no correction, and leaves the message in the inboxes.
+      onTarget: (_: Edited, { text, mentions, groups, everyone, notifies, cards, alert }): Edited => ({
+        ...{ text, mentions, groups, cards, alert },
+        ...(!alert && { edited: true, everyone, notifies }),
       }),
     }),
     event('delete', {

@@ -1,5 +1,6 @@
 /** Messages in rooms, and direct messages. */
 
+import { CARD_DETAILS } from '../../values/alerts';
 import {
   checked,
   count,
@@ -98,7 +99,7 @@ export const messages = feature({
   commands: [Messages, sendTags],
   events: [
     // `urgent`: the message has called people. Its `urgency` events say what became of that.
-    messageKind('message', 'posted', { ...DETAILS, file: optional(Attachment), urgent: optional(flag) }),
+    messageKind('message', 'posted', { ...DETAILS, ...CARD_DETAILS, file: optional(Attachment), urgent: optional(flag) }),
     messageKind('action', 'posted', DETAILS),
     // `knownTo`: in a notice about credentials, the keys of the devices that caused it. It is not news on them.
     messageKind('notice', 'posted', { ...DETAILS, knownTo: optional(listOf(PersonKey, 2)) }),

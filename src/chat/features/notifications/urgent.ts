@@ -6,6 +6,7 @@
  *                 └──────────────────────────▶ acknowledged ◀───────────────────────────────────────────┘
  */
 
+import { rootOf } from '../../values/replies';
 import { count, countFrom, flag, listOf, oneOf, record, text, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { isExempt, OwnBudgets, payerOf } from '../../rules/budgets';
@@ -26,7 +27,7 @@ import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/name
 import { type StoredDetails, storedDetails } from '../../values/notified';
 import { refuse } from '../../values/refusals';
 import { Texts } from '../../values/text';
-import { formatUrgency, URGENCY_DETAILS, type Urgency, type UrgencyDetails } from '../../values/urgency';
+import { formatUrgency, URGENCY_DETAILS, type Urgency, type UrgencyDetails, type Callees } from '../../values/urgency';
 import { ignores } from '../settings/settings';
 import { setRecipients, settle } from './inbox';
 import { pushCall } from './push';
@@ -59,28 +60,41 @@ export function onPosted(application: Application, senderKey: PersonKey, isUrgen
   // A notice is an automatic reply.
   if (message.kind !== 'notice') acknowledgeByReply(application, sender, message);
   if (!isUrgent) return;
-  const row = beginCalling(application, sender, message);
-  if (typeof row === 'string') return announce(application, message, { state: row });
-  runs[at] = { ...message, details: JSON.stringify({ ...storedDetails(message), urgent: true }) };
-  call(application, row);
+  const details = storedDetails(message);
+  const people = peopleNamedBy(state, sender, message.room, details);
+  const groups = [...new Set(details.groups?.map(({ group }) => group))];
+  if (beginCalls(application, sender, { ...message, root: threadOf(message) }, { people, groups })) markUrgent(application, at);
 }
 
-function rootOf(message: EventRun): number {
-  return storedDetails(message).root ?? message.target ?? message.index;
+/** Records in a new message that it has called people. @param at its index in `application.runs` */
+export function markUrgent({ runs }: Application, at: number): void {
+  const message = runs[at] as EventRun;
+  runs[at] = { ...message, details: JSON.stringify({ ...storedDetails(message), urgent: true }) };
+}
+
+/** The index of the first message of a message's thread, which may be its own. */
+function threadOf(message: EventRun): number {
+  return rootOf({ ...storedDetails(message), target: message.target }) ?? message.index;
+}
+
+type Message = Pick<UrgentMessage, 'room' | 'index' | 'position' | 'root'>;
+
+/** Takes the first step of an urgent message, or tells the room why it calls nobody. @returns whether it calls */
+export function beginCalls(application: Application, sender: Person, message: Message, callees: Callees): boolean {
+  const row = newRow(application, sender, message, callees);
+  if (typeof row === 'string') announce(application, message, { state: row });
+  else call(application, row);
+  return typeof row !== 'string';
 }
 
 /** Uses the sender's allowance. @returns the message's row, or why it calls nobody */
-function beginCalling(
+function newRow(
   { state, time, monotonicTime: now }: Application,
   sender: Person,
-  message: EventRun,
+  { room, index, position, root }: Message,
+  { people, groups: numbers }: Callees,
 ): UrgentMessage | 'no-recipient' | 'over-allowance' {
-  const { room, index, position, author } = message;
-  const details = storedDetails(message);
-  const people = peopleNamedBy(state, sender, room, details);
-  const numbers = [...new Set(details.groups?.map(({ group }) => group))];
   if (people.length + numbers.length === 0) return 'no-recipient';
-
   const payer = payerOf(state, sender.key);
   const isTrusted = state.isAdmin(payer) || state.table(OwnBudgets).has(payer) || isExempt(state, payer);
   const allowance = URGENT_PER_HOUR[isTrusted ? 'trusted' : 'member'];
@@ -93,9 +107,9 @@ function beginCalling(
   messages.deleteAll(finished.sort((a, b) => rank(a) - rank(b) || b.position - a.position).slice(allowance - 1));
 
   const groups = numbers.map((group) => ({ group, since: time, via: 'mention' }) as const);
-  const whom = { people: people.slice(0, MAX_CALLED), groups, called: [] };
+  const whom = { people, groups, called: [] };
   const when = { postedAt: time, dueAt: time, keptUntil: now + KEPT_MS };
-  return { room, index, position, root: rootOf(message), author, payer, ...whom, state: 'waiting', ...when };
+  return { room, index, position, root, author: sender.number, payer, ...whom, state: 'waiting', ...when };
 }
 
 /** The numbers of those whom a message mentions by name. A direct message that names none of its recipients is for all of them. */
@@ -186,7 +200,7 @@ function save(application: Application, row: UrgentMessage): void {
 }
 
 /** The event has no author, or erasing the person who acknowledged a message would make it look unanswered. */
-function announce(
+export function announce(
   application: Application,
   message: MessageId,
   details: UrgencyDetails,
@@ -231,13 +245,29 @@ function recordAcknowledgement(application: Application, row: UrgentMessage, per
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
 }
 
+/** Acknowledges a message for its author, as a monitor does for its alert. */
+export function acknowledgeFor(application: Application, message: MessageId, author: number): void {
+  const { state } = application;
+  const row = state.table(UrgentMessages).get(messageKey(message));
+  if (row && row.state !== 'acknowledged') recordAcknowledgement(application, row, state.personNumbered(author) as Person);
+}
+
+/** Ends the calls of an alert's message, because the alert is resolved. @returns whether they were still unacknowledged */
+export function endCalls(application: Application, message: MessageId): boolean {
+  const row = application.state.table(UrgentMessages).get(messageKey(message));
+  if (!row || row.state === 'acknowledged') return false;
+  save(application, { ...row, state: 'acknowledged' });
+  announce(application, row, { state: 'resolved' });
+  return true;
+}
+
 /** A message acknowledges what has called its author in the same thread, or anywhere in the same conversation. */
 function acknowledgeByReply(application: Application, sender: Person, reply: EventRun): void {
   const { room, target } = reply;
   if (!target && !isConversation(room)) return;
   const asked = application.state.table(UrgentMessages).find('asked', sender.number);
   application.work.chargeScan(sender.key, asked.length);
-  const answered = asked.filter((row) => row.room === room && (isConversation(room) || row.root === rootOf(reply)));
+  const answered = asked.filter((row) => row.room === room && (isConversation(room) || row.root === threadOf(reply)));
   for (const row of answered.sort((a, b) => a.index - b.index)) recordAcknowledgement(application, row, sender);
 }
 

@@ -1,0 +1,264 @@
+/** The commands and queries of alerts (ADR 84) and heartbeats (ADR 85). */
+
+import { counted, formatDuration } from '../../../lib/format';
+import { count, countFrom, countTo, flag, nameOrId, optional, text, withDefault } from '../../../lib/schema';
+import type { Application, Request } from '../../rules/application';
+import { usedByBudget } from '../../rules/budgets';
+import { command, feature, listed, type Now, query, type Result, roomCommand } from '../../rules/feature';
+import { findPerson } from '../../rules/nicks';
+import { mayManageBot, noSuchRoom, readableRoom, refuseInRoom, refuseResponse } from '../../rules/preconditions';
+import { UrgentMessages } from '../../rules/urgent-calls';
+import { mayRead } from '../../rules/visibility';
+import { type AlertCard, AlertCards, Alerts, alertKey, MAX_ALERT_CARDS, SUMMARY, SUMMARY_FACTOR } from '../../state/alerts';
+import { isBot, type Person } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { messageKey } from '../../state/table';
+import { groupNamed, groupNumbered } from '../../state/user-groups';
+import { ALERT_REPORT, type AlertReport, MAX_ALERT_LABEL_UNITS, SEVERITIES, Severity, STALE_MS } from '../../values/alerts';
+import { refuseCards } from '../../values/cards';
+import { VERSION_0_5 } from '../../values/cluster';
+import { Name, type PersonRef } from '../../values/ids';
+import { MAX_HEARTBEAT_SECONDS, MAX_STRING_BYTES, MIN_HEARTBEAT_SECONDS } from '../../values/limits';
+import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
+import { explain, type Refusal, refuse } from '../../values/refusals';
+import { nameIn } from '../../values/room-address';
+import { clipped, refuseText } from '../../values/text';
+import { destinationOf } from '../messages/messages';
+import { AlertGroups } from './alert-calls';
+import { byImportance, highestSeverity, updateCard } from './card-messages';
+import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
+import { applyReport, resolveByHand, SUMMARY_MS, usedBy } from './reports';
+
+// ---- Reporting and resolving --------------------------------------------------------------------------------------
+
+const report = command('alert', { room: nameOrId, ...ALERT_REPORT }, (request, { room: name, ...sent }): Result => {
+  const { application, state, person, actor, author } = request;
+  if (person.role === 'anonymous') return refuse('anonymous-alert');
+  const key = refuseReport(state, sent) ?? destinationOf(state, actor, name);
+  if (typeof key !== 'string') return key;
+  if (isConversation(key)) return refuse('alerts-need-room');
+  const refusal = refuseInRoom(state, state.editRoom(key), actor) ?? refuseOneMoreRoom(state, person, key);
+  if (refusal) return refusal;
+  application.work.chargeScan(person.key, sent.alerts.length);
+  applyReport(application, author, key, sent, request.resolved[0]);
+}).publish('report that alerts fire or are resolved; each key has one card, and a repetition posts nothing');
+
+function refuseReport({ limits }: ChatState, { alerts, card, cardKey }: AlertReport): Result {
+  if (alerts.length === 0 || cardKey === '' || alerts.some(({ key }) => key === '')) return refuse('alert-needs-key');
+  const names = alerts.map(({ key, label }) => `${key} ${label}.`);
+  const refusal = names.map((one) => refuseText(one, { textBytes: MAX_STRING_BYTES })).find(Boolean);
+  return refusal ?? (card && refuseCards([card], limits));
+}
+
+/** Alerts beyond every share need a summary card in their room. Only alerts in very many rooms can use those up too. */
+function refuseOneMoreRoom(state: ChatState, { number }: Person, room: string): Result {
+  const cards = state.table(AlertCards);
+  if (cards.has(alertKey(number, room, SUMMARY))) return undefined;
+  const { ofOne, ofAll } = MAX_ALERT_CARDS;
+  const isFull = usedBy(state, AlertCards, number) >= SUMMARY_FACTOR * ofOne || cards.size >= SUMMARY_FACTOR * ofAll;
+  return isFull ? refuse('too-many-alerts') : undefined;
+}
+
+const resolve = roomCommand('resolve-alert', { index: countFrom(1) }, (request, { index }, room): Result => {
+  const { application, state, person, actor } = request;
+  const [card] = mayRead(state, actor, room.key) ? state.table(AlertCards).ofMessage({ room: room.key, index }) : [];
+  if (!card) return refuse('not-an-alert', index);
+  const isStranger = (isBot(person) && card.author !== person.number) || person.role === 'anonymous';
+  const refusal = isStranger ? refuse('only-people-resolve') : refuseResponse(state, room, actor);
+  if (!refusal && card.resolvedAt === undefined) resolveByHand(application, card, person);
+  return refusal;
+}).publish('resolve all alerts of a card by hand; one that its monitor reports again fires again');
+
+// ---- Settings of a bot or webhook ---------------------------------------------------------------------------------
+
+function ownBot({ state, actor }: Pick<Request, 'state' | 'actor'>, nick: PersonRef): Person | Refusal {
+  const found = findPerson(state, nick);
+  return found && found.state !== 'removed' && mayManageBot(state, actor, found) ? found : refuse('not-your-bot', nick);
+}
+
+const setGroup = command(
+  'set-alert-group',
+  { nick: nameOrId, group: optional(Name), severity: withDefault(Severity, 'critical') },
+  (request, { nick, group: written, severity }): Result => {
+    const { application, state, author } = request;
+    const bot = ownBot(request, nick);
+    if ('code' in bot) return bot;
+    const name = written?.replace(/^@/, '');
+    const group = name === undefined ? undefined : groupNamed(state, name);
+    if (name !== undefined && !group) return refuse('no-such-group', name);
+    if (group) state.table(AlertGroups).put({ author: bot.number, group: group.number, severity });
+    else state.table(AlertGroups).delete(String(bot.number));
+    application.audit(author, `let the alerts of ${bot.nick} call ${group ? `@${group.name} from ${severity} on` : 'nobody'}`);
+  },
+).publish('let the alerts of a bot or webhook call a group, from this severity on; without a group they call nobody');
+
+const setHeartbeat = command(
+  'set-heartbeat',
+  { nick: nameOrId, seconds: countTo(MAX_HEARTBEAT_SECONDS) },
+  (request, { nick, seconds }): Result => {
+    const { application, state, author } = request;
+    const webhook = ownBot(request, nick);
+    if ('code' in webhook) return webhook;
+    if (webhook.role !== 'webhook') return refuse('not-your-bot', nick, 'webhook');
+    const refusal = seconds > 0 ? refuseHeartbeat(state, webhook, seconds) : undefined;
+    if (refusal) return refusal;
+    expectHeartbeat(application, webhook, seconds);
+    const what = seconds > 0 ? `a request within every ${formatDuration(1000 * seconds)}` : 'no heartbeat';
+    application.audit(author, `let the webhook ${webhook.nick} expect ${what}`);
+  },
+).publish('let a webhook expect a request at least this often, and post none of them; 0 makes it an ordinary webhook again');
+
+function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, seconds: number): Result {
+  if (seconds < MIN_HEARTBEAT_SECONDS) return refuse('heartbeat-too-short', MIN_HEARTBEAT_SECONDS);
+  const heartbeats = state.table(Heartbeats);
+  if (heartbeats.has(key)) return undefined;
+  // A monitor's alerts would be taken for heartbeats from now on, and nobody would see them.
+  const cards = state.table(AlertCards).find('author', number);
+  if (cards.some((one) => one.cardKey !== HEARTBEAT_KEY && one.resolvedAt === undefined))
+    return refuse('webhook-has-alerts', nick);
+  const isFull = usedByBudget(state, Heartbeats, key) >= MAX_HEARTBEATS.ofOne || heartbeats.size >= MAX_HEARTBEATS.ofAll;
+  return isFull ? refuse('too-many-heartbeats') : undefined;
+}
+
+/** A webhook's request without a body. If the webhook expects heartbeats, `takeHeartbeat` has taken it before it gets here. */
+const heartbeat = command('heartbeat', {}, (): Result => refuse('empty-text', 'message'));
+
+// ---- Queries ------------------------------------------------------------------------------------------------------
+
+const titleOf = ({ content }: AlertCard) => clipped(content.title ?? content.text ?? '', MAX_ALERT_LABEL_UNITS);
+
+/** Nobody repeats the alerts of the servers or of a heartbeat, and they end by themselves. */
+function isStale({ author, cardKey }: AlertCard, silentMs: number): boolean {
+  return silentMs > STALE_MS && author > 0 && cardKey !== HEARTBEAT_KEY;
+}
+
+function openCards(state: ChatState, room: string): readonly AlertCard[] {
+  const cards = state.table(AlertCards).ofRoom(room);
+  return cards.filter(({ resolvedAt }) => resolvedAt === undefined).sort((a, b) => b.index - a.index);
+}
+
+/** Times are in milliseconds since the epoch. `index` is that of the card's message, and `reports` counts the repetitions too. */
+const ALERT_ROW = { index: count, title: text, severity: Severity, since: count, lastAt: count, reports: count, stale: flag };
+
+const alertList = query('alerts', {
+  since: VERSION_0_5,
+  summary: 'the open alerts of a room, or of the card with this index; `stale` ones were not reported for a day',
+  args: { room: nameOrId, index: optional(count) },
+  row: { key: text, sender: text, label: text, ...ALERT_ROW },
+  advice: 'ask for those of one card, whose index alert-cards gives',
+  answer: (context, { room: name, index }) => {
+    const { state, time = state.time } = context;
+    const room = readableRoom(context, name);
+    if (!room) return noSuchRoom(name);
+    const cards = openCards(state, room.key).filter((card) => card.index === (index ?? card.index));
+    return cards.flatMap((card) => {
+      const ofCard = { index: card.index, title: titleOf(card), sender: state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK };
+      const alerts = state.table(Alerts).find('firing', messageKey(card)).sort(byImportance);
+      return alerts.map(({ key, label, severity, since, lastAt, reports }) => {
+        return { key, ...ofCard, label, severity, since, lastAt, reports, stale: isStale(card, time - lastAt) };
+      });
+    });
+  },
+  format: (rows, { room }, dateOf) =>
+    listed(`open alerts in ${roomLabel(nameIn(room))}`, rows, (row) => {
+      const name = [row.title, row.label].filter(Boolean).join(': ');
+      return `${row.index}: ${row.severity}${row.stale ? ', stale' : ''}: ${name}, since ${dateOf(row.since, true)}`;
+    }),
+});
+
+const cardList = query('alert-cards', {
+  since: VERSION_0_5,
+  summary: 'the cards of a room that have open alerts, the most severe first',
+  args: { room: nameOrId },
+  row: { ...ALERT_ROW, firing: count, calling: flag },
+  abridged: 'title',
+  answer: (context, { room: name }) => {
+    const { state, time = state.time } = context;
+    const room = readableRoom(context, name);
+    if (!room) return isConversation(nameIn(name)) ? [] : noSuchRoom(name);
+    const rows = openCards(state, room.key).map((card) => {
+      const alerts = state.table(Alerts).find('firing', messageKey(card));
+      const most = (field: 'lastAt' | 'reports') => alerts.reduce((found, one) => Math.max(found, one[field]), 0);
+      const lastAt = most('lastAt') || card.since;
+      return {
+        index: card.index,
+        title: titleOf(card),
+        severity: highestSeverity(alerts),
+        since: card.since,
+        lastAt,
+        reports: most('reports'),
+        stale: isStale(card, time - lastAt),
+        firing: alerts.length,
+        calling: state.table(UrgentMessages).get(messageKey(card))?.state === 'waiting',
+      };
+    });
+    return rows.sort((a, b) => SEVERITIES.indexOf(b.severity) - SEVERITIES.indexOf(a.severity));
+  },
+  scope: (context, { room: name }) => {
+    const room = readableRoom(context, name);
+    return room && !isConversation(room.key) && nameIn(name, room.name) === room.name ? `#${room.key}` : undefined;
+  },
+  format: (rows, { room }, dateOf) =>
+    listed(`open alerts in ${roomLabel(nameIn(room))}`, rows, (row) => {
+      const notes = [row.firing > 1 ? counted(row.firing, 'alert') : [], row.stale ? 'stale' : []].flat();
+      return `${row.index}: ${[row.severity, ...notes].join(', ')}: ${row.title}, since ${dateOf(row.since, true)}`;
+    }),
+});
+
+const settings = query('alert-settings', {
+  since: VERSION_0_5,
+  summary: 'whom the alerts of your bot or webhook call, the interval of its heartbeat or 0, and the time of the last one or 0',
+  args: { nick: nameOrId },
+  row: { group: optional(text), severity: Severity, seconds: count, lastAt: count, overdue: flag },
+  answer: (context, { nick }) => {
+    const { state } = context;
+    const bot = ownBot(context, nick);
+    if ('code' in bot) return explain(bot).message;
+    const { group = 0, severity = 'critical' } = state.table(AlertGroups).get(String(bot.number)) ?? {};
+    const { seconds = 0, lastAt = 0, isOverdue = false } = state.table(Heartbeats).get(bot.key) ?? {};
+    return [{ group: groupNumbered(state, group)?.name, severity, seconds, lastAt, overdue: isOverdue }];
+  },
+  format: (rows, _, dateOf) =>
+    rows.flatMap(({ group, severity, seconds, lastAt, overdue }) => [
+      group ? `its alerts call @${group} from ${severity} on` : 'its alerts call nobody',
+      ...(seconds > 0 ? [`it expects a request within every ${formatDuration(1000 * seconds)}`] : []),
+      ...(seconds > 0 ? [`last request: ${lastAt ? dateOf(lastAt, true) : 'none yet'}${overdue ? '; overdue' : ''}`] : []),
+    ]),
+});
+
+// ---- Timed work ---------------------------------------------------------------------------------------------------
+
+function dueSummaries(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
+  const behind = state.table(AlertCards).find('behind', 1);
+  return behind.filter(({ shownAt }) => shownAt + SUMMARY_MS <= monotonicTime).sort((a, b) => a.position - b.position);
+}
+
+function runTimedWork(application: Application): void {
+  lookAtHeartbeats(application);
+  for (const card of dueSummaries(application.state, application)) {
+    if (application.work.isSpent) application.cleanUp = 'partial';
+    else updateCard(application, card);
+  }
+}
+
+export const alerts = feature({
+  commands: [
+    { ...report, since: VERSION_0_5 },
+    { ...resolve, since: VERSION_0_5 },
+    { ...setGroup, since: VERSION_0_5 },
+    { ...setHeartbeat, since: VERSION_0_5 },
+    { ...heartbeat, since: VERSION_0_5 },
+  ],
+  queries: [alertList, cardList, settings],
+  tables: [Alerts, AlertCards, AlertGroups, Heartbeats],
+  access: {
+    guests: ['resolve-alert', 'alerts', 'alert-cards'],
+    webhooks: ['alert', 'heartbeat'],
+    accounts: ['set-alert-group', 'set-heartbeat'],
+  },
+  timedWork: {
+    order: 6,
+    isDue: (state, now) => isLookDue(state, now) || dueSummaries(state, now).length > 0,
+    run: runTimedWork,
+  },
+});

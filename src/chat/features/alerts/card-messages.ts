@@ -1,0 +1,118 @@
+/**
+ * Writes an alert card to its room: first as a message, and then each change as an edit and a reply (ADR 84). Every client
+ * understands those, and the history never drops a message's latest edit.
+ */
+
+import { type Application, type Author, roomOfKey } from '../../rules/application';
+import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
+import { isBot } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { asPerson } from '../../values/actor';
+import {
+  type AlertStatus,
+  formatAlertStatus,
+  formatListedAlerts,
+  isAtLeast,
+  MAX_LISTED_ALERTS,
+  SEVERITIES,
+  type Severity,
+  textOfAlert,
+} from '../../values/alerts';
+import type { Card } from '../../values/cards';
+import { withoutCommand } from '../../values/ids';
+import { MINUTE_MS } from '../../values/limits';
+import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
+import { isLongerThan, shorten, utf8Length } from '../../values/text';
+
+/** A card that fires again after this long says so in the room too, because people have stopped looking at it. */
+const FORGOTTEN_MS = 5 * MINUTE_MS;
+const FULL_NOTE = 'More alerts came than can be remembered. Look at the monitor, and then resolve this card by hand.';
+
+export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Severity {
+  return SEVERITIES.findLast((one) => alerts.some(({ severity }) => isAtLeast(severity, one))) ?? 'error';
+}
+
+/** Orders alerts in the same way on every server: those that fire first, then by severity, then the latest first. */
+export function byImportance(a: Alert, b: Alert): number {
+  const rank = ({ state, severity }: Alert) => (state === 'firing' ? SEVERITIES.length : 0) + SEVERITIES.indexOf(severity);
+  return rank(b) - rank(a) || b.since - a.since || (a.key < b.key ? -1 : 1);
+}
+
+/** A card's alerts as they are now, and what has changed since it was last shown. */
+interface Picture {
+  readonly card: AlertCard;
+  readonly content: Card;
+  readonly status: AlertStatus;
+  readonly news: readonly Alert[];
+}
+
+/** Reads a card's alerts, and marks their changes as shown. @param by the nick of the person who resolves the card */
+function takePicture({ state, time, monotonicTime, work }: Application, before: AlertCard, by?: string): Picture {
+  const all = state.table(Alerts).ofMessage(before).sort(byImportance);
+  work.chargeScan(state.personNumbered(before.author)?.key ?? '', all.length);
+  const news = all.filter(({ isNews }) => isNews);
+  for (const alert of news) state.table(Alerts).put({ ...alert, isNews: false });
+  const firing = all.filter((one) => one.state === 'firing');
+  const isFiring = firing.length > 0 || before.isFull;
+  const isNewOutage = before.resolvedAt !== undefined;
+  const since = isNewOutage ? news.reduce((first, one) => Math.min(first, one.since), time) : before.since;
+  const status: AlertStatus = {
+    state: isFiring ? 'firing' : 'resolved',
+    severity: highestSeverity(firing.length > 0 ? firing : all),
+    since,
+    until: isFiring ? undefined : news.reduce((last, one) => Math.max(last, one.lastAt), by ? time : since),
+    by,
+    firing: firing.length,
+    total: all.length,
+    reports: all.reduce((most, one) => Math.max(most, one.reports), 0),
+    listed: all.length > 1 || before.cardKey === SUMMARY ? listOf(all) : undefined,
+  };
+  const resolvedAt = isFiring ? undefined : monotonicTime;
+  const card = { ...before, since, shownAt: monotonicTime, resolvedAt, isBehind: false };
+  return { card, content: card.isFull ? { ...card.content, footer: FULL_NOTE } : card.content, status, news };
+}
+
+function listOf(alerts: readonly Alert[]) {
+  return alerts.slice(0, MAX_LISTED_ALERTS).map(({ label, state }) => ({ label, isFiring: state === 'firing' }));
+}
+
+function fitted({ limits }: ChatState, text: string, end = ''): string {
+  const bytes = limits.textBytes - utf8Length(end);
+  return shorten(isLongerThan(text, bytes) ? `${shorten(text, Math.max(0, bytes - utf8Length('…')))}…${end}` : text + end, limits.textBytes);
+}
+
+function botDetail(state: ChatState, author: number): true | undefined {
+  const person = state.personNumbered(author);
+  return !person || isBot(person) || undefined;
+}
+
+/** Posts the message of a new card, which must be the room's next one. @param end a last line for its text @returns the text */
+export function postCard(application: Application, draft: AlertCard, author: Author, end: string): string {
+  const { state } = application;
+  const { card, content, status } = takePicture(application, draft);
+  const text = fitted(state, textOfAlert(status, content), end);
+  const message = { kind: 'message', text, bot: botDetail(state, card.author), cards: [content], alert: status } as const;
+  application.addEvent(roomOfKey(state, card.room, card.room), author, message);
+  state.table(AlertCards).put({ ...card, position: state.position });
+  return text;
+}
+
+/** Shows the changes of a card. Its earlier texts stay in the history until the message is deleted. @param by as in `takePicture` */
+export function updateCard(application: Application, before: AlertCard, by?: string): void {
+  const { state, monotonicTime } = application;
+  const { card, content, status, news } = takePicture(application, before, by);
+  state.table(AlertCards).put(card);
+  const [room, target] = [state.editRoom(card.room), card.index];
+  const sender = state.personNumbered(card.author);
+  const author = withoutCommand(sender?.nick ?? NOTICE_SENDER_NICK, card.author);
+  const text = fitted(state, textOfAlert(status, content));
+  application.addEvent(room, author, { kind: 'edit', target, text, cards: [content], alert: status });
+
+  const head = `[${formatAlertStatus(status)}] ${content.title ?? ''}`.trimEnd();
+  const reply = fitted(state, [head, ...(by ? [] : formatListedAlerts(listOf(news), news.length))].join('\n'));
+  const isBack = status.state === 'firing' && monotonicTime - (before.resolvedAt ?? monotonicTime) >= FORGOTTEN_MS;
+  const threadOnly = !isBack && !isConversation(card.room);
+  application.addEvent(room, author, { kind: 'message', target, text: reply, threadOnly, bot: botDetail(state, card.author) });
+  const thread = { root: target, answered: 0, writers: [] };
+  if (sender) application.notify(asPerson(sender.key), { seq: 0, part: 0, mentions: [], keyword: [], thread });
+}

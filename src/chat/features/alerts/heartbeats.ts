@@ -1,0 +1,125 @@
+/**
+ * Heartbeats: a webhook expects a request at an interval, and an alert fires if none comes (ADR 85).
+ *
+ * A request cannot arrive while the chat is down, and the log does not record outages. So a sweep looks at each waiting heartbeat
+ * about twice a minute, and a longer gap between two looks was an outage.
+ */
+
+import { formatDuration } from '../../../lib/format';
+import { count, countFrom, flag, type Of, record } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
+import type { Now } from '../../rules/feature';
+import { refuseInRoom, roomOf } from '../../rules/preconditions';
+import type { Person } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { asPerson } from '../../values/actor';
+import { VERSION_0_5 } from '../../values/cluster';
+import { PersonKey, withoutCommand } from '../../values/ids';
+import { MAX_HEARTBEAT_SECONDS } from '../../values/limits';
+import { applyReport } from './reports';
+
+export const MAX_HEARTBEATS = { ofOne: 100, ofAll: 2000 } as const;
+/** A leader checks every ten seconds whether a sweep is due, so two looks are at most 35 s apart while it works. */
+const LOOK_MS = 25_000;
+const OUTAGE_MS = 45_000;
+/** The key of the alert that a heartbeat fires. */
+export const HEARTBEAT_KEY = 'synod-heartbeat';
+
+const Heartbeat = record({
+  key: PersonKey,
+  seconds: countFrom(1, MAX_HEARTBEAT_SECONDS),
+  /** When the last request came, in milliseconds since the epoch; 0 if none has. */
+  lastAt: count,
+  /** When the next request is overdue, on the log's monotonic clock. */
+  dueAt: count,
+  /** The log's two clocks at the last look. */
+  lookedAt: record({ time: count, monotonicTime: count }),
+  /** Whether an outage has restarted the interval since the last request. */
+  isRestarted: flag,
+  isOverdue: flag,
+});
+type Heartbeat = Of<typeof Heartbeat>;
+
+export const Heartbeats = table('heartbeats', {
+  row: Heartbeat,
+  key: ({ key }) => key,
+  owner: ({ key }) => key,
+  bounds: () => ({ rows: MAX_HEARTBEATS.ofAll }),
+  deleteOn: { personRemoved: ['key'], personForgotten: ['key'] },
+  since: VERSION_0_5,
+});
+
+/** Starts the interval of a webhook's heartbeat, or with 0 seconds removes it. Either resolves its alert. */
+export function expectHeartbeat(application: Application, webhook: Person, seconds: number, lastAt?: number): void {
+  const { state, time, monotonicTime } = application;
+  const [heartbeats, { key }] = [state.table(Heartbeats), webhook];
+  const before = heartbeats.get(key);
+  if (before?.isOverdue) report(application, before, 'resolved');
+  if (seconds === 0) return heartbeats.delete(key);
+  const times = { lastAt: lastAt ?? before?.lastAt ?? 0, dueAt: monotonicTime + 1000 * seconds };
+  heartbeats.put({ key, seconds, ...times, lookedAt: { time, monotonicTime }, isRestarted: false, isOverdue: false });
+}
+
+/** A command as a heartbeat sees it. */
+type Sent = { readonly type: string; readonly alerts?: readonly { readonly state: string }[] };
+
+/** Takes a webhook's post as its heartbeat, if it has one. @returns whether it has, so that nothing is to be posted */
+export function takeHeartbeat(application: Application, sender: PersonKey, { type, alerts }: Sent): boolean {
+  const { state, time } = application;
+  const heartbeats = state.table(Heartbeats);
+  const row = heartbeats.size > 0 ? heartbeats.get(sender) : undefined;
+  if (!row || !['messages', 'say', 'share', 'post-cards', 'alert', 'heartbeat'].includes(type)) return false;
+  // Alertmanager resolves its watchdog when Prometheus has died, which is the opposite of a sign of life.
+  if (!alerts || alerts.some((one) => one.state === 'firing'))
+    expectHeartbeat(application, state.people.get(sender) as Person, row.seconds, time);
+  return true;
+}
+
+/** @returns false if the webhook cannot post now */
+function report(application: Application, { key, seconds }: Heartbeat, alertState: 'firing' | 'resolved'): boolean {
+  const { state } = application;
+  const webhook = state.people.get(key) as Person;
+  const room = roomOf(state, webhook, '');
+  if (!room || (alertState === 'firing' && refuseInRoom(state, room, asPerson(key)))) return false;
+  const card = {
+    title: `No heartbeat from ${webhook.nick}`,
+    text: `No request has come for ${formatDuration(1000 * seconds)}. If its sender is a monitor, alerts may be missing, and those that it has just resolved may still be firing.`,
+  };
+  const alerts = [{ key: HEARTBEAT_KEY, state: alertState, severity: 'critical', label: '' }] as const;
+  applyReport(application, withoutCommand(webhook.nick, webhook.number), room.key, { alerts, card, urgent: false });
+  return true;
+}
+
+export function isLookDue(state: ChatState, { monotonicTime: now }: Now): boolean {
+  const isDue = ({ dueAt, lookedAt }: Heartbeat) =>
+    (lookedAt.monotonicTime < dueAt && dueAt <= now) || lookedAt.monotonicTime + LOOK_MS <= now;
+  return state
+    .table(Heartbeats)
+    .rows()
+    .some((row) => !row.isOverdue && isDue(row));
+}
+
+/**
+ * The first outage after a request restarts the interval, because it may have swallowed the next one. Further outages only add
+ * their length, or a restless cluster would never raise the alert. The monotonic clock stands still while no server runs.
+ */
+function afterLook(row: Heartbeat, { time, monotonicTime }: Now): Heartbeat {
+  const passedMs = monotonicTime - row.lookedAt.monotonicTime;
+  const looked = { ...row, lookedAt: { time, monotonicTime } };
+  if (Math.max(passedMs, time - row.lookedAt.time) <= OUTAGE_MS) return looked;
+  const dueAt = row.isRestarted ? row.dueAt + passedMs : monotonicTime + 1000 * row.seconds;
+  return { ...looked, dueAt, isRestarted: true };
+}
+
+/** An alert that exceeds the round's budget is left to the next sweep, which follows at once. */
+export function lookAtHeartbeats(application: Application): void {
+  const { state, monotonicTime, work } = application;
+  const heartbeats = state.table(Heartbeats);
+  for (const before of heartbeats.rows().filter(({ isOverdue }) => !isOverdue)) {
+    const row = afterLook(before, application);
+    const isLate = row.dueAt <= monotonicTime;
+    if (isLate && work.isSpent) application.cleanUp = 'partial';
+    heartbeats.put({ ...row, isOverdue: isLate && !work.isSpent && report(application, row, 'firing') });
+  }
+}

@@ -1,0 +1,314 @@
+/**
+ * Applies what a monitor reports to its alerts and their cards (ADR 84). The same event may arrive many times, late, and through
+ * different hosts, so each is first compared with what is known about its key.
+ */
+
+import { type Callees } from '../../values/urgency';
+import type { Application, Author } from '../../rules/application';
+import { usedByBudget } from '../../rules/budgets';
+import {
+  type Alert,
+  type AlertCard,
+  AlertCards,
+  Alerts,
+  alertKey,
+  FLAPPING_MS,
+  MAX_ALERT_CARDS,
+  MAX_ALERTS,
+  REMEMBERED_MS,
+  SUMMARY,
+} from '../../state/alerts';
+import type { Person } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { messageKey, type TableDeclaration } from '../../state/table';
+import { groupNumbered } from '../../state/user-groups';
+import { asPerson } from '../../values/actor';
+import { type AlertEvent, type AlertReport, isAtLeast, MAX_ALERT_LABEL_UNITS, textOfReport } from '../../values/alerts';
+import { movedMentions } from '../../values/cards';
+import { HOUR_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
+import type { Resolution } from '../../values/notified';
+import { clipped } from '../../values/text';
+import { acknowledgeFor, markUrgent } from '../notifications/urgent';
+import { callOrHold, groupToCall, isCalling, mustHold, onCardResolved } from './alert-calls';
+import { highestSeverity, postCard, updateCard } from './card-messages';
+
+/** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
+const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
+/** A summary card shows its changes at most this often. */
+export const SUMMARY_MS = 30_000;
+const SUMMARY_CONTENT = { title: 'Further alerts', text: 'These have no cards of their own, as that would be too many.' };
+
+/** `begin` and `end` change the alert's state, and `worsen` raises its severity. Its card shows these three. */
+type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
+
+/** What an event means for the alert with its key. Without `startsAt` on both sides, the order of arrival decides. */
+function changeBy(event: AlertEvent, known: Alert | undefined): Change {
+  const { state, startsAt, severity } = event;
+  const newer = startsAt === undefined || known?.startsAt === undefined ? undefined : startsAt - known.startsAt;
+  if (newer !== undefined && newer < 0) return 'ignore';
+  const isFiring = known?.state === 'firing';
+  if (state === 'acknowledged') return isFiring ? 'acknowledge' : 'ignore';
+  if (state === 'resolved') {
+    // An outage of which only the end arrives is shown too. Without `startsAt` it is a script that reports each success.
+    if (isFiring || newer || (!known && startsAt !== undefined)) return 'end';
+    return known?.state === 'closed' ? 'confirm-end' : 'ignore';
+  }
+  if (!isFiring) return known?.state === 'resolved' && newer === 0 ? 'ignore' : 'begin';
+  if (newer) return 'begin';
+  return isAtLeast(known.severity, severity) ? 'repeat' : 'worsen';
+}
+
+/** How much of a table an author uses together with those who share their budget. */
+export function usedBy(state: ChatState, declaration: TableDeclaration, author: number): number {
+  const person = state.personNumbered(author);
+  return person ? usedByBudget(state, declaration, person.key) : state.table(declaration).usedBy(author);
+}
+
+/** Whether a card is open, or was resolved so recently that its alerts would only be flapping. */
+function isLive(card: AlertCard | undefined, monotonicTime: number): card is AlertCard {
+  return card !== undefined && monotonicTime < (card.resolvedAt ?? monotonicTime) + FLAPPING_MS;
+}
+
+function hasJustCalled({ calledAt }: AlertCard, monotonicTime: number): boolean {
+  return calledAt !== undefined && monotonicTime < calledAt + HOUR_MS;
+}
+
+/** A card that a report has changed. */
+interface Touched {
+  card: AlertCard;
+  readonly isNew: boolean;
+  /** How many of its alerts fired before, and still belong to the same outage. */
+  continuing: number;
+  /** The alerts that have begun or worsened. */
+  readonly raised: AlertEvent[];
+}
+
+/**
+ * Applies one report.
+ * @param room a room's key. The caller has checked that `author` may post there
+ * @param resolution the mentions and keywords of `textOfReport`
+ */
+export function applyReport(
+  application: Application,
+  author: Author,
+  room: string,
+  report: AlertReport,
+  resolution?: Resolution,
+): void {
+  const reader = new ReportReader(application, author, room, report);
+  for (const event of report.alerts) reader.take(event);
+  // A new card goes first, because its alerts already have its index.
+  const touched = [...reader.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
+  for (const one of touched) publish(application, author, one, report, resolution);
+  for (const index of reader.acknowledged) acknowledgeFor(application, { room, index }, author.number);
+}
+
+/** Writes the alerts of one report to their table, and collects the cards that they change. */
+class ReportReader {
+  /** By the index of the card's message. */
+  readonly touched = new Map<number, Touched>();
+  readonly acknowledged = new Set<number>();
+  private readonly state: ChatState;
+  private freeRows: number;
+  private destination: AlertCard | undefined;
+
+  constructor(
+    private readonly application: Application,
+    private readonly author: Author,
+    private readonly room: string,
+    private readonly report: AlertReport,
+  ) {
+    this.state = application.state;
+    this.freeRows = this.makeRoom();
+  }
+
+  take(sent: AlertEvent): void {
+    const { state, time, monotonicTime } = this.application;
+    // A start that lies far ahead comes from a wrong clock, and would make all later outages look old.
+    const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
+    const [alerts, known] = [state.table(Alerts), this.known(event)];
+    const change = changeBy(event, known);
+    if (change === 'ignore') return;
+    if (known && change === 'acknowledge') return void this.acknowledged.add(known.index);
+    if (known && change === 'confirm-end') return alerts.put({ ...known, state: 'resolved' });
+    if (known && change === 'repeat') return alerts.put({ ...known, reports: known.reports + 1, lastAt: time });
+    if (!known && this.freeRows <= 0) return this.countWithoutRow(event);
+    if (!known) this.freeRows -= 1;
+
+    const touched = this.touch(this.cardOf(known) ?? this.cardForNewAlerts());
+    const { index, cardKey } = touched.card;
+    const { card: content } = this.report;
+    const isSameOutage = known?.state === 'firing' && change !== 'begin';
+    const isSame = change === 'worsen' || (isSameOutage && (event.startsAt ?? known.startsAt) === known.startsAt);
+    const since = known && isSame ? known.since : Math.min(event.startsAt ?? time, time);
+    const named = cardKey === SUMMARY ? [content?.title, event.label].filter(Boolean).join(': ') : event.label;
+    const label = clipped(named || (known?.label ?? ''), MAX_ALERT_LABEL_UNITS).replace(/\s/g, ' ');
+    const startsAt = event.startsAt ?? known?.startsAt;
+    const row = { author: this.author.number, room: this.room, key: event.key, index, label, startsAt, since, isNews: true };
+    const reports = known && isSame ? known.reports : 0;
+    if (change === 'end') {
+      const [severity, lastAt] = [(known ?? event).severity, Math.min(event.endsAt || time, time)];
+      return alerts.put({ ...row, state: 'resolved', severity, reports, lastAt, forgetAt: monotonicTime + REMEMBERED_MS });
+    }
+    alerts.put({ ...row, state: 'firing', severity: event.severity, reports: reports + 1, lastAt: time });
+    touched.raised.push(event);
+    if (known?.state === 'firing') touched.continuing -= 1;
+    if (content && cardKey !== SUMMARY) touched.card = { ...touched.card, content };
+  }
+
+  private known({ key }: AlertEvent): Alert | undefined {
+    return this.state.table(Alerts).get(alertKey(this.author.number, this.room, key));
+  }
+
+  private cardOf(alert: Alert | undefined): AlertCard | undefined {
+    const card = alert && (this.touched.get(alert.index)?.card ?? this.state.table(AlertCards).ofMessage(alert)[0]);
+    return isLive(card, this.application.monotonicTime) ? card : undefined;
+  }
+
+  private touch(card: AlertCard): Touched {
+    const continuing = this.state.table(Alerts).count('firing', messageKey(card));
+    const touched = this.touched.get(card.index) ?? { card, isNew: card.position === 0, continuing, raised: [] };
+    this.touched.set(card.index, touched);
+    return touched;
+  }
+
+  /** Forgets the author's oldest ended alerts if their rows are needed. @returns how many rows the report may add */
+  private makeRoom(): number {
+    const { state, author, report } = this;
+    const alerts = state.table(Alerts);
+    const free = () => Math.min(MAX_ALERTS.ofOne - usedBy(state, Alerts, author.number), MAX_ALERTS.ofAll - alerts.size);
+    const needed = report.alerts.filter((event) => !this.known(event)).length - free();
+    if (needed <= 0) return free();
+    const ended = alerts.find('ended', author.number);
+    this.application.work.chargeScan(state.personNumbered(author.number)?.key ?? '', ended.length);
+    const named = new Set(report.alerts.map(({ key }) => key));
+    const oldestFirst = ended.sort((a, b) => a.lastAt - b.lastAt || (Alerts.key(a) < Alerts.key(b) ? -1 : 1));
+    alerts.deleteAll(oldestFirst.filter(({ key }) => !named.has(key)).slice(0, needed));
+    return free();
+  }
+
+  /** Without a row, a repetition looks like a new alert. So the summary card only says that there are more, and calls once an hour. */
+  private countWithoutRow(event: AlertEvent): void {
+    const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
+    const wouldCall = this.report.urgent || groupToCall(this.state, summary.author, event.severity);
+    const isKnown = summary.isFull && (!wouldCall || hasJustCalled(summary, this.application.monotonicTime));
+    if (event.state !== 'firing' || isKnown) return;
+    const touched = this.touch(summary);
+    touched.card = { ...touched.card, isFull: true };
+    touched.raised.push(event);
+  }
+
+  private cardWithKey(cardKey: string): AlertCard | undefined {
+    const added = [...this.touched.values()].find(({ card }) => card.cardKey === cardKey)?.card;
+    const card = added ?? this.state.table(AlertCards).get(alertKey(this.author.number, this.room, cardKey));
+    return isLive(card, this.application.monotonicTime) ? card : undefined;
+  }
+
+  /** The card of the report's key or of its known alerts, or else a new one, or else the summary card. */
+  private cardForNewAlerts(): AlertCard {
+    const { card: content, alerts, cardKey = alerts[0]?.key ?? SUMMARY } = this.report;
+    const ofKnown = () => alerts.map((one) => this.cardOf(this.known(one))).find((one) => one && one.cardKey !== SUMMARY);
+    if (content) this.destination ??= this.cardWithKey(cardKey) ?? ofKnown();
+    if (content && !this.destination && this.mayAddCard()) this.destination = this.newCard(cardKey);
+    this.destination ??= this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
+    return this.destination;
+  }
+
+  private mayAddCard(): boolean {
+    const { state, author, room, application } = this;
+    const cards = state.table(AlertCards);
+    if (usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne || cards.size >= MAX_ALERT_CARDS.ofAll) return false;
+    const isRecent = (one: AlertCard) => one.room === room && one.postedAt > application.monotonicTime - BURST.ms;
+    return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
+  }
+
+  /** A card without a message yet. It counts as resolved until `postCard` has seen its alerts. */
+  private newCard(cardKey: string): AlertCard {
+    const { state, author, room, report } = this;
+    const now = this.application.monotonicTime;
+    const added = [...this.touched.values()].filter(({ isNew }) => isNew).length;
+    const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1 + added;
+    const content = (cardKey !== SUMMARY && report.card) || SUMMARY_CONTENT;
+    const times = { since: 0, postedAt: now, shownAt: now, resolvedAt: now };
+    return { author: author.number, room, cardKey, index, position: 0, content, ...times, isBehind: false, isFull: false };
+  }
+}
+
+/** Shows what a report has changed on a card, and begins or ends the card's calls. */
+function publish(
+  application: Application,
+  author: Author,
+  touched: Touched,
+  report: AlertReport,
+  resolution: Resolution | undefined,
+): void {
+  const { state, monotonicTime } = application;
+  const { isNew } = touched;
+  const cards = state.table(AlertCards);
+  // Resolving another card may have let this one call since it was read.
+  const { held, calledAt } = (!isNew && cards.get(AlertCards.key(touched.card))) || touched.card;
+  const card = { ...touched.card, held, calledAt };
+  const isFiring = card.isFull || state.table(Alerts).count('firing', messageKey(card)) > 0;
+  const callees = isFiring ? calleesOf(application, { ...touched, card }, report, resolution) : undefined;
+  const firstRun = application.runs.length;
+  const isSameState = isFiring === (card.resolvedAt === undefined);
+  if (isNew) postNewCard(application, author, card, callees, textOfReport(report), resolution);
+  else if (card.cardKey === SUMMARY && isSameState && monotonicTime < card.shownAt + SUMMARY_MS)
+    cards.put({ ...card, isBehind: true });
+  else updateCard(application, card);
+  const shown = cards.get(AlertCards.key(card)) as AlertCard;
+  if (callees && callOrHold(application, shown, callees) && isNew) markUrgent(application, firstRun);
+  if (!isFiring) onCardResolved(application, shown);
+}
+
+/** Whom a card calls now. Alerts that join an outage of which people were told within the hour call nobody. */
+function calleesOf(
+  { state, monotonicTime }: Application,
+  { card, continuing, raised }: Touched,
+  { urgent }: AlertReport,
+  resolution: Resolution | undefined,
+): Callees | undefined {
+  const isKnown = continuing > 0 && hasJustCalled(card, monotonicTime);
+  if (raised.length === 0 || isKnown || isCalling(state, card)) return undefined;
+  const group = groupToCall(state, card.author, highestSeverity(raised));
+  if (!group && !urgent) return undefined;
+  const mentioned = (urgent && resolution?.mentions.flatMap(({ person }) => person || [])) || [];
+  const named = [...new Set([...mentioned, ...(group ? [group.number] : [])])];
+  const isGroup = (number: number) => groupNumbered(state, number) !== undefined;
+  return { people: named.filter((one) => !isGroup(one)), groups: named.filter(isGroup) };
+}
+
+/** A card that calls its author's group also mentions it, so that clients without urgent messages notify its members. */
+function postNewCard(
+  application: Application,
+  author: Author,
+  card: AlertCard,
+  callees: Callees | undefined,
+  reported: string,
+  resolution: Resolution | undefined,
+): void {
+  const { state } = application;
+  const calls = callees !== undefined && !mustHold(state, author.number, callees);
+  const group = calls ? groupNumbered(state, callees.groups.at(-1) ?? 0) : undefined;
+  const isNamed = resolution?.mentions.some(({ person }) => person === group?.number);
+  const mention = group && !isNamed ? `@${group.name}` : '';
+  const text = postCard(application, card, author, mention && `\n${mention}`);
+  const sender: Person | undefined = state.personNumbered(author.number);
+  if (!sender) return;
+  const mentions = [...movedMentions(resolution?.mentions ?? [], reported, text)];
+  if (group && mention && text.endsWith(mention) && mentions.length < MAX_MENTIONS)
+    mentions.push({ person: group.number, from: text.length - mention.length, to: text.length });
+  application.notify(asPerson(sender.key), { seq: 0, part: 0, keyword: [], ...resolution, mentions });
+}
+
+/** Resolves all alerts of a card on a person's word. */
+export function resolveByHand(application: Application, card: AlertCard, { key, nick }: Person): void {
+  const { state, time, monotonicTime, work } = application;
+  const alerts = state.table(Alerts);
+  const firing = alerts.find('firing', messageKey(card));
+  work.chargeScan(key, firing.length);
+  for (const alert of firing)
+    alerts.put({ ...alert, state: 'closed', lastAt: time, isNews: true, forgetAt: monotonicTime + REMEMBERED_MS });
+  updateCard(application, { ...card, isFull: false }, nick);
+  onCardResolved(application, state.table(AlertCards).get(AlertCards.key(card)) as AlertCard);
+}

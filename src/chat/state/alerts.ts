@@ -1,0 +1,110 @@
+/** Alerts, and the cards that show them (ADR 84). An `author` is the number of the account that reports them; 0 for the servers. */
+
+import { Callees } from '../values/urgency';
+import { count, flag, type Of, oneOf, optional, record, text, textTo } from '../../lib/schema';
+import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, Severity } from '../values/alerts';
+import { Card, maxCardBytes } from '../values/cards';
+import { VERSION_0_5 } from '../values/cluster';
+import { DAY_MS, HOUR_MS } from '../values/limits';
+import { maxRoomKeyUnits } from './rooms';
+import { messageKey, table } from './table';
+
+/** How many alerts and cards are remembered, for one person with their bots and for the cluster. */
+export const MAX_ALERTS = { ofOne: 8192, ofAll: 200_000 } as const;
+export const MAX_ALERT_CARDS = { ofOne: 400, ofAll: 10_000 } as const;
+/** Summary cards may exceed those limits by this factor, so that there is always a place to count alerts. */
+export const SUMMARY_FACTOR = 1.25;
+/** For how long a resolved alert is remembered, so that a late event does not reopen it. */
+export const REMEMBERED_MS = DAY_MS;
+/** An alert that fires again within this time keeps its card. */
+export const FLAPPING_MS = HOUR_MS;
+/** The `cardKey` of the card that counts the alerts which get no card of their own. */
+export const SUMMARY = '';
+
+export function alertKey(author: number, room: string, key: string): string {
+  return `${author} ${room} ${key}`;
+}
+
+const Alert = record({
+  author: count,
+  room: text,
+  key: textTo(MAX_ALERT_KEY_UNITS),
+  /** The index of its card's message. */
+  index: count,
+  /** `closed`: a person has resolved it, and its monitor has not. */
+  state: oneOf(['firing', 'resolved', 'closed']),
+  severity: Severity,
+  label: textTo(MAX_ALERT_LABEL_UNITS),
+  /** As the monitor gave it. */
+  startsAt: optional(count),
+  /** When it began, and when it was last reported or ended, in milliseconds since the epoch. */
+  since: count,
+  lastAt: count,
+  /** How often it was reported as firing. */
+  reports: count,
+  /** Whether its card has yet to show its latest change. */
+  isNews: flag,
+  /** On the log's monotonic clock; undefined while it fires. */
+  forgetAt: optional(count),
+});
+export type Alert = Of<typeof Alert>;
+
+export const Alerts = table('monitorAlerts', {
+  row: Alert,
+  key: ({ author, room, key }) => alertKey(author, room, key),
+  indexes: {
+    author: ({ author }) => author,
+    /** The alerts that fire, by `messageKey`. */
+    firing: (row) => (row.state === 'firing' ? messageKey(row) : undefined),
+    /** The alerts that have ended, by author. */
+    ended: ({ state, author }) => (state === 'firing' ? undefined : author),
+  },
+  owner: ({ author }) => author,
+  bounds: (limits) => ({ rows: MAX_ALERTS.ofAll, room: maxRoomKeyUnits(limits) }),
+  expiresAt: ({ forgetAt }) => forgetAt,
+  sweepDelayMs: () => HOUR_MS,
+  message: (row) => row,
+  deleteOn: { personErased: ['author'], personForgotten: ['author'] },
+  since: VERSION_0_5,
+});
+
+/** `since` is in milliseconds since the epoch. The other times are on the log's monotonic clock. */
+const AlertCard = record({
+  author: count,
+  room: text,
+  cardKey: textTo(MAX_ALERT_KEY_UNITS),
+  index: count,
+  position: count,
+  content: Card,
+  /** When the present outage began. */
+  since: count,
+  postedAt: count,
+  /** When its message was posted or last edited. */
+  shownAt: count,
+  resolvedAt: optional(count),
+  calledAt: optional(count),
+  /** Whom it would call, if other cards of its author were not calling them already. */
+  held: optional(Callees),
+  /** Whether it has changes that wait to be shown. Only a summary card does. */
+  isBehind: flag,
+  /** Whether alerts have arrived for which there was no row. Only a person can then resolve the card. */
+  isFull: flag,
+});
+export type AlertCard = Of<typeof AlertCard>;
+
+export const AlertCards = table('alertCards', {
+  row: AlertCard,
+  key: ({ author, room, cardKey }) => alertKey(author, room, cardKey),
+  indexes: { author: ({ author }) => author, behind: ({ isBehind }) => (isBehind ? 1 : undefined) },
+  owner: ({ author }) => author,
+  bounds: (limits) => ({
+    rows: SUMMARY_FACTOR * MAX_ALERT_CARDS.ofAll,
+    room: maxRoomKeyUnits(limits),
+    'content.text': maxCardBytes(limits),
+  }),
+  expiresAt: ({ resolvedAt }) => (resolvedAt === undefined ? undefined : resolvedAt + FLAPPING_MS),
+  sweepDelayMs: () => HOUR_MS,
+  message: (row) => row,
+  deleteOn: { personErased: ['author'], personForgotten: ['author'] },
+  since: VERSION_0_5,
+});
