@@ -96,8 +96,8 @@ export function onCallMessage(before: ChatModel, which: PurposeOf<'call'>, event
   if (!call || !message?.urgency || message.deleted || message.urgency.time === call.rungAt) return noEffects(model);
   const isSilenced = findRoom(model, call.room)?.level === 'muted' || isPaused(model.settings, model.time);
   if (!isCalledBy(message.urgency, model.person) || (isSilenced && !model.allowsUrgent)) return noEffects(model);
-  // With the step's time, the note has the same tag as its push.
-  const note = noteOfCall(model, { ...message, time: message.urgency.time });
+  // With the step's time, the note has the same tag as its push. An alert that calls only later was not posted as urgent.
+  const note = noteOfCall(model, { ...message, urgent: true, time: message.urgency.time });
   // The sender was told that this person can be reached, so a call also rings where other notifications are off.
   const how = model.preferences.notify === 'off' ? 'bell' : model.preferences.notify;
   const ring: Effect = { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note, isCall: true };

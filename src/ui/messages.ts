@@ -58,6 +58,11 @@ export function lastMessageOf({ entries }: Pick<RoomModel, 'entries'>, person: n
   );
 }
 
+/** Like `lastMessageOf`, but skips cards, whose text nobody has typed. A person's scripts may report alerts in their name. */
+export function lastEditableOf({ entries }: RoomModel, person: number): MessageEvent | undefined {
+  return lastMessageOf({ entries: List.of(messagesIn(entries).filter(({ cards }) => !cards)) }, person);
+}
+
 export function messagesIn(entries: List<RoomEntry>): MessageEvent[] {
   return [...entries].filter(isMessage);
 }

@@ -19,6 +19,7 @@ import type { ProfileLookup } from '../client/session/profiles';
 import type { Query } from '../client/session/queries';
 import type { Author } from '../client/text/names';
 import type { PreferenceName, Preferences } from '../config/preferences';
+import type { OpenAlert } from './cards';
 import type { RoomModel, ThreadModel } from './room-model';
 
 export interface ChatModel {
@@ -44,6 +45,8 @@ export interface ChatModel {
   readonly reminders: readonly RowOf<'reminders'>[];
   /** The names of the rooms whose members are subscribed to. */
   readonly watchedRooms?: readonly number[];
+  /** The cards of the current room whose alerts fire, the most severe first. */
+  readonly openAlerts: readonly OpenAlert[];
   /** The chat's name and icon, once a server has sent them. */
   readonly branding?: BrandingRow | undefined;
   /** People's names, photos and guest marks. Undefined until the session is open. */

@@ -196,6 +196,7 @@ function forgetLogs(model: ChatModel): ChatModel {
     search: undefined,
     inbox: undefined,
     calls: [],
+    openAlerts: [],
   };
 }
 

@@ -139,6 +139,8 @@ export type DisplayedMessage = Author &
     | 'notifies'
     | 'urgent'
     | 'urgency'
+    | 'cards'
+    | 'alert'
   >;
 
 /** A post of the user that was refused, or whose outcome is unknown. */

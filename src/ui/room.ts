@@ -168,8 +168,9 @@ export function asPast(entry: RoomEntry): RoomEntry {
   const { time } = entry;
   if (entry.type === 'room-event') return { type: 'notice', text: eventText(entry), time };
   if (entry.type !== 'message') return entry;
-  const { nick, fullName, ambiguous, bot = false } = entry;
-  return { type: 'past', nick, fullName, ambiguous, bot, text: shownText(entry), ...marksOf(kindOf(entry)), time };
+  const { nick, fullName, ambiguous, bot = false, cards, alert } = entry;
+  const content = { text: shownText(entry), ...(cards && { cards, alert }), ...marksOf(kindOf(entry)) };
+  return { type: 'past', nick, fullName, ambiguous, bot, ...content, time };
 }
 
 /** Whether the room may have more members than are loaded. */

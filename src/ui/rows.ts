@@ -21,7 +21,7 @@ import { onSettings } from './settings';
 /** How many rooms have their members loaded. */
 const MAX_WATCHED_ROOMS = 8;
 
-/** Subscribes to the followed threads, the list on screen, and the members of the rooms shown last and of the first, which usually has everybody. */
+/** Subscribes to the followed threads, what is on screen, and the members of the rooms shown last and of the first, which usually has everybody. */
 export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   // These events come in floods, and change no subscription.
   const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.author !== model.person;
@@ -36,8 +36,9 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
       return isConversation(room.name) ? id === current.id && hasUnloadedMembers(first) : isJoined(room);
     })
     .slice(0, MAX_WATCHED_ROOMS);
-  const isSameList = callsOfList(previous).map(keyOfCall).join() === callsOfList(model).map(keyOfCall).join();
-  if (watchedRooms.join() === before?.join() && isSameList) return noEffects(model);
+  const isSameScreen = callsOfScreen(previous).map(keyOfCall).join() === callsOfScreen(model).map(keyOfCall).join();
+  if (watchedRooms.join() === before?.join() && isSameScreen) return noEffects(model);
+  const openAlerts = previous.current.key === current.key && mayShowAlerts(current) ? model.openAlerts : [];
   const next = changeRooms(model, (room) =>
     room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
   );
@@ -49,18 +50,24 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
     ...watchedRooms.map((room) => queryOf('names', { room, capped: true })),
   ];
   return {
-    model: { ...next, watchedRooms },
-    effects: [{ type: 'subscribe', calls: [...calls, ...callsOfList(model)] }],
+    model: { ...next, watchedRooms, openAlerts },
+    effects: [{ type: 'subscribe', calls: [...calls, ...callsOfScreen(model)] }],
   };
 }
 
-/** What keeps the list and the preview on screen current. */
-function callsOfList(model: ChatModel): readonly QueryCall[] {
+/** A joined room's alerts wait for the same facts as its members, so that one request subscribes to both. */
+function mayShowAlerts(room: RoomModel): boolean {
+  return room.id > 0 && !isConversation(room.name) && (isJoined(room) || room.preview !== undefined);
+}
+
+/** What keeps the alerts, the list and the preview on screen current. */
+function callsOfScreen(model: ChatModel): readonly QueryCall[] {
   const { list, current, search, inbox } = model;
   const inInbox = list === 'inbox' && inbox ? inbox.flatMap(({ message }) => message ?? []) : [];
   const found = (list === 'search' && search?.unjoinedRooms) || unjoinedRoomsOf(model, inInbox);
   const ids = current.preview && current.id ? [current.id, ...found].slice(0, MAX_QUERIED_ROOMS) : found;
   return [
+    ...(mayShowAlerts(current) ? [queryOf('alert-cards', { room: idOrName(model, current.name) })] : []),
     ...(list === 'pins' && current.name !== NO_ROOM ? [queryOf('pins', { room: idOrName(model, current.name) })] : []),
     ...(ids.length > 0 ? [queryOf('revisions', { ids })] : []),
   ];
@@ -90,6 +97,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
       return inRoom(event.args.room, { people: event.rows, wasEntered: true });
     case 'pins':
       return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });
+    case 'alert-cards':
+      return requestedRoom(model, event.args.room)?.key === model.current.key ? { ...model, openAlerts: event.rows } : model;
     case 'revisions':
       return onRevisions(model, event);
     case 'branding': {

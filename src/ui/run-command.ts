@@ -14,7 +14,7 @@ import { helpLines, parseInput } from '../client/commands/input';
 import { effectOf, reviewBefore } from '../client/commands/people';
 import { withStatusEnd } from '../client/commands/settings';
 import type { MessageCommand } from '../client/commands/table';
-import { NO_CALL, NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../client/commands/target-message';
+import { NO_ALERT, NO_CALL, NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../client/commands/target-message';
 import type { MessageEvent } from '../client/session/events';
 import { kindOf } from '../client/session/log-events';
 import type { Query } from '../client/session/queries';
@@ -28,6 +28,7 @@ import { formatStatus, whoOf } from '../client/text/names';
 import { isIgnored } from '../client/text/relevance';
 import { counted } from '../lib/format';
 import { acknowledgedText, messageToAcknowledge } from './calls';
+import { isFiring } from './cards';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, withoutFailed } from './echoes';
 import {
@@ -47,6 +48,7 @@ import {
   findMessage,
   isLoggedEntry,
   isThreadOnly,
+  lastEditableOf,
   lastMessageOf,
   messageAt,
   messagesIn,
@@ -173,6 +175,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   const { current, person } = model;
   const action = withTargetMessage(withStatusEnd(requested, model.time), typed, () => ({
     picked: current.highlighted,
+    root: current.root,
     isPosting: current.echoes.length > 0,
     last: () => targetMessageIndex(current),
     lastOwn: () => lastMessageOf(current, person),
@@ -263,19 +266,21 @@ export function beginCommand(model: ChatModel, { name, start, of, action }: Mess
   if (!start && name !== 'edit') return run(model, action('', '', current.name));
   if (start && current.draft !== '') return noEffects(notice(model, 'send or clear the text in the input line first'));
   if (of === 'own' && current.echoes.length > 0 && !current.highlighted) return noEffects(notice(model, UNCONFIRMED));
-  const index =
-    of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
-  const message = messageAt(current, index);
+  const lastOwn = start ? lastMessageOf : lastEditableOf;
+  const index = of === 'own' ? (current.highlighted ?? lastOwn(current, person)?.index) : targetMessageIndex(current);
+  const message = of === 'alert' ? possibleTargets(current, 0).findLast(isFiring) : messageAt(current, index);
+  if (!message && of === 'alert') return noEffects(notice(model, NO_ALERT));
   if (!message)
     return noEffects(
       notice(model, of === 'own' ? 'none of the loaded messages is yours; scroll up and select one' : NO_MESSAGE),
     );
   if (!start && (message.author !== person || message.deleted))
     return noEffects(errorNotice(model, 'cannot edit that message: it is deleted, or not yours'));
+  if (!start && message.cards) return noEffects(errorNotice(model, 'cannot edit that message: it is a card'));
   if (!start) return { model: pick(model, undefined), effects: [{ type: 'edit', message }] };
   const typed = start(message);
   // Select the message, so that the command keeps its target if new messages arrive while the user types.
-  return noEffects(setDraft(pick(model, index), typed, typed.length));
+  return noEffects(setDraft(pick(model, message.index), typed, typed.length));
 }
 
 /** Sends a command to the servers. A message is also shown at once, marked as pending. */
@@ -319,6 +324,8 @@ function confirmationOf(model: ChatModel, command: ByName<Command>): string | Qu
   if (command.type === 'acknowledge-incidents') return 'the incidents are acknowledged';
   if (command.type === 'acknowledge') return acknowledgedText(model, command);
   if (command.type === 'allow-urgent') return queryOf('urgent-setting');
+  if (command.type === 'set-alert-group' || command.type === 'set-heartbeat')
+    return queryOf('alert-settings', { nick: command.nick });
   if (command.type === 'remove-group') return `@${command.group} is deleted`;
   return 'group' in command ? queryOf('groups', { group: command.group }) : undefined;
 }
@@ -506,10 +513,10 @@ function possibleTargets(room: RoomModel, requested: number): readonly MessageEv
   return messagesIn(room.entries).filter((message) => message.index === index);
 }
 
-/** Expands or collapses the given or selected message, or else the last long message in view. */
+/** Expands or collapses the given or selected message, or else the last alert or long message in view. */
 function toggleFold(model: ChatModel, requested: number): ChatModel {
   const { scrolled, unfolded } = model.current;
-  const message = possibleTargets(model.current, requested).findLast(({ text }) => folded(text) !== undefined);
+  const message = possibleTargets(model.current, requested).findLast(({ alert, text }) => alert ?? folded(text));
   if (!message) return errorNotice(model, 'there is no long message to expand');
   const others = unfolded.filter((index) => index !== message.index);
   const next = others.length < unfolded.length ? others : [...others, message.index].slice(-MAX_UNFOLDED);

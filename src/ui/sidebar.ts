@@ -33,6 +33,8 @@ export function recountOnServer(room: RoomModel | undefined, event: MessageEvent
 function outdatesRow({ name, readThrough, unreadSet }: RoomModel, event: MessageEvent | RoomEvent): boolean {
   if (readThrough === undefined && event.index > 1 && isConversation(name)) return true;
   if (!event.target || (event.type === 'room-event' && !changesText(event))) return false;
+  // An alert's change of state leaves every count as it is.
+  if ('alert' in event && event.alert) return false;
   if (unreadSet.mentions.length + unreadSet.replies + unreadSet.replyMentions > 0) return true;
   if ('notifies' in event && event.notifies) return true;
   return event.type === 'room-event' && event.event === 'delete' && event.target > (readThrough ?? 0);

@@ -103,6 +103,7 @@ function emptyModel(options: Opening, time: number): ChatModel {
     maxTextBytes: options.textBytes ?? MAX_STRING_BYTES,
     followed: [],
     reminders: [],
+    openAlerts: [],
     calls: [],
     allowsUrgent: true,
     paused: new Set(),

@@ -1,5 +1,8 @@
 /** Commands for bots, webhooks and locks. */
+import { SEVERITIES } from '../../chat/values/alerts';
+import { MAX_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { flag, text, withDefault } from '../../lib/schema';
+import { UNIT_MS } from '../text/dates';
 import { type Action, bareNick, invite, needs, post, problem, queryRows, roomOnly } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
@@ -25,8 +28,8 @@ export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
     help: 'list who holds which lock, and who waits',
     action: (name) => queryRows('locks', { name }),
   },
-  botCommand('webhook', 'list your webhooks; add gives an address that posts into this room'),
-  botCommand('bot', 'list your bots; add gives the token of a new one, which starts in this room'),
+  botCommand('webhook', 'list your webhooks; add gives an address that posts into this room; also alerts NAME [GROUP|off] [SEVERITY], heartbeat NAME [5m|off]'),
+  botCommand('bot', 'list your bots; add gives the token of a new one, which starts in this room; also alerts NAME [GROUP|off] [SEVERITY]'),
 ];
 
 export const BOTS_JSON: readonly JsonForm[] = (['add-bot', 'add-webhook'] as const).map((type) =>
@@ -35,24 +38,42 @@ export const BOTS_JSON: readonly JsonForm[] = (['add-bot', 'add-webhook'] as con
   ),
 );
 
+function setAlertGroup(name: string, nick: string, group: string, typed: string): Action {
+  const severity = SEVERITIES.find((one) => one === (typed || 'critical'));
+  if (!severity) return needs(`${name} alerts NAME GROUP`, `one of ${SEVERITIES.join(', ')}`);
+  return post({ type: 'set-alert-group', nick, group: group === 'off' ? undefined : group, severity });
+}
+
+function setHeartbeat(nick: string, typed: string): Action {
+  const [isValid, amount = 0, unit = ''] = /^(?:off|([1-9]\d*)([smhd]))$/.exec(typed) ?? [];
+  const seconds = (Number(amount) * (UNIT_MS[unit] ?? 1000)) / 1000;
+  return isValid && seconds <= MAX_HEARTBEAT_SECONDS
+    ? post({ type: 'set-heartbeat', nick, seconds })
+    : needs('webhook heartbeat NAME', `an interval such as 5m or 25h, up to ${MAX_HEARTBEAT_SECONDS / 86_400}d, or off`);
+}
+
 function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
   const action = (typed: string, _: string, room: string): Action => {
-    const [verb = '', who = '', more] = typed.split(/\s+/);
+    const [verb = '', who = '', more, ...rest] = typed.split(/\s+/);
     const [type, nick] = [`add-${name}`, bareNick(who)] as const;
     if (verb === '') return queryRows(`${name}s`);
     if (nick !== '' && !more) {
+      if (verb === 'alerts' || verb === 'heartbeat') return queryRows('alert-settings', { nick });
       if (verb === 'add')
         return roomOnly(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
       if (verb === 'renew') return invite({ type, nick, room: '', renew: true });
       if (verb === 'remove') return post({ type: 'remove-bot', nick });
       if (verb === 'take-over') return post({ type: 'take-over-bot', nick });
     }
+    if (verb === 'alerts' && more) return setAlertGroup(name, nick, bareNick(more), rest.join(' '));
+    if (verb === 'heartbeat' && more && name === 'webhook') return setHeartbeat(nick, more + rest.join(''));
     if (verb === 'budget') {
       return more === 'own' || more === 'owner'
         ? post({ type: 'set-bot-budget', nick, own: more === 'own' })
         : needs(`${name} budget`, 'a NAME, and own or owner');
     }
-    return problem(`/${name} takes add, renew, remove, take-over or budget, and a NAME`);
+    const verbs = `add, renew, remove, alerts, ${name === 'webhook' ? 'heartbeat, ' : ''}take-over or budget`;
+    return problem(`/${name} takes ${verbs}, and a NAME`);
   };
   return { name, usage: '[add|renew|remove NAME]', help, action };
 }

@@ -1,7 +1,7 @@
-/** Slash commands for groups and urgent messages. */
+/** Slash commands for groups, urgent messages and alerts. */
 
 import { DEFAULT_FALLBACK_MINUTES, MAX_FALLBACK_MINUTES } from '../../chat/values/limits';
-import { type Action, bareNick, needs, post, problem, queryRows, say } from './actions';
+import { type Action, bareNick, needs, post, problem, queryRows, roomOnly, say } from './actions';
 import type { CommandEntry } from './entry';
 import { takingIndex } from './messaging';
 
@@ -18,6 +18,17 @@ export const ON_CALL: readonly CommandEntry[] = [
   {
     ...takingIndex('ack', (room, index) => post({ type: 'acknowledge', room, index })),
     help: 'acknowledge an urgent message; by default the selected one, or the one that calls you',
+  },
+  {
+    name: 'alerts',
+    usage: '',
+    help: 'list the alerts that fire in this room',
+    action: (_first, _second, room) => roomOnly('alerts', room, (name) => queryRows('alert-cards', { room: name })),
+  },
+  {
+    ...takingIndex('resolve', (room, index) => post({ type: 'resolve-alert', room, index })),
+    help: 'resolve the selected alert by hand; it fires again if its monitor repeats it',
+    onMessage: { title: 'Resolve alert', key: 'g', of: 'alert', start: ({ index }) => `/resolve #${index}` },
   },
   {
     name: 'allow-urgent',

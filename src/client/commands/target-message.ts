@@ -7,12 +7,15 @@ import { findCommand } from './table';
 
 export const NO_MESSAGE = 'this command needs a message, but this room shows none yet';
 export const NO_CALL = 'no urgent message waits for you';
+export const NO_ALERT = 'select an alert that fires, or give its number, as in /resolve #12; /alerts lists them';
 export const UNCONFIRMED = 'your last message is still being sent; try again in a moment';
 
 /** What a client must provide about a room's displayed messages. */
 export interface DisplayedMessages {
   /** The index of the message that the user has selected. */
   readonly picked: number | undefined;
+  /** In a thread: the index of its first message. */
+  readonly root?: number | undefined;
   /** Whether the user's latest post is still unconfirmed, in which case `lastOwn` would return the wrong message. */
   readonly isPosting: boolean;
   /** The index of the last message in view. */
@@ -40,6 +43,11 @@ export function withTargetMessage(
   }
   if (action.type !== 'command') return action;
   const { command } = action;
+  // Resolving ends an alert's calls, so it never guesses which alert is meant.
+  if (command.type === 'resolve-alert' && command.index === 0) {
+    const { picked, root: index = picked } = messagesIn(command.room);
+    return index ? post({ ...command, index }) : problem(NO_ALERT);
+  }
   if (needsLookup(command) && 'index' in command && command.index === 0) {
     const { picked, isPosting, lastOwn } = messagesIn(command.room);
     if (isPosting && !picked) return problem(UNCONFIRMED);

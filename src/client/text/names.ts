@@ -90,15 +90,17 @@ export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: str
 /** Max called people whom the state of an urgent message names. */
 const MAX_NAMED_CALLED = 3;
 
-/** Says that a message is urgent, and its state; '' for an ordinary message. */
+/** Says that a message is urgent, and its state; '' for an ordinary message, and for an alert whose calls are in the past. */
 export function urgencyText(
   profiles: Profiles,
-  message: Pick<MessageEvent, 'urgent' | 'urgency' | 'deleted'>,
+  message: Pick<MessageEvent, 'urgent' | 'urgency' | 'deleted' | 'alert'>,
   now: number,
 ): string {
-  const { urgent, urgency, deleted } = message;
+  const { urgent, urgency, deleted, alert } = message;
   if (deleted || !urgency) return urgent && !deleted ? 'urgent' : '';
   const { called = [], byPerson, nick, time } = urgency;
+  // An alert that fires again keeps its card, but the last outage's acknowledgement does not hold for it.
+  if (alert?.state === 'firing' && (urgency.state === 'resolved' || (byPerson && time < alert.since))) return '';
   if (byPerson)
     return `urgent · acknowledged by ${nameOf(profiles, { nick, author: byPerson })}, ${clockOrDateOf(time, now)}`;
   const known = called.length <= MAX_NAMED_CALLED ? called.flatMap((person) => profiles?.of(person) ?? []) : [];

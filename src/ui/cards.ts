@@ -1,0 +1,61 @@
+/** What the terminal and the web app show of a message's cards (ADR 83), and of the alerts that are open in a room (ADR 84). Pure. */
+
+import type { RowOf } from '../chat/api/queries';
+import { type AlertStatus, colorOfAlert } from '../chat/values/alerts';
+import type { Card, CardColor } from '../chat/values/cards';
+import { NO_KEYWORDS } from '../chat/values/mentions';
+import { formatDuration } from '../lib/format';
+import type { DisplayedMessage } from './room-model';
+
+/** A card whose alerts fire. Its message is not edited for a repetition, so only this row has their number. */
+export type OpenAlert = RowOf<'alert-cards'>;
+
+export interface AlertView {
+  readonly color: CardColor;
+  readonly word: 'FIRING' | 'RESOLVED';
+  /** What follows the title, the most important first: `critical`, `2 of 3`, `12 min`, `5 times`. They are untrusted. */
+  readonly notes: readonly string[];
+}
+
+/** @param row undefined if the room's open alerts have not arrived, or do not include this one */
+export function alertView(alert: AlertStatus, row: OpenAlert | undefined, now: number): AlertView {
+  const { state, severity, since, until = since, by, firing, total } = alert;
+  const color = colorOfAlert(alert);
+  if (state === 'resolved')
+    return { color, word: 'RESOLVED', notes: [`after ${formatDuration(until - since)}`, ...(by ? [`by ${by}`] : [])] };
+  const { reports } = row ?? alert;
+  const notes = [
+    row?.stale && `stale: no report for ${formatDuration(now - row.lastAt)}`,
+    severity,
+    total > 1 && `${firing} of ${total}`,
+    formatDuration(now - since),
+    reports > 1 && `${reports} times`,
+  ];
+  return { color, word: 'FIRING', notes: notes.filter((note) => typeof note === 'string') };
+}
+
+/** How many alerts of a room fire, as in `3 firing`, in the colour of the most severe; undefined if none does. */
+export function summaryOfAlerts(rows: readonly OpenAlert[]): Readonly<{ color: CardColor; text: string }> | undefined {
+  const [worst] = rows;
+  return worst && { color: colorOfAlert({ ...worst, state: 'firing' }), text: `${rows.length} firing` };
+}
+
+export function isFiring({ alert }: DisplayedMessage): boolean {
+  return alert?.state === 'firing';
+}
+
+/** Whether a card is drawn as an ordinary text, without a frame. */
+export function isTextOnly({ text, ...parts }: Card): boolean {
+  return !Object.values(parts).some((part) => part?.length);
+}
+
+/** A part of a card that is Markdown, as a text with those of the message's mentions that lie in it. */
+export function partOf(message: DisplayedMessage, part: string): Pick<DisplayedMessage, 'text' | 'mentions' | 'groups'> {
+  const text = part.replaceAll(NO_KEYWORDS, '');
+  const start = message.text.indexOf(text);
+  const inPart = <Range extends { readonly from: number; readonly to: number }>(ranges: readonly Range[] = []) =>
+    ranges
+      .filter(({ from, to }) => start >= 0 && from >= start && to <= start + text.length)
+      .map((range) => ({ ...range, from: range.from - start, to: range.to - start }));
+  return { text, mentions: inPart(message.mentions), groups: inPart(message.groups) };
+}
