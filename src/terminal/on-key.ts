@@ -10,7 +10,7 @@ import { keepOrphanedDraft } from '../ui/drafts';
 import { andThen, noEffects, type Updated } from '../ui/effects';
 import { fetchNearestGap } from '../ui/fetch-messages';
 import { goToFirstUnread } from '../ui/goto';
-import { lastMessageOf } from '../ui/messages';
+import { lastEditableOf } from '../ui/messages';
 import type { ChatModel } from '../ui/model';
 import { jumpToLatest } from '../ui/read-markers';
 import type { RoomModel } from '../ui/room-model';
@@ -221,7 +221,7 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   const last = editorOf(state).history.at(-1) ?? '';
   const wasMessage = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
   if (current.draft !== '' || current.failed.length > 0 || !wasMessage) return undefined;
-  if (current.echoes.length === 0 && !lastMessageOf(current, person)) return undefined;
+  if (current.echoes.length === 0 && !lastEditableOf(current, person)) return undefined;
   return withChat(state, beginCommand(pick(chat, undefined), EDIT_COMMAND));
 }
 

@@ -7,6 +7,7 @@ import { guestMark, namedLabel, whoOf } from '../client/text/names';
 import { plainQuotation } from '../client/text/quotation';
 import type { ThemeName } from '../config/preferences';
 import { countsOf } from '../ui/attention';
+import { summaryOfAlerts } from '../ui/cards';
 import { dueItems } from '../ui/inbox';
 import { messageAt } from '../ui/messages';
 import type { ChatModel, Menu } from '../ui/model';
@@ -23,7 +24,7 @@ import { inputView } from './view/input-view';
 import { type Layout, layoutOf, paneOf } from './view/layout';
 import { copyViewLines, fittingName, visibleRows } from './view/room-view';
 import { bannerRow, formatCounts, statusRow } from './view/status';
-import { colourOf, type Glyphs, moreMark, SGR } from './view/style';
+import { CARD_STYLES, colourOf, type Glyphs, moreMark, SGR } from './view/style';
 import { overlayRows } from './widgets/overlay';
 import { menuOf } from './widgets/suggestions';
 
@@ -61,7 +62,7 @@ const MAX_MENU_ROWS = 8;
 const ABSENCES = ['', 'paused', 'offline', 'off, paused'];
 
 export function view(state: WindowState, glyphs: Glyphs): View {
-  const { chat, size, bareRoom } = state;
+  const { chat, bareRoom } = state;
   const { theme, mouse } = chat.preferences;
   const { rows: input, cursor } = inputView(state, glyphs);
   const layout = layoutOf(state, input.length);
@@ -73,7 +74,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     status: statusRow(state, locationText(chat, layout), layout.banner > 0),
     conversation: isSplit ? conversationRows(state, layout, glyphs) : focused,
     thread: isSplit ? focused : [],
-    title: `${SGR.bold}${padTo(titleRow(state, layout, glyphs), size.columns)}${SGR.reset}`,
+    title: titleRow(state, layout, glyphs),
     rooms: roomRows(chat, layout, glyphs),
     people: peopleRows(chat, layout, theme),
     cluster: layout.cluster > 0 ? clusterRows(state, glyphs).slice(0, layout.cluster) : [],
@@ -86,17 +87,26 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   };
 }
 
+/** The title, and at its end how many of the room's alerts fire. */
+function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyphs: Glyphs): string {
+  const alerts = summaryOfAlerts(chat.openAlerts);
+  const count = alerts ? truncate(` ${alerts.text}: /alerts `, columns >> 1) : '';
+  const width = columns - cellsOf(count) - (alerts ? 1 : 0);
+  const title = SGR.bold + padTo(titleText(chat, width, layout, glyphs), width) + SGR.reset;
+  return alerts ? `${title} ${CARD_STYLES[alerts.color].badge}${count}${SGR.reset}` : title;
+}
+
 /** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
-function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): string {
+function titleText(chat: ChatModel, width: number, layout: Layout, glyphs: Glyphs): string {
   const { thread, settings, profiles } = chat;
   if (!thread) {
     const isCounted = layout.people === 0 && chat.current.people.length > 2;
     const members = isCounted ? ` ${formatMemberCount(chat.current)} members` : '';
-    return padTo(titleOf(chat, glyphs), Math.max(0, size.columns - members.length)) + members;
+    return padTo(titleOf(chat, glyphs), Math.max(0, width - members.length)) + members;
   }
   const room =
     layout.thread > 0
-      ? padTo(titleOf(chat, glyphs), size.columns - layout.thread - 1)
+      ? padTo(titleOf(chat, glyphs), layout.conversation + (layout.rooms && layout.rooms + 1))
       : ` ${printableLine(namedLabel(profiles, thread.name))} ·`;
   return `${room} Thread · ${printableLine(plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root)))}`;
 }

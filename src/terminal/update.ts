@@ -111,6 +111,8 @@ export function needsTick(state: WindowState): boolean {
   // The read markers of a thread are rate-limited, so the last one may be waiting.
   if (chat.thread && (chat.thread.readThrough ?? 0) > chat.thread.marked.index) return true;
   if (chat.reach.some(({ changedAt }) => changedAt !== undefined)) return true;
+  // An alert says for how long it has been firing.
+  if (chat.openAlerts.length > 0) return true;
   return hasConnectionProblem(chat) || chat.list === 'inbox' || formatTyping(chat) !== '';
 }
 

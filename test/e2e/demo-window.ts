@@ -7,6 +7,7 @@ export const KEYS = {
   wipe: '\u001b[18~',
   restart: '\u001b[19~',
   select: '\u001b[20~',
+  acknowledge: '\u000f',
   hints: '\u001b[24~',
 };
 
@@ -15,6 +16,7 @@ export const WAITING_MESSAGE = 'is anybody there?';
 /** What the screen shows, and what the user then types. The first pattern waits for the bots too, so that there is a log to lose. */
 export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/const quorum.*▸ server \d leader .*Press\s+F5\s+to\s+kill\s+it/s, KEYS.kill],
+  [/1 firing.*FIRING +server \d is down.*Press Ctrl-O.*URGENT ci/s, KEYS.acknowledge],
   [/▸ server \d killed [^\n]*- \d+ behind.*Press\s+F7/s, KEYS.wipe],
   [/▸ server \d wiped .*Press F8 to bring server \d back with an empty disk/s, KEYS.restart],
   [/all 3 servers are up.*press F5 twice/s, KEYS.kill + KEYS.kill],

@@ -53,6 +53,8 @@ test('a user who follows the hints breaks the cluster in each way, loses nothing
   }
   const sent = Number(await window.until(/Bots: (\d+) sent/));
   await window.until(new RegExp(`Bots: (?!${sent} )(\\d+) sent, \\1 confirmed, 0 lost, 0 doubled`));
+  expect(window.text).toMatch(/RESOLVED server \d is down · after/);
+  expect(window.text).not.toMatch(/firing|URGENT/i);
   expect(window.text.split(WAITING_MESSAGE)).toHaveLength(2);
   expect(await window.quit()).toBe(0);
   await expectNoLeftovers();

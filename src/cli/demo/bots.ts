@@ -13,6 +13,8 @@ const [ADA, LIN, CI] = [0, 1, 2];
 const PAUSE_MS = 2500;
 /** The conversation ends after about two hours, which bounds the tally and the log. */
 const BUILDS = 600;
+/** How often the bot ci looks for a server that is down. */
+const WATCH_MS = 100;
 const CHANGES = ['the faster search', 'the new login page', 'the fix for time zones', 'the smaller images'];
 
 /** One message of a bot. `bot` is an index into `NICKS`. A `reply` is posted in the thread of the bots' last top-level message. */
@@ -52,6 +54,22 @@ export async function connectBots(flags: TargetFlags, room: string, user: string
 /** Lets the bots talk, and counts what they send and receive. @throws SynodError if a bot's session ends */
 export async function talk(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {
   await Promise.all([post(bots, room, lines, tally), ...bots.map((bot) => listen(bot, tally))]);
+}
+
+/**
+ * Lets the bot ci act as a monitor: the first server that goes down fires an alert that calls the user, until that server is back.
+ * Later faults fire none, as the calls would cover the hints.
+ * @param faults a live map of the processes that do not run
+ */
+export async function monitor(bots: readonly Chat[], room: string, user: string, faults: ReadonlyMap<string, unknown>) {
+  const firstDown = () => [...faults.keys()].find((name) => name.startsWith('server'));
+  let key = firstDown();
+  for (; key === undefined; key = firstDown()) await sleep(WATCH_MS);
+  const card = { title: `${key} is down`, text: `@${user} is on call.` };
+  const ci = bots[CI] as Chat;
+  await ci.send({ type: 'alert', room, alerts: [{ key, severity: 'critical' }], card, urgent: true });
+  while (faults.has(key)) await sleep(WATCH_MS);
+  await ci.send({ type: 'alert', room, alerts: [{ key, state: 'resolved' }] });
 }
 
 async function post(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {

@@ -4,6 +4,7 @@ import { deferred } from '../../lib/deferred';
 import type { DemoPanel, WindowState } from '../../terminal/state/state';
 import { unconfirmedIn } from '../../terminal/view/status';
 import type { Demo } from '../../terminal/window';
+import { currentCall } from '../../ui/calls';
 import { nextHint } from './hints';
 import type { DemoProcesses } from './processes';
 import { Tally } from './tally';
@@ -40,7 +41,7 @@ export class DemoControls implements Demo {
   constructor(
     private readonly processes: DemoProcesses,
     private readonly names: readonly string[],
-    setUp: (user: string) => Promise<(tally: Tally) => Promise<void>>,
+    setUp: (user: string) => Promise<(tally: Tally) => Promise<unknown>>,
   ) {
     const onError = ({ message }: Error) => {
       this.problem = message;
@@ -76,7 +77,8 @@ export class DemoControls implements Demo {
     const report = this.state?.cluster?.reports.at(-1);
     if (!this.state || !report || !this.showsHints) return '';
     const isWaiting = unconfirmedIn(this.state.chat) > 0;
-    const { step, hint } = nextHint(this.step, { report, faults: this.processes.faults, isWaiting });
+    const isCalled = currentCall(this.state.chat)?.message?.alert !== undefined;
+    const { step, hint } = nextHint(this.step, { report, faults: this.processes.faults, isWaiting, isCalled });
     const [text, target] = hint;
     if (target && (target !== this.suggested || step !== this.step)) this.selected = this.suggested = target;
     this.step = step;

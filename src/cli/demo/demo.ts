@@ -18,7 +18,7 @@ import { configOf } from '../common/context';
 import { usageError } from '../common/errors';
 import { rescue } from '../common/rescue';
 import { init } from '../install/init';
-import { connectBots, conversation, talk } from './bots';
+import { connectBots, conversation, monitor, talk } from './bots';
 import { DemoControls } from './controls';
 import { DemoProcesses } from './processes';
 
@@ -70,7 +70,8 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
         connectBots({ config, connect }, room, user),
         rescue(configOf({ config }), visitor),
       ]);
-      return (tally) => talk(bots, room, conversation(user, link), tally);
+      return (tally) =>
+        Promise.all([talk(bots, room, conversation(user, link), tally), monitor(bots, room, user, processes.faults)]);
     });
     return await chat({ ...chatFlags, url }, { greeting: [`in a browser: ${link}`], controls });
   } finally {

@@ -8,6 +8,8 @@ export interface Situation {
   readonly faults: DemoPanel['faults'];
   /** Whether a message of the user is not confirmed yet. */
   readonly isWaiting: boolean;
+  /** Whether an alert calls the user. */
+  readonly isCalled: boolean;
 }
 
 /** `target` is the process to select for the key that the text names. */
@@ -87,6 +89,9 @@ export function nextHint(step: number, situation: Situation): { readonly step: n
       hint: [`Without a balancer, nobody reaches a server. Press F8 to restart ${balancers[0]}.`, balancers[0]],
     };
   const down = [...faults.keys()].filter((name) => name.startsWith('server'));
+  // An acknowledgement needs a majority too.
+  if (situation.isCalled && down.length === 1)
+    return { step, hint: [`An alert calls you. Press Ctrl-O to acknowledge it. Its card turns green when ${down[0]} is back.`] };
   const hint = step < STEPS.length ? STEPS[step]?.(situation, down) : LAST;
   return hint ? { step, hint } : nextHint(step + 1, situation);
 }

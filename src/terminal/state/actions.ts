@@ -4,6 +4,7 @@ import { usualLevel } from '../../chat/values/notification-levels';
 import { type Action, post, sendQuery } from '../../client/commands/actions';
 import { MESSAGE_COMMANDS } from '../../client/commands/table';
 import { linkTo } from '../../client/text/history-location';
+import { isFiring } from '../../ui/cards';
 import { noEffects, type Updated } from '../../ui/effects';
 import { goToFirstUnread } from '../../ui/goto';
 import { messageAt } from '../../ui/messages';
@@ -24,8 +25,10 @@ export interface Choice {
 
 /** What can be done with the selected message; nothing if none is selected. */
 export function messageActions({ thread, current }: ChatModel): readonly Choice[] {
-  if ((thread ?? current).highlighted === undefined) return [];
-  const commands = MESSAGE_COMMANDS.map(
+  const room = thread ?? current;
+  if (room.highlighted === undefined) return [];
+  const selected = messageAt(room, room.highlighted);
+  const commands = MESSAGE_COMMANDS.filter(({ of }) => of !== 'alert' || (selected && isFiring(selected))).map(
     (command): Choice => ({
       label: command.title,
       note: `Alt-${command.key.toUpperCase()}`,

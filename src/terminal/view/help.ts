@@ -54,7 +54,7 @@ const COMMON_TASKS: Sections = {
 const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   'Rooms and messages': [...MESSAGING, ...UNSENT_MESSAGES],
   'Search and look up': QUERY_COMMANDS,
-  'Urgent messages and groups': ON_CALL,
+  'Urgent messages, alerts and groups': ON_CALL,
   'Manage a room': ROOM_OPTIONS,
   'Devices, bots and locks': [DEVICES, ...BOTS_AND_LOCKS],
 };

@@ -67,9 +67,10 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
 /** The size and settings of the message pane. To draw it, the caller adds the real glyphs and colours. */
 export function paneOf(state: WindowState, { conversation, thread, height }: Layout = layoutOf(state)): Pane {
   const width = (state.chat.current.root && thread) || conversation;
-  const { preferences, time: now, position, profiles } = state.chat;
+  const { preferences, time: now, position, profiles, openAlerts } = state.chat;
   const [{ timestamps, joins }, { isPrivate }] = [preferences, state.chat.current];
-  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, isPrivate, position, profiles, ...UNSTYLED };
+  const facts = { now, isPrivate, position, profiles, openAlerts };
+  return { ...viewerOf(state.chat), width, height, timestamps, joins, ...facts, ...UNSTYLED };
 }
 
 /** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */

@@ -24,6 +24,7 @@ import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../client/text/sani
 import type { Preferences, ThemeName } from '../../config/preferences';
 import { counted } from '../../lib/format';
 import { formatUnread } from '../../ui/attention';
+import { isTextOnly, type OpenAlert } from '../../ui/cards';
 import { answeredBy } from '../../ui/message-changes';
 import {
   firstLoggedEntry,
@@ -40,6 +41,7 @@ import { NO_ROOM } from '../../ui/rooms';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
 import { cellsOf, printable, printableLine, truncate, wrap } from '../state/cells';
 import type { WindowState } from '../state/state';
+import { alertRows, cardRows, urgencyStyle } from './card-rows';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
 import { ACCENT_STYLES, colourOf, type Glyphs, SGR } from './style';
@@ -52,6 +54,7 @@ export interface Pane extends Viewer {
   readonly nicks: readonly string[];
   readonly profiles?: ProfileLookup | undefined;
   readonly unreadThreads: readonly { readonly root: number; readonly unread: number }[];
+  readonly openAlerts: readonly OpenAlert[];
   /** The ID of the user who views the pane. */
   readonly person: number;
   readonly width: number;
@@ -322,7 +325,8 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
         // In a followed thread every reply notifies, so only mentions stand out there.
         nickStyle: isMention(entry, pane) && !(room.root && entry.notifies === 'reply') ? SGR.reverse : '',
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
-        isUnfolded: room.unfolded.includes(entry.index),
+        // An alert is unfolded at first in its own thread.
+        isUnfolded: room.unfolded.includes(entry.index) !== Boolean(entry.alert && room.root),
       });
       return [
         ...quoteRows(room, entry, pane),
@@ -344,18 +348,21 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
 }
 
 /** Renders the row below the first message of a thread: a summary in the room, and a separator in the thread itself. */
-function threadRows(room: RoomModel, { index, thread }: MessageEvent, pane: Pane): readonly string[] {
+function threadRows(room: RoomModel, { index, thread, alert, author }: MessageEvent, pane: Pane): readonly string[] {
   const row = (text: string, style = SGR.dim) => [style + truncate(printableLine(text), pane.width) + SGR.reset];
   if (!thread) return room.root === index ? row(' -- no replies yet --') : [];
   const count = formatReplyCount(thread.count);
   if (room.root === index) return row(` -- ${count}${room.earlier === 'none' ? '' : ', not all loaded'} --`);
   const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
+  // Each change of an alert is a reply, which says no more than the card does.
+  if (alert && thread.repliers.every((one) => one.author === author)) return [];
   const when = clockOrDateOf(thread.lastTime, pane.now);
   const names = withoutIgnored(pane.ignored, thread.repliers).map((one) => nameOf(pane.profiles, one));
   const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, names.join(', ')]
     .filter(Boolean)
     .join(' · ');
-  return row(marginOf(pane, pane.glyphs.thread) + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
+  const margin = alert ? `${' '.repeat(timestampWidth(pane) || 1)}${pane.glyphs.thread} ` : marginOf(pane, pane.glyphs.thread);
+  return row(margin + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
 }
 
 /** Renders a message's reactions and other badges, with the user's own in brackets. If selected, describes each in full. */
@@ -366,12 +373,10 @@ function badgeRows(message: MessageEvent, pane: Pane, isSelected: boolean): read
   return footerRows(badges.map((badge) => (badge.isOwn ? `[${badge.label}]` : badge.label)).join('  '), pane);
 }
 
-/** Renders the state of an urgent message. It stands out until somebody acknowledges it. */
+/** Renders the state of an urgent message. That of an alert is a part of its card. */
 function urgencyRows(message: DisplayedMessage, pane: Pane): readonly string[] {
   const text = urgencyText(pane.profiles, message, pane.now);
-  if (text === '') return [];
-  const isAcknowledged = message.urgency?.state === 'acknowledged';
-  return footerRows(text, pane, isAcknowledged ? SGR.dim : SGR.bold + SGR.red);
+  return text === '' || message.alert ? [] : footerRows(text, pane, urgencyStyle(message));
 }
 
 /** Renders a line of text below a post, indented like the post's continuation rows. */
@@ -398,6 +403,11 @@ interface PostFormat {
 function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
   const { before, mark, nickStyle = '', rowStyle = '', isUnfolded = false } = format;
   const { width, glyphs, theme, nicks, profiles } = pane;
+  const { alert, cards } = message;
+  if (alert) {
+    const sender = nameOf(profiles, message) + guestMark(profiles, message);
+    return alertRows(message, alert, pane, { lead: before.slice(0, -1) + mark, sender, isMention: nickStyle !== '', isUnfolded });
+  }
   const nick = shownNick(message);
   const [start, end] = aroundNick(message);
   const suffix = botMark(message) + guestMark(profiles, message) + end;
@@ -410,7 +420,8 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
   const head = lead + who;
   const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
-  const [top = '', ...others] = messageRows(message, frame);
+  const [top = '', ...others] =
+    cards && !cards.every(isTextOnly) ? cardRows(message, cards, frame, theme) : messageRows(message, frame);
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
   const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
   // In a very narrow pane the nick may be wrapped across rows. It is then left uncoloured.

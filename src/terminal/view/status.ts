@@ -3,9 +3,10 @@
 import { missingText } from '../../client/text/events';
 import { counted } from '../../lib/format';
 import { countsOf, formatTyping, formatUnread } from '../../ui/attention';
+import { isFiring } from '../../ui/cards';
 import { inboxCount } from '../../ui/inbox';
 import type { List } from '../../ui/list';
-import { isLoggedEntry, messagesBefore } from '../../ui/messages';
+import { isLoggedEntry, messageAt, messagesBefore } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';
 import type { RoomEntry, RoomModel } from '../../ui/room-model';
 import { roomsOf } from '../../ui/rooms';
@@ -98,7 +99,9 @@ export function unconfirmedIn(chat: ChatModel): number {
 function hintsFor(chat: ChatModel): readonly string[] {
   const { highlighted, draft, scrolled } = chat.current;
   if (chat.covered || chat.thread) return [];
+  const selected = draft === '' ? messageAt(chat.current, highlighted) : undefined;
   return [
+    selected?.alert !== undefined && `Alt-M details | ${isFiring(selected) ? 'Alt-G resolves' : 'Enter opens thread'}`,
     highlighted !== undefined && draft === '' && 'Enter opens thread | Ctrl-K more',
     hasUnread(chat.current) &&
       !scrolled &&

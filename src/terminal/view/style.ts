@@ -1,5 +1,6 @@
 /** Colours and glyphs. */
 
+import type { CardColor } from '../../chat/values/cards';
 import { colourNumber } from '../../client/text/events';
 import type { ThemeName } from '../../config/preferences';
 
@@ -44,6 +45,11 @@ export const UNICODE_GLYPHS = {
   quotation: '▎',
   bullet: '•',
   rule: '─',
+  /** The left edge of a card, and the signs of the colours that have a meaning. */
+  bar: '▌',
+  red: '✗',
+  yellow: '⚠',
+  green: '✓',
   /** The suffix of a private room's name. */
   private: '◆',
   favourite: '★',
@@ -79,6 +85,10 @@ export const ASCII_GLYPHS: Glyphs = {
   quotation: '>',
   bullet: '-',
   rule: '-',
+  bar: '|',
+  red: 'x',
+  yellow: '!',
+  green: '+',
   private: '(p)',
   favourite: '+',
   highlighted: '>',
@@ -109,6 +119,15 @@ export const ACCENT_STYLES: Readonly<Record<ThemeName, string>> = {
   light: `${SGR.bold}\u001b[38;5;26m`,
   '16': `${SGR.bold}\u001b[33m`,
   none: SGR.reverse,
+};
+
+/** The styles of a card's colours. They are among the 16 that the terminal's own theme fits to its background. */
+export const CARD_STYLES: Readonly<Record<CardColor, { readonly text: string; readonly badge: string }>> = {
+  red: { text: SGR.red, badge: SGR.loud },
+  yellow: { text: '\u001b[33m', badge: '\u001b[30;43m' },
+  green: { text: '\u001b[32m', badge: '\u001b[30;42m' },
+  blue: { text: '\u001b[36m', badge: '\u001b[30;46m' },
+  gray: { text: '', badge: SGR.reverse },
 };
 
 /** The escape sequences for these colours of the terminal's 256-colour palette. */

@@ -10,14 +10,16 @@ import type { AnswerEvent, ClientEvent } from '../../client/session/events';
 import { answerLines, botMark } from '../../client/text/events';
 import { fuzzyFilter } from '../../client/text/fuzzy';
 import { searchNames } from '../../client/text/names';
-import { counted } from '../../lib/format';
+import { counted, formatDuration } from '../../lib/format';
 import { countsOf } from '../../ui/attention';
 import { joinableNames } from '../../ui/completion';
 import { noEffects, sendQuery } from '../../ui/effects';
+import { goToPlace } from '../../ui/goto';
 import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';
-import { findRoom, NO_ROOM, notice, roomsOf } from '../../ui/rooms';
+import { findRoom, NO_ROOM, notice, requestedRoom, roomsOf } from '../../ui/rooms';
 import { startSearch } from '../../ui/search';
+import { closeThread } from '../../ui/thread';
 import { type Choice, choiceToRun, generalActions, messageActions, switchTo } from '../state/actions';
 import { graphemes } from '../state/cells';
 import { paste } from '../state/editor';
@@ -143,7 +145,7 @@ function placeChoice(chat: ChatModel, name: string, displayName: string): Choice
 
 const noteOf = (...parts: readonly unknown[]) => parts.filter(Boolean).join(' · ');
 
-/** Turns the answers to `/rooms`, `/names` and `/devices` into choices. @returns no choices for any other answer */
+/** Turns the answers to `/rooms`, `/names`, `/alerts` and `/devices` into choices. @returns no choices for any other answer */
 function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Profile[] = []): readonly Choice[] {
   if (answer.what === 'archived' || (answer.what === 'rooms' && !answer.args.room))
     return answer.rows.map(({ name, members, topic, private: isPrivate }) => ({
@@ -167,6 +169,12 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
       return { label: (row.moderator ? '@' : '') + row.name + botMark(row), note, act: switchTo(`@${row.name}`) };
     });
   }
+  if (answer.what === 'alert-cards' && requestedRoom(chat, answer.args.room) === chat.current)
+    return answer.rows.map(({ index, title, severity, since, firing, stale, calling }) => ({
+      label: `${severity.padEnd('critical'.length)} ${formatDuration(chat.time - since).padStart('119 min'.length)}`,
+      note: noteOf(title, firing > 1 && counted(firing, 'alert'), calling && 'not acknowledged', stale && 'stale'),
+      act: (now) => goToPlace(closeThread(now), `#${index}`),
+    }));
   if (answer.what !== 'devices') return [];
   const [, ...lines] = answerLines(answer).map((line) => line.trim());
   const devices = answer.rows.map(({ id, suspended }, at) => {

@@ -1,0 +1,205 @@
+/** Renders cards (ADR 83) and alerts (ADR 84). A sign or a word says all that a colour says. Pure. */
+
+import type { AlertStatus } from '../../chat/values/alerts';
+import type { Card, CardColor } from '../../chat/values/cards';
+import { folded } from '../../client/text/folding';
+import { hostOf, isLinkTarget } from '../../client/text/links';
+import { mentionText, urgencyText } from '../../client/text/names';
+import { counted } from '../../lib/format';
+import { getOrInsert } from '../../lib/multimap';
+import { alertView, isTextOnly, partOf } from '../../ui/cards';
+import type { DisplayedMessage } from '../../ui/room-model';
+import { cellsOf, printableLine, truncate, wrap } from '../state/cells';
+import { CODES, hyperlink } from './links';
+import { type Frame, messageRows, withStyles } from './message-rows';
+import type { Pane } from './room-view';
+import { CARD_STYLES, type Glyphs, SGR } from './style';
+
+/** How many rows a folded message of cards has, and a folded alert without the state of its calls. */
+const FOLDED_ROWS = { cards: 10, alert: 3 };
+const GAP = '   ';
+const NOTE_GAP = ` ${SGR.dim}·${SGR.reset} `;
+/** Ends the last row of a folded alert that has more. */
+const MORE = ' …';
+
+/** A part of a card, as styled rows. Parts of one row may share it with their neighbours. */
+type Part = readonly string[];
+
+/** What the parts of a message's cards are laid out with. `width` is that of the space beside the bar. */
+interface Sheet extends Pick<Pane, 'width' | 'glyphs' | 'theme' | 'profiles'> {
+  readonly message: DisplayedMessage;
+}
+
+/** Each part is parsed by itself, which is too slow to repeat for each frame. */
+const cache = new WeakMap<Card, Map<string, Part>>();
+/** Max cached renderings of one card. It is laid out differently for measuring and drawing, and in a thread. */
+const MAX_SHEETS = 4;
+
+/** Renders a message of cards as `messageRows` does a text. A bar in each card's colour takes the place of the continuation mark. */
+export function cardRows(message: DisplayedMessage, cards: readonly Card[], frame: Frame, theme: Pane['theme']): Part {
+  const { head, glyphs, isHeadAlone, isUnfolded } = frame;
+  const margin = cellsOf(frame.margin) < frame.width / 2 ? frame.margin : frame.margin.trimStart();
+  const sheet = { ...frame, theme, message, width: frame.width - cellsOf(margin) };
+  const rows = cards.flatMap((card) => {
+    const bar = isTextOnly(card) ? margin : `${margin.slice(0, -2)}${barOf(card.color, glyphs)} `;
+    return [...titleRows(card, sheet), ...detailRows(card, sheet)].map((text) => ({ bar, text }));
+  });
+  const shown = isUnfolded || !folded(message.text) ? rows : rows.slice(0, FOLDED_ROWS.cards);
+  const rest = shown.length < rows.length && `${counted(rows.length - shown.length, 'more line')}: Alt-M shows all`;
+  const remark = [message.edited && '(edited)', rest].filter(Boolean).join(' ');
+  const all = [...shown, ...plain(remark, sheet, SGR.dim).map((text) => ({ bar: margin, text }))];
+  const isBeside = !isHeadAlone && cellsOf(head) < cellsOf(margin);
+  const top = isBeside ? [`${head} ${all[0]?.text ?? ''}`] : wrap(head, frame.width, margin);
+  return [...top, ...all.slice(isBeside ? 1 : 0).map(({ bar, text }) => bar + text)];
+}
+
+/** The title after the card's sign. The sign of a card without a title is on a row of its own. */
+function titleRows({ color, title = '', url }: Card, sheet: Sheet): Part {
+  const sign = color && signOf(color, sheet.glyphs);
+  const heading = plain([sign, title].filter(Boolean).join(' '), sheet, SGR.bold + (color ? CARD_STYLES[color].text : ''));
+  return packed([heading, linkPart(url, sheet)], sheet.width, ' ');
+}
+
+/** How to begin an alert's first row. `lead`: its timestamp and selection mark. `sender`: its author's name. */
+interface AlertFormat {
+  readonly lead: string;
+  readonly sender: string;
+  readonly isMention: boolean;
+  readonly isUnfolded: boolean;
+}
+
+/** Renders an alert. It has no nick column, so that the states of all alerts are at the left edge and the titles have room. */
+export function alertRows(
+  message: DisplayedMessage & { readonly index?: number },
+  alert: AlertStatus,
+  pane: Pane,
+  { lead, sender, isMention, isUnfolded }: AlertFormat,
+): Part {
+  const { glyphs, now, profiles } = pane;
+  const [card = {}] = message.cards ?? [];
+  const row = pane.openAlerts.find(({ index }) => index === message.index);
+  const { color, word, notes } = alertView(alert, row, now);
+  const sheet = { ...pane, message, width: Math.max(1, pane.width - cellsOf(lead) - 2) };
+  const width = sheet.width + 2;
+  const isFiring = alert.state === 'firing';
+  const state = truncate(`${signOf(color, glyphs) ?? glyphs.bullet} ${word}`, width - 1);
+  const badge = isFiring ? styled(`${state} `, CARD_STYLES[color].badge) : styled(state, CARD_STYLES[color].text);
+  const title = printableLine(card.title ?? (isFiring || isUnfolded ? '' : (card.text ?? '')));
+  // The one row of a resolved alert keeps room for how long it took.
+  const reserved = isFiring || isUnfolded ? 0 : widthOf(NOTE_GAP + notes[0]);
+  const shortTitle = truncate(title, width - widthOf(badge) - 1 - reserved);
+  const head = shortTitle === '' ? badge : `${badge} ${styled(shortTitle, isFiring ? SGR.bold : '')}`;
+  const noteParts = [
+    ...notes.map((note) => plain(note, sheet, isFiring ? '' : SGR.dim)),
+    plain(sender, sheet, isMention ? SGR.reverse : SGR.dim),
+  ];
+  const link = linkPart(card.url, sheet);
+  const [oneRow = '', ...overflow] = packed([[head], ...noteParts], width, NOTE_GAP);
+  if (!isFiring && !isUnfolded) return [lead + oneRow];
+
+  const [top = '', ...rest] = overflow.length === 0 ? [oneRow] : [head, ...packed(noteParts, sheet.width, NOTE_GAP)];
+  const isLinkBeside = link.length === 1 && widthOf(`${top} ${link}`) <= width;
+  const details = [
+    ...(isUnfolded && shortTitle !== title ? plain(title, sheet, SGR.bold) : []),
+    ...(isUnfolded && !isLinkBeside ? link : []),
+    ...packed(listedParts(alert, sheet), sheet.width - MORE.length),
+    ...detailRows(card, { ...sheet, width: Math.max(1, sheet.width - MORE.length) }),
+  ];
+  const shown = isUnfolded ? details : details.slice(0, Math.max(1, FOLDED_ROWS.alert - 1 - rest.length));
+  const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');
+  const calls = plain(urgencyText(profiles, message, now), sheet, urgencyStyle(message));
+  const bar = `${' '.repeat(cellsOf(lead))}${barOf(color, glyphs)} `;
+  const body = [...rest, ...shown.map((text, at) => text + end(at)), ...calls];
+  return [lead + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
+}
+
+/** The state of an urgent message stands out until somebody acknowledges it, or its alert is resolved. */
+export function urgencyStyle({ urgency }: DisplayedMessage): string {
+  return urgency?.state === 'acknowledged' || urgency?.state === 'resolved' ? SGR.dim : SGR.bold + SGR.red;
+}
+
+function listedParts({ listed = [], total }: AlertStatus, sheet: Sheet): readonly Part[] {
+  const { red, green } = sheet.glyphs;
+  const named = listed.filter(({ label }) => label !== '');
+  return [
+    ...named.map(({ label, isFiring }) => plain(`${isFiring ? red : green} ${label}`, sheet, isFiring ? '' : SGR.dim)),
+    plain(named.length > 0 && total > named.length ? `and ${total - named.length} more` : '', sheet, SGR.dim),
+  ];
+}
+
+/** Renders all of a card but its title. */
+function detailRows(card: Card, sheet: Sheet): Part {
+  const { message, width, glyphs, theme, profiles } = sheet;
+  const { text = '', fields = [], buttons = [], footer = '' } = card;
+  const known = getOrInsert(cache, card, () => new Map());
+  const names = message.mentions?.map(({ person }) => mentionText(profiles, { text: '@', mention: person }));
+  const key = [width, glyphs.continued, theme, names].join();
+  if (known.size >= MAX_SHEETS && !known.has(key)) known.clear();
+  const labelled = (label: Part, value: Part) => packed([label, value], width, ' ');
+  return getOrInsert(known, key, () => [
+    ...markdown(text, sheet),
+    ...packed(
+      fields.map(({ name, value }) => labelled(plain(name && `${name}:`, sheet, SGR.dim), markdown(value, sheet))),
+      width,
+    ),
+    ...packed(
+      buttons.map(({ label, url }) => labelled(plain(`[${label}]`, sheet, SGR.bold), linkPart(url, sheet))),
+      width,
+    ),
+    ...markdown(footer, sheet, SGR.dim),
+  ]);
+}
+
+function markdown(text: string, { message, width, glyphs, theme, profiles }: Sheet, style = ''): Part {
+  if (text === '') return [];
+  const frame = { head: '', isHeadAlone: true, margin: '', width, glyphs, profiles, isUnfolded: true };
+  const [, ...rows] = messageRows({ nick: message.nick, bot: true, ...partOf(message, text) }, frame);
+  return rows.map((row) => styled(withStyles(row, theme, style), style));
+}
+
+/** Renders an untrusted text that is no Markdown. */
+function plain(text: string, { width }: Sheet, style: string): Part {
+  return text === '' ? [] : wrap(printableLine(text), width, '').map((row) => styled(row, style));
+}
+
+/** As in a message's text, a link shows its host, and only that is clickable, because a label can say anything. */
+function linkPart(url: string | undefined, sheet: Sheet): Part {
+  const host = url && isLinkTarget(url) && hostOf(url);
+  if (!host || host.length + 2 > sheet.width) return markdown(url ?? '', sheet);
+  return [styled(`(${hyperlink(host, url)})`, SGR.dim)];
+}
+
+/** Puts parts side by side where they fit. A part of several rows keeps them to itself. */
+function packed(parts: readonly Part[], width: number, gap = GAP): Part {
+  const rows: string[] = [];
+  let isOpen = false;
+  for (const part of parts.filter(({ length }) => length > 0)) {
+    const joined = `${rows.at(-1)}${gap}${part[0]}`;
+    if (isOpen && part.length === 1 && widthOf(joined) <= width) rows[rows.length - 1] = joined;
+    else rows.push(...part);
+    isOpen = part.length === 1;
+  }
+  return rows;
+}
+
+/** How many cells a styled row takes. */
+function widthOf(row: string): number {
+  return cellsOf(
+    row
+      .split(CODES)
+      .filter((_, at) => at % 2 === 0)
+      .join(''),
+  );
+}
+
+function styled(text: string, style: string): string {
+  return style === '' ? text : style + text + SGR.reset;
+}
+
+function barOf(color: CardColor | undefined, glyphs: Glyphs): string {
+  return styled(glyphs.bar, CARD_STYLES[color ?? 'gray'].text);
+}
+
+function signOf(color: CardColor, glyphs: Glyphs): string | undefined {
+  return color === 'blue' || color === 'gray' ? undefined : glyphs[color];
+}

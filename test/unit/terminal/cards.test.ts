@@ -1,0 +1,137 @@
+/** How the window draws cards and alerts, and the keys for them. */
+
+import { type Card, textOfCards } from '../../../src/chat/values/cards';
+import { view } from '../../../src/terminal/screen';
+import { cellsOf } from '../../../src/terminal/state/cells';
+import { needsTick } from '../../../src/terminal/update';
+import { CODES } from '../../../src/terminal/view/links';
+import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
+import { alertMessage, FIRING, openAlert, openAlerts, RESOLVED } from '../client/alerts';
+import { message, OWN, roomEvent } from '../client/events';
+import { HOSTILE } from './hostile-text';
+import { Story } from './window-model';
+
+const bare = (row: string) => row.replace(new RegExp(CODES, 'g'), '').trimEnd();
+/** The rows below the user's own join. */
+const rowsOf = ({ state }: Story, glyphs = UNICODE_GLYPHS) => view(state, glyphs).conversation.slice(2).map(bare);
+const cardMessage = (...cards: Card[]) => message({ index: 2, nick: 'ci', bot: true, text: textOfCards(cards), cards });
+const reply = (index: number, nick: string) => message({ index, nick, target: 2, threadOnly: true });
+
+const DISK: Card = {
+  title: 'DiskFull on db-2',
+  url: 'https://prom.example/graph',
+  text: 'Only **3 %** is left.',
+  fields: [
+    { name: 'env', value: 'prod' },
+    { name: 'mount', value: '/var/lib/postgresql' },
+    { name: 'team', value: 'the databases of Europe' },
+  ],
+  buttons: [{ label: 'Runbook', url: 'https://wiki.example/disk' }],
+  footer: 'Alertmanager',
+};
+
+describe('an alert', () => {
+  test('has three rows while it fires, with the count of its subscription, and Alt-M shows the rest', () => {
+    const story = Story.online().hear(alertMessage(2, FIRING, DISK), openAlerts([openAlert({ reports: 7 })]));
+    expect(rowsOf(story)).toEqual([
+      '09:10 ✗ FIRING  DiskFull on db-2 (prom.example)',
+      '      ▌ critical · 12 min · 7 times · prom',
+      '      ▌ Only 3 % is left. …',
+    ]);
+    expect(rowsOf(story.press('M-m')).slice(2)).toEqual([
+      '      ▌ Only 3 % is left.',
+      '      ▌ env: prod   mount: /var/lib/postgresql',
+      '      ▌ team: the databases of Europe',
+      '      ▌ [Runbook] (wiki.example)',
+      '      ▌ Alertmanager',
+    ]);
+  });
+
+  test('has one row once it is resolved, and the summary of its thread only if somebody else has replied', () => {
+    const card = { ...DISK, title: 'KubePersistentVolumeFillingUp in the namespace billing' };
+    const story = Story.online().hear(alertMessage(2, RESOLVED, card), reply(3, 'prom'));
+    expect(rowsOf(story)).toEqual(['09:10 ✓ RESOLVED KubePersistentVolumeFillingUp … · after 10 min']);
+    expect(rowsOf(story.hear(reply(4, 'bob'))).at(-1)).toBe('      └ 2 replies · 09:10 · bob, prom');
+  });
+
+  test('lists its alerts and the state of its calls, also without Unicode', () => {
+    const listed = [
+      { label: 'web-1', isFiring: true },
+      { label: 'web-2', isFiring: false },
+    ];
+    const story = Story.online().hear(alertMessage(2, { ...FIRING, severity: 'warning', total: 9, listed }));
+    story.hear(roomEvent({ event: 'urgency', state: 'held', target: 2, index: 2, position: 3 }));
+    expect(rowsOf(story, ASCII_GLYPHS)).toEqual([
+      '09:10 ! FIRING  DiskFull · warning · 1 of 9 · 12 min · prom',
+      '      | x web-1   + web-2   and 7 more',
+      expect.stringContaining('| urgent · called nobody'),
+      expect.stringContaining('calling'),
+    ]);
+  });
+
+  test('is counted in the title, and /alerts jumps to it', () => {
+    const rows = [openAlert(), openAlert({ index: 3, title: 'Slow', severity: 'info', stale: true })];
+    const story = Story.online().hear(alertMessage(2), alertMessage(3), openAlerts(rows));
+    expect(bare(view(story.state, UNICODE_GLYPHS).title)).toMatch(/^ #lobby + 2 firing: \/alerts$/);
+    expect(needsTick(story.state)).toBe(true);
+    story.enter('/alerts').hear({ type: 'answer', what: 'alert-cards', args: { room: 'lobby' }, rows });
+    expect(rowsOf(story)).toEqual([expect.stringMatching(/info +12 min +Slow · stale$/)]);
+    expect(story.press('down', 'return').room.highlighted).toBe(3);
+  });
+
+  test('is resolved by Alt-G and Enter, which pass over later messages, and by /resolve in its thread', () => {
+    const story = Story.online().hear(alertMessage(2), alertMessage(3, RESOLVED), message({ index: 4 }));
+    const resolved = () => story.effects().flatMap((one) => (one.type === 'post' ? one.command : []));
+    expect(story.press('M-g').room.draft).toBe('/resolve #2');
+    story.press('return');
+    expect(resolved()).toMatchObject([{ type: 'resolve-alert', index: 2 }]);
+    story.enter('/thread #2').enter('/resolve');
+    expect(resolved()).toMatchObject([{ type: 'resolve-alert', index: 2 }]);
+  });
+
+  test("that the user's script has reported is skipped by Up", () => {
+    const own = { nick: 'alice', author: 1, session: OWN };
+    const story = Story.online().hear(message({ ...own, index: 2, text: 'typed' }), { ...alertMessage(3), ...own });
+    expect(story.press('up').state.edits).toMatchObject([{ message: { index: 2 } }]);
+  });
+});
+
+describe('a message of cards', () => {
+  test('has a bar beside each card, a sign for its colour, and its links', () => {
+    const story = Story.online().hear(cardMessage({ text: 'Build 7' }, { ...DISK, color: 'green', fields: [] }));
+    expect(rowsOf(story)).toEqual([
+      '09:10       ci (bot): Build 7',
+      '                      ▌ ✓ DiskFull on db-2 (prom.example)',
+      '                      ▌ Only 3 % is left.',
+      '                      ▌ [Runbook] (wiki.example)',
+      '                      ▌ Alertmanager',
+    ].map((row, at) => (at === 0 ? expect.stringContaining('ci (bot): Build 7') : row)));
+    const drawn = view(story.state, UNICODE_GLYPHS).conversation.join();
+    for (const url of [DISK.url, 'https://wiki.example/disk']) expect(drawn).toContain(`;${url}\u001b`);
+  });
+
+  test('with only texts looks like an ordinary message', () => {
+    const posted = cardMessage({ text: '**one**\n- two' }, { text: 'three', fields: [] });
+    expect(rowsOf(Story.online().hear(posted))).toEqual(rowsOf(Story.online().hear({ ...posted, cards: undefined })));
+  });
+
+  test('is folded if it is long', () => {
+    const story = Story.online().hear(cardMessage({ title: 'Log', text: Array(17).fill('line').join('\n') }));
+    expect(rowsOf(story).at(-1)).toContain('8 more lines: Alt-M shows all');
+    expect(rowsOf(story.press('M-m'))).toHaveLength(18);
+  });
+});
+
+test.each([20, 80])('hostile text in any part of a card stays inside a pane of %i columns, without control characters', (columns) => {
+  for (const text of Object.values(HOSTILE)) {
+    const url = `https://a.example/${text.slice(0, 50)}`;
+    const card = { title: text, url, text, fields: [{ name: text, value: text }], buttons: [{ label: text, url }], footer: text };
+    const alert = { ...RESOLVED, by: text, listed: [{ label: text, isFiring: true }] };
+    for (const posted of [cardMessage(card), alertMessage(2, alert, card), alertMessage(2, { ...alert, ...FIRING }, card)]) {
+      const story = Story.online({ columns, rows: 500 }).hear(posted);
+      const rows = [...rowsOf(story), ...rowsOf(story.press('M-m'))];
+      const { conversation: width } = view(story.state, UNICODE_GLYPHS).layout;
+      expect(rows.filter((row) => /[\p{Cc}\p{Cf}]/u.test(row) || cellsOf(row) > width)).toEqual([]);
+    }
+  }
+});

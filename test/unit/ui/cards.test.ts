@@ -1,0 +1,113 @@
+/** Alerts and cards in the model that the terminal and the web app share. */
+
+import { queryOf } from '../../../src/chat/api/queries';
+import { NO_KEYWORDS } from '../../../src/chat/values/mentions';
+import { parseInput } from '../../../src/client/commands/input';
+import { NO_ALERT } from '../../../src/client/commands/target-message';
+import type { ClientEvent } from '../../../src/client/session/events';
+import { urgencyText } from '../../../src/client/text/names';
+import { alertView, partOf } from '../../../src/ui/cards';
+import { messageAt } from '../../../src/ui/messages';
+import { pick } from '../../../src/ui/run-command';
+import { alertMessage, FIRING, MINUTE, openAlert, openAlerts, RESOLVED } from '../client/alerts';
+import { message, OWN, roomEvent, sidebar, TIME } from '../client/events';
+import { idOfRoom } from '../client/rows';
+import { TestClient } from './driver';
+
+const alertCalls = ({ subscribed }: TestClient) => subscribed.filter(({ what }) => what === 'alert-cards');
+const callFor = (room: string) => queryOf('alert-cards', { room: idOfRoom(room) });
+
+describe("a room's open alerts", () => {
+  test('are subscribed to for the room on screen only, and rows of another room are not shown', () => {
+    const client = TestClient.online().hear(openAlerts([openAlert()]));
+    expect(alertCalls(client)).toEqual([callFor('lobby')]);
+    expect(client.chat.openAlerts).toHaveLength(1);
+    client.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN })).show(2);
+    expect([client.current, alertCalls(client)]).toEqual(['dev', [callFor('dev')]]);
+    expect(client.hear(openAlerts([openAlert()])).chat.openAlerts).toEqual([]);
+  });
+
+  test('are not subscribed to in a direct message, and go with a kick', () => {
+    const client = TestClient.online().hear(openAlerts([openAlert()]));
+    client.hear(roomEvent({ event: 'kick', nick: 'alice', author: 2, person: 1, position: 2 }));
+    expect([alertCalls(client), client.chat.openAlerts]).toEqual([[], []]);
+    expect(alertCalls(client.hear(message({ room: '@bob' })).enter('/msg bob'))).toEqual([]);
+  });
+});
+
+test.each([
+  ['has no row', FIRING, undefined, ['critical', '12 min']],
+  ['was repeated', { ...FIRING, firing: 2, total: 3 }, { reports: 7 }, ['critical', '2 of 3', '12 min', '7 times']],
+  ['is stale', FIRING, { stale: true, lastAt: TIME - 1500 * MINUTE }, ['stale: no report for 25 h', 'critical', '12 min']],
+  ['is resolved while its row remains', { ...RESOLVED, by: 'bob' }, { reports: 7 }, ['after 10 min', 'by bob']],
+])('the notes of an alert that %s', (_, alert, row, notes) => {
+  expect(alertView(alert, row && openAlert(row), TIME).notes).toEqual(notes);
+});
+
+test("a card's part has the mentions that lie in it, and not those that its text resembles", () => {
+  const card = message({ text: 'Down\nask @bob\nto: ops@bob.example', mentions: [{ person: 2, from: 9, to: 13 }] });
+  expect(partOf(card, `ask ${NO_KEYWORDS}@bob`)).toMatchObject({ text: 'ask @bob', mentions: [{ from: 4, to: 8 }] });
+  expect(partOf(card, 'ops@bob.example').mentions).toEqual([]);
+});
+
+test('a change of state is no edit: it notifies nobody, counts nothing and asks the server nothing', () => {
+  const client = TestClient.online().focus(false).hear(alertMessage(2));
+  client.hear(sidebar({ read: 1, messages: 2, mentions: [2], level: 'all' })).effects();
+  const { unreadSet } = client.room;
+  const { cards, text } = alertMessage(2, RESOLVED);
+  client.hear(roomEvent({ event: 'edit', target: 2, index: 2, position: 3, text, cards, alert: RESOLVED }));
+  expect(messageAt(client.room, 2)).toMatchObject({ alert: RESOLVED });
+  expect(messageAt(client.room, 2)?.edited).toBeUndefined();
+  expect([client.room.unreadSet, client.effects()]).toEqual([unreadSet, []]);
+});
+
+test('a held alert rings as urgent once it calls, not after it is resolved, and again in its next outage', () => {
+  const client = TestClient.online().hear(alertMessage(2));
+  const rings = (state: 'waiting' | 'resolved', time: number) => {
+    const urgency = { state, nick: 'synod', time, ...(state === 'waiting' && { called: [1] }) };
+    const rows = [{ room: 'lobby', index: 2, state: 'waiting' }];
+    client.hear(roomEvent({ event: 'urgency', target: 2, index: 2, ...urgency }));
+    client.hear({ type: 'answer', what: 'urgent-messages', args: {}, rows, isNews: true } as ClientEvent);
+    client.answer('call', { type: 'history', room: 'lobby', messages: [{ ...alertMessage(2), urgency }], more: false });
+    return client.effects().flatMap((one) => (one.type === 'notify' ? one.title : []));
+  };
+  expect(rings('waiting', 1)).toEqual(['Urgent: prom in #lobby']);
+  expect(rings('resolved', 2)).toEqual([]);
+  expect(rings('waiting', 3)).toEqual(['Urgent: prom in #lobby']);
+});
+
+test("an alert that fires again does not show the last outage's acknowledgement", () => {
+  const textAt = (time: number) =>
+    urgencyText(undefined, { alert: FIRING, urgency: { state: 'acknowledged', byPerson: 2, nick: 'bob', time } }, TIME);
+  expect([textAt(FIRING.since - 1), textAt(TIME)]).toEqual(['', 'urgent · acknowledged by bob, 09:10']);
+});
+
+test('/resolve takes the selected alert, and never guesses', () => {
+  const client = TestClient.online().hear(alertMessage(2), alertMessage(3)).enter('/resolve');
+  expect([client.notices.at(-1), client.effects().filter(({ type }) => type === 'post')]).toEqual([NO_ALERT, []]);
+  client.act((model) => pick(model, 2)).enter('/resolve');
+  expect(client.effects()).toMatchObject([{ command: { type: 'resolve-alert', room: 'lobby', index: 2 } }]);
+});
+
+test.each([
+  ['/webhook alerts prom @oncall', { command: { type: 'set-alert-group', group: 'oncall', severity: 'critical' } }],
+  ['/bot alerts prom oncall warning', { command: { type: 'set-alert-group', nick: 'prom', severity: 'warning' } }],
+  ['/webhook alerts prom off', { command: { type: 'set-alert-group', group: undefined } }],
+  ['/webhook alerts prom oncall high', { message: expect.stringContaining('info, warning, error, critical') }],
+  ['/webhook alerts prom', { query: { what: 'alert-settings', args: { nick: 'prom' } } }],
+  ['/webhook heartbeat cron 25h', { command: { type: 'set-heartbeat', nick: 'cron', seconds: 90_000 } }],
+  ['/webhook heartbeat cron 90 s', { command: { seconds: 90 } }],
+  ['/webhook heartbeat cron off', { command: { seconds: 0 } }],
+  ['/webhook heartbeat cron 5', { type: 'problem' }],
+  ['/webhook heartbeat cron 36d', { type: 'problem' }],
+  ['/bot heartbeat cron 5m', { type: 'problem' }],
+])('%s', (typed, action) => {
+  expect(parseInput(typed, 'lobby', 'window')).toMatchObject(action);
+});
+
+test('a changed setting of a webhook is shown once it is confirmed', () => {
+  const client = TestClient.online().enter('/webhook alerts prom oncall');
+  client.effects();
+  client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
+  expect(client.effects()).toMatchObject([{ query: { what: 'alert-settings', args: { nick: 'prom' } } }]);
+});
