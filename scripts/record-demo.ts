@@ -10,7 +10,7 @@ const FRAME_MS = 100;
 /** How long the user looks at each hint. */
 const READING_MS = 3000;
 /** The recording ends when the waiting message has arrived. */
-const STEPS = 7;
+const STEPS = 8;
 const MAX_MS = 30_000;
 const MAX_BYTES = 500_000;
 

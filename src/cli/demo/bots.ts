@@ -66,10 +66,11 @@ export async function monitor(bots: readonly Chat[], room: string, user: string,
   let key = firstDown();
   for (; key === undefined; key = firstDown()) await sleep(WATCH_MS);
   const card = { title: `${key} is down`, text: `@${user} is on call.` };
+  const alert = { key, severity: 'critical', label: '' } as const;
   const ci = bots[CI] as Chat;
-  await ci.send({ type: 'alert', room, alerts: [{ key, severity: 'critical' }], card, urgent: true });
+  await ci.send({ type: 'alert', room, alerts: [{ ...alert, state: 'firing' }], card, urgent: true });
   while (faults.has(key)) await sleep(WATCH_MS);
-  await ci.send({ type: 'alert', room, alerts: [{ key, state: 'resolved' }] });
+  await ci.send({ type: 'alert', room, alerts: [{ ...alert, state: 'resolved' }] });
 }
 
 async function post(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {

@@ -123,7 +123,8 @@ describe('a message of cards', () => {
 });
 
 test.each([20, 80])('hostile text in any part of a card stays inside a pane of %i columns, without control characters', (columns) => {
-  for (const text of Object.values(HOSTILE)) {
+  for (let at = 0; at < HOSTILE.length; at += 40) {
+    const text = HOSTILE.slice(at, at + 40).join(' ');
     const url = `https://a.example/${text.slice(0, 50)}`;
     const card = { title: text, url, text, fields: [{ name: text, value: text }], buttons: [{ label: text, url }], footer: text };
     const alert = { ...RESOLVED, by: text, listed: [{ label: text, isFiring: true }] };
