@@ -1,6 +1,5 @@
 /** Applies the entries of a batch in order, and produces the resulting events and command outcomes. */
 
-import { takeHeartbeat } from './features/alerts/heartbeats';
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS, GUEST_COMMANDS, WEBHOOK_COMMANDS } from './api/access';
@@ -20,6 +19,7 @@ import {
 } from './api/commands';
 import { applySignInRules } from './features/accounts/identities';
 import { applyRescue } from './features/accounts/people';
+import { takeHeartbeat } from './features/alerts/heartbeats';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/notifications/health-notices';

@@ -3,12 +3,12 @@
  * log order, and gets the same state and the same digest.
  */
 
-import { notify } from './notify';
 import { toRow } from '../lib/schema';
 import type { Batch } from './api/commands';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './api/event-kinds';
 import { FEATURES } from './api/features';
 import { applyBatch } from './apply';
+import { notify } from './notify';
 import { Application } from './rules/application';
 import { ChatFacts, type ChatImage, SnapshotWalk, TABLES } from './snapshot';
 import type { Applied } from './state/applied';

@@ -1,7 +1,5 @@
 /** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
 
-import { alerts } from '../features/alerts/alerts';
-import { cards } from '../features/messages/cards';
 import { bots } from '../features/accounts/bots';
 import { confirmations } from '../features/accounts/confirmations';
 import { guests } from '../features/accounts/guests';
@@ -11,11 +9,13 @@ import { joinLinks } from '../features/accounts/join-links';
 import { mail } from '../features/accounts/mail';
 import { people } from '../features/accounts/people';
 import { signOnSetup } from '../features/accounts/sign-on-setup';
+import { alerts } from '../features/alerts/alerts';
 import { devices } from '../features/credentials/devices';
 import { passkeys } from '../features/credentials/passkeys';
 import { terminals } from '../features/credentials/terminals';
 import { pictures } from '../features/files/pictures';
 import { uploads } from '../features/files/uploads';
+import { cards } from '../features/messages/cards';
 import { messageChanges } from '../features/messages/message-changes';
 import { messages } from '../features/messages/messages';
 import { pins } from '../features/messages/pins';

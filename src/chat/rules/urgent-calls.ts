@@ -6,7 +6,7 @@ import type { ChatState } from '../state/state';
 import { type MessageId, messageKey, table } from '../state/table';
 import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
-import { DAY_MS, MAX_CALLED, MAX_USER_GROUPS, URGENT_PER_HOUR, MAX_MENTIONS } from '../values/limits';
+import { DAY_MS, MAX_CALLED, MAX_MENTIONS, MAX_USER_GROUPS, URGENT_PER_HOUR } from '../values/limits';
 
 /** People are given by their numbers. Steps follow the log's wall-clock time, because the monotonic one stands still in an outage. */
 const UrgentMessage = record({

@@ -1,11 +1,11 @@
 /** Alerts, and the cards that show them (ADR 84). An `author` is the number of the account that reports them; 0 for the servers. */
 
-import { Callees } from '../values/urgency';
 import { count, flag, type Of, oneOf, optional, record, text, textTo } from '../../lib/schema';
 import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, Severity } from '../values/alerts';
 import { Card, maxCardBytes } from '../values/cards';
 import { VERSION_0_5 } from '../values/cluster';
 import { DAY_MS, HOUR_MS } from '../values/limits';
+import { Callees } from '../values/urgency';
 import { maxRoomKeyUnits } from './rooms';
 import { messageKey, table } from './table';
 

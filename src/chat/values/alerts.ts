@@ -95,7 +95,9 @@ export function formatAlertStatus({ state, severity, since, until = since, by, f
 
 /** One line for each listed alert that has a label, and one for the rest of `total`. */
 export function formatListedAlerts(listed: readonly ListedAlert[], total: number): readonly string[] {
-  const lines = listed.flatMap(({ label, isFiring }) => (label ? `${CARD_SIGNS[isFiring ? 'red' : 'green']} ${label}` : []));
+  const lines = listed.flatMap(({ label, isFiring }) =>
+    label ? `${CARD_SIGNS[isFiring ? 'red' : 'green']} ${label}` : [],
+  );
   return total > listed.length ? [...lines, `and ${total - listed.length} more`] : lines;
 }
 

@@ -1,7 +1,7 @@
 /** Whom a message notifies, as the log and the history record it (ADR 51). */
 
-import { type CardDetails } from './alerts';
 import { count, flag, listOf, nested, type Of, oneOf, optional, record, type ValuesOf } from '../../lib/schema';
+import type { CardDetails } from './alerts';
 import { MAX_MENTIONS } from './limits';
 import { WhichMessage } from './room-address';
 

@@ -1,7 +1,7 @@
 /** What everybody in a room sees of an urgent message's state (ADR 81). Each change is an `urgency` event about the message. */
 
+import { count, listOf, type Of, oneOf, optional, record, text, type ValuesOf } from '../../lib/schema';
 import { MAX_MENTIONS } from './limits';
-import { count, listOf, oneOf, optional, text, type ValuesOf, type Of, record } from '../../lib/schema';
 
 /** The numbers of the people and groups whom an urgent message is for. */
 export const Callees = record({ people: listOf(count, MAX_MENTIONS), groups: listOf(count, MAX_MENTIONS + 1) });

@@ -3,9 +3,6 @@
  * that receives the group does it, and logs the result (ADR 51).
  */
 
-import { shorten } from '../../chat/values/text';
-import { textOfReport } from '../../chat/values/alerts';
-import { textOfCards } from '../../chat/values/cards';
 import {
   carriedBy,
   countOf,
@@ -22,9 +19,12 @@ import { isReachable } from '../../chat/rules/visibility';
 import { listenersOf } from '../../chat/state/rooms';
 import type { ChatState } from '../../chat/state/state';
 import type { Actor } from '../../chat/values/actor';
+import { textOfReport } from '../../chat/values/alerts';
+import { textOfCards } from '../../chat/values/cards';
 import { mayMention } from '../../chat/values/mentions';
 import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/values/notified';
 import type { WhichRoom } from '../../chat/values/room-address';
+import { shorten } from '../../chat/values/text';
 import { toRow } from '../../lib/schema';
 import { editedMessage, messageAt, readPageWithLater } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
@@ -44,7 +44,11 @@ interface Post {
   readonly isEdit?: true;
 }
 
-function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: WhichRoom) => boolean, maxBytes: number): readonly Post[] {
+function postsOf(
+  command: GroupCommand | PlainCommand,
+  needsTexts: (room: WhichRoom) => boolean,
+  maxBytes: number,
+): readonly Post[] {
   switch (command.type) {
     case 'messages': {
       const { room, texts, target: index } = command;
@@ -81,7 +85,11 @@ export function mayNotify(chat: ChatState, { commands }: Group): boolean {
   const hasKeywords = chat.table(Settings).customIndex.owners.size > 0;
   return commands
     .flatMap(carriedBy)
-    .some((one) => (one.type === 'messages' ? hasKeywords || mayMention(one.texts.bytes) : 'text' in one || 'cards' in one || 'alerts' in one));
+    .some((one) =>
+      one.type === 'messages'
+        ? hasKeywords || mayMention(one.texts.bytes)
+        : 'text' in one || 'cards' in one || 'alerts' in one,
+    );
 }
 
 /** Finds the mentions and keywords in a text. @param room a room's key */

@@ -8,8 +8,6 @@
  * - What the clients say they have seen is ignored, and they are told that the log was rolled back.
  */
 
-import { textOfReport } from '../../chat/values/alerts';
-import { textOfCards } from '../../chat/values/cards';
 import {
   type Batch,
   type Command,
@@ -23,6 +21,8 @@ import {
 } from '../../chat/api/commands';
 import type { ChatMachine } from '../../chat/machine';
 import { roomOrConversation } from '../../chat/rules/preconditions';
+import { textOfReport } from '../../chat/values/alerts';
+import { textOfCards } from '../../chat/values/cards';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
 import { hasLogId } from '../../chat/values/log-id';
 import { isConversation } from '../../chat/values/names';

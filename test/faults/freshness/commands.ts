@@ -56,6 +56,17 @@ function specialChoices(type: string): Choices {
     'quiet-hours': { from: ['22:00'], to: ['07:00'] },
     'close-conversation': { room: NICKS.map((nick) => `@${nick}`), index: [1, 1, 2] },
     acknowledge: { room: ['dev'], index: [4] },
+    alert: {
+      room: ['dev'],
+      alerts: ['firing', 'firing', 'resolved'].map((state) => [
+        { key: 'disk', state, severity: 'critical', label: '' },
+      ]),
+      card: [{ title: 'disk full' }],
+      cardKey: [undefined],
+    },
+    'resolve-alert': { room: ['dev'], index: [5] },
+    'set-alert-group': { nick: ['monitor'] },
+    'set-heartbeat': { nick: ['monitor'], seconds: [0, 10] },
     'set-mailbox': { email: [''] },
     uninvite: { nick: ['invitee'] },
     retain: { ageMs: [0, 1000] },

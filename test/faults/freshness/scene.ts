@@ -10,6 +10,7 @@ import { type Random, seededRandom } from '../../../src/lib/prng';
 import type { ChatModel } from '../../../src/ui/model';
 import { findRoom } from '../../../src/ui/rooms';
 import { foundItems } from '../../../src/ui/search';
+import { alert } from '../../unit/chat/monitor';
 import { code } from '../../unit/chat/world';
 import { FIRST_ADMIN } from '../simulator/config';
 import { planOf } from '../simulator/plan';
@@ -61,6 +62,8 @@ const BEGINNING: readonly Step[] = [
   ]),
   ...['oncall', 'leads'].map((group): Step => ['ann', { type: 'set-group', group, nicks: ['bea'] }]),
   ['cat', say('dev', 'wake up, @oncall', { kind: 'urgent' })],
+  ['cat', { ...alert({ key: 'disk' }), room: 'dev' }],
+  ['cat', { type: 'add-webhook', nick: 'monitor', room: 'dev', renew: false, code: code('monitor') }],
 ];
 
 /** Only the model subscribes to these queries, and `shown.ts` compares them. */

@@ -71,6 +71,7 @@ export function shownOfRoom(model: ChatModel) {
     messages: byMessage((one) => [shownText(one), one.edited === true]),
     authors: byMessage(drawn),
     'states of urgent messages': byMessage((one) => one.urgency),
+    'cards and alerts': byMessage((one) => [one.cards, one.alert]),
     'reactions and pins': byMessage((one) => badgesFor(one, settings.ignored, person).filter((b) => !b.opensThread)),
     'thread summaries': byMessage(({ thread }) => thread && [thread.count, thread.lastTime]),
     'thread participants': byMessage(({ thread }) => thread?.repliers.map(drawn)),

@@ -16,11 +16,13 @@
 import { type Command, GroupCommand, type Open } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
 import { answerQuery, problemIn, QUERIES as QUERY_KINDS, type QueryKind, queryOf } from '../../../src/chat/api/queries';
+import { Heartbeats } from '../../../src/chat/features/alerts/heartbeats';
 import { Files } from '../../../src/chat/features/files/uploads';
 import { Letters, MailService, setMailbox } from '../../../src/chat/features/notifications/mailboxes';
 import { PushSender } from '../../../src/chat/features/notifications/push';
 import type { ChatMachine } from '../../../src/chat/machine';
 import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
+import { AlertCards } from '../../../src/chat/state/alerts';
 import { Credentials } from '../../../src/chat/state/credentials';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { type AccessRules, OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
@@ -34,6 +36,7 @@ import { addPasskey } from '../../support/passkey';
 import { keyFor, person, personKey, sender } from '../../support/people';
 import { ServerHarness, UNLIMITED_QUERIES } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
+import { alert } from './monitor';
 import { queriesWith } from './queries';
 import { subscribing, VAPID } from './subscribing';
 import { checking, issuer, vouching } from './vouching';
@@ -44,6 +47,13 @@ const COMMANDS = `
   messages           R.C     RPC    RPC      R.C      R.C   .PC  RP.   ...    ...      ...    ...     ...
   messages:urgent    R.C     RPC    RPC      R.C      ...   .PC  RP.   ...    ...      ...    ...     ...
   acknowledge        R..     RPC    RP.      R..      ...   ...  ...   ...    ...      ...    ...     ...
+  post-cards         ...     ...    ...      ...      ...   .PC  RP.   ...    ...      ...    ...     ...
+  edit-cards         ...     ...    ...      ...      ...   .P.  ...   ...    ...      ...    ...     ...
+  alert              R..     RP.    RP.      R..      ...   .P.  RP.   ...    ...      ...    ...     ...
+  resolve-alert      R..     RPC    RP.      R..      ...   ...  ...   ...    ...      ...    ...     ...
+  set-alert-group    yes     yes     .        .        .     .    .     .      .        .      .       .
+  set-heartbeat      yes     yes     .        .        .     .    .     .      .        .      .       .
+  heartbeat           .       .      .        .        .     .   yes    .      .        .      .       .
   allow-urgent       yes     yes    yes      yes      yes    .    .     .      .        .      .       .
   set-group          yes     yes     .        .        .    yes   .     .      .        .      .       .
   set-group:new      yes      .      .        .        .     .    .     .      .        .      .       .
@@ -201,6 +211,9 @@ const QUERIES = `
   absent             R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   unreachable        R.C     RPC    RPC      R.C      ...   .PC  ...   ...    ...      ...    ...     ...
   urgent-messages    R..     RP.    RP.      R..      ...   ...  ...   ...    ...      ...    ...     ...
+  alerts             R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  alert-cards        R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  alert-settings     yes     yes     .        .        .     .    .     .      .        .      .       .
   urgent-setting     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   paused             yes     yes    yes      yes       .     .    .     .      .        .      .       .
   groups             yes     yes    yes      yes       .    yes   .     .      .        .      .       .
@@ -258,6 +271,7 @@ const QUERIES = `
 
 const NOT_FOR_GUESTS = [
   'messages:urgent',
+  'alert',
   'groups',
   'paused',
   'nick',
@@ -336,6 +350,15 @@ const WHOLE = {
   until: 1e15,
 };
 
+const ALERT_CARD = {
+  ...{ author: 0, cardKey: 'key', index: 1, position: 1, content: { title: 'title' } },
+  ...{ since: 0, postedAt: 0, shownAt: 0, isBehind: false, isFull: false },
+};
+const HEARTBEAT = {
+  ...{ seconds: 60, lastAt: 0, dueAt: 0, lookedAt: { time: 0, monotonicTime: 0 } },
+  ...{ isRestarted: false, isOverdue: false },
+};
+
 /** An urgent message that has called nobody. */
 const URGENT = {
   ...{ index: 1, position: 1, root: 1, author: 0, payer: keyFor(id(1)), people: [], groups: [], called: [] },
@@ -405,6 +428,7 @@ function setScene(stage: Stage): void {
     { type: 'set-group-managers', group: 'oncall', nicks: ['owner', 'bot'] },
   );
   for (const room of ['public', 'private']) does('dora', { type: 'say', room, text: '@oncall', kind: 'urgent' });
+  for (const room of ['public', 'private']) does('dora', { ...alert({ key: `failure in ${room}` }), room });
   for (const who of ['removed', 'lost']) does('admin', { type: 'role', who, role: 'admin' });
   does(
     'admin',
@@ -525,6 +549,13 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'acknowledge-incidents' },
     { type: 'acknowledge', room, index: 1 },
     { type: 'allow-urgent', on },
+    { type: 'post-cards', room, cards: [{ text }], urgent: false },
+    { type: 'edit-cards', room, index: 1, cards: [{ text }] },
+    { ...alert({ key: text }), room },
+    { type: 'resolve-alert', room, index: 1 },
+    { type: 'set-alert-group', nick: 'webhook', group: 'oncall', severity: 'error' },
+    { type: 'set-heartbeat', nick: 'webhook', seconds: 60 },
+    { type: 'heartbeat' },
     ...(['set-group', 'set-group-managers'] as const).map((type) => ({ type, group: 'oncall', nicks: [nick] })),
     { type: 'set-group-fallback', group: 'oncall', fallback: '', afterMinutes: 1 },
     { type: 'remove-group', group: 'oncall' },
@@ -620,6 +651,9 @@ describe('for commands,', () => {
         const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
         state.table(Files).put(file);
         if (name === 'acknowledge') state.table(UrgentMessages).put({ ...URGENT, room });
+        if (name === 'resolve-alert') state.table(AlertCards).put({ ...ALERT_CARD, room });
+        const webhook = state.personNamed('webhook')?.key ?? '';
+        if (name === 'heartbeat') state.table(Heartbeats).put({ ...HEARTBEAT, key: webhook });
         state.table(PushSender).put({ session: '', vapid: VAPID, position: 0 });
         if (/mail|test/.test(name)) addMail(state, world.round, own?.person ?? '');
         const applied = state.apply(world.round, {
@@ -830,6 +864,11 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return runQuery({ type: 'query', id: 1, what: kind, args: {} }).some(({ type }) => type === 'answer');
     case 'unreachable':
       return lists({ room, nicks: ['lost'], urgent: false }, 'lost');
+    case 'alerts':
+    case 'alert-cards':
+      return lists({ room }, `failure in ${room}`);
+    case 'alert-settings':
+      return query({ nick: 'webhook' }).length > 0;
     case 'paused':
       return JSON.stringify(query()).includes('"person":');
     case 'urgent-setting':

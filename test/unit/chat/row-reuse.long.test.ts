@@ -7,6 +7,7 @@ import { TABLES } from '../../../src/chat/snapshot';
 import { hashOfCode } from '../../../src/chat/values/codes';
 import { addPasskey } from '../../support/passkey';
 import { fullDigest, sumOfRowHashes } from './full-digest';
+import { alert } from './monitor';
 import { programCommands } from './person-commands';
 import { RowWatcher } from './row-watcher';
 import { batchesOf, type Round } from './snapshot-log';
@@ -86,6 +87,14 @@ function logOf(seed: number): readonly Round[] {
       roundOf(2, [
         { type: 'allow-urgent', on: false },
         { type: 'acknowledge', room, index: 4 },
+      ]),
+    ),
+    roundOf(1, [{ type: 'add-webhook', nick: 'monitor', room, renew: false, code: 'e'.repeat(32) }]),
+    ...(['firing', 'resolved'] as const).map((state, at) =>
+      roundOf(1, [
+        alert({ key: 'disk', state }),
+        { type: 'set-alert-group', nick: 'monitor', group: 'ops', severity: at ? 'error' : 'critical' },
+        { type: 'set-heartbeat', nick: 'monitor', seconds: 60 + at },
       ]),
     ),
     roundOf(2, [

@@ -29,6 +29,7 @@ import type { SessionId } from '../../../src/chat/values/ids';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { resolveTexts } from '../../../src/server/clients/resolve';
 import { keyFor, NOTHING_SEEN } from '../../support/people';
+import { alert } from './monitor';
 import {
   CODES,
   deviceCommands,
@@ -52,6 +53,7 @@ const NICKS = ['ann', 'Ann', 'bob', 'b0b', 'cy', 'eve'];
 const room = fc.constantFrom(...ROOMS, 'lobby', 'lobby');
 const nick = fc.constantFrom(...NICKS);
 const group = fc.constantFrom('ops', 'eve');
+const alertEvent = fc.record({ key: fc.constantFrom('a', 'b'), state: fc.constantFrom('firing', 'resolved') });
 const text = fc.oneof(
   fc.oneof(nick, fc.constantFrom('all', 'here')).map((name) => `@${name}`),
   fc.string({ maxLength: 8 }),
@@ -124,6 +126,12 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       }),
       fc.record({ type: fc.constant('acknowledge'), room, index: fc.constantFrom(1, 2) }),
       fc.record({ type: fc.constant('allow-urgent'), on: fc.boolean() }),
+      fc
+        .tuple(room, fc.array(alertEvent, { minLength: 1, maxLength: 2 }), fc.boolean())
+        .map(([name, events, hasCard]) => ({ ...alert(events, hasCard ? {} : { card: undefined }), room: name })),
+      fc.record({ type: fc.constant('resolve-alert'), room, index: fc.constantFrom(1, 2) }),
+      fc.record({ type: fc.constant('set-alert-group'), nick, group, severity: fc.constant('error') }),
+      fc.record({ type: fc.constant('set-heartbeat'), nick, seconds: fc.constantFrom(0, 10) }),
     ),
   },
   { weight: 4, arbitrary: fc.record({ type: fc.constant('join' as const), room }) },

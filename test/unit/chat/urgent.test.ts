@@ -141,6 +141,17 @@ describe('an urgent message', () => {
     }
   });
 
+  test('says how many it leaves out of those whom it names one by one', () => {
+    const world = team();
+    const crowd = Array.from({ length: MAX_CALLED + 6 }, (_, at) => `n${at}x`);
+    for (const [at, nick] of crowd.entries()) {
+      world.open(id(0x1000 + at), nick);
+      world.join(id(0x1000 + at), 'lobby');
+    }
+    const { events } = post(world, ALICE, urgent(`@${crowd.join(' @')}`));
+    expect(JSON.parse(events.at(-1)?.details ?? '').leftOut).toBe(6);
+  });
+
   test('stays in the inbox while it is unanswered, however many later ones are acknowledged', () => {
     const world = onCall();
     post(world, CAROL, urgent('@bob'));

@@ -16,6 +16,7 @@ import { idOfSecret } from '../../../src/chat/values/attachments';
 import type { Schema } from '../../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../../src/protocol/wire/client';
 import { personKey } from '../../support/people';
+import { alert } from '../chat/monitor';
 import { queriesWith } from '../chat/queries';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { code } from '../chat/world';
@@ -398,6 +399,7 @@ class Scene {
       { type: 'share', room: room.name, file: room.file, name: model.newText(room), text: '' },
       say(`@bea @mal @ivy needle ${model.newText(room)}`, room.name),
       { type: 'say', kind: 'urgent', room: room.name, text: `@bea @mal @ivy ${model.newText(room)}` },
+      { ...alert({ key: model.newText(room), label: model.newText(room) }), room: room.name },
       { type: 'topic', room: room.name, text: model.newText(room) },
       { type: 'edit', room: room.name, index: 1, text: room.edited },
     );

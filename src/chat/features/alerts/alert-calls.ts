@@ -1,6 +1,5 @@
 /** Makes alert cards urgent messages (ADR 81), in such a way that a storm does not wake people for each alert (ADR 84). */
 
-import { type Callees } from '../../values/urgency';
 import { count, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { UrgentMessages } from '../../rules/urgent-calls';
@@ -11,6 +10,7 @@ import { messageKey, table } from '../../state/table';
 import { groupNumbered, type UserGroup } from '../../state/user-groups';
 import { isAtLeast, Severity } from '../../values/alerts';
 import { VERSION_0_5 } from '../../values/cluster';
+import type { Callees } from '../../values/urgency';
 import { announce, beginCalls, endCalls } from '../notifications/urgent';
 
 /** How many urgent messages of one sender call the same people at a time. */

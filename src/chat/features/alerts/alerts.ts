@@ -9,12 +9,27 @@ import { findPerson } from '../../rules/nicks';
 import { mayManageBot, noSuchRoom, readableRoom, refuseInRoom, refuseResponse } from '../../rules/preconditions';
 import { UrgentMessages } from '../../rules/urgent-calls';
 import { mayRead } from '../../rules/visibility';
-import { type AlertCard, AlertCards, Alerts, alertKey, MAX_ALERT_CARDS, SUMMARY, SUMMARY_FACTOR } from '../../state/alerts';
+import {
+  type AlertCard,
+  AlertCards,
+  Alerts,
+  alertKey,
+  MAX_ALERT_CARDS,
+  SUMMARY,
+  SUMMARY_FACTOR,
+} from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { groupNamed, groupNumbered } from '../../state/user-groups';
-import { ALERT_REPORT, type AlertReport, MAX_ALERT_LABEL_UNITS, SEVERITIES, Severity, STALE_MS } from '../../values/alerts';
+import {
+  ALERT_REPORT,
+  type AlertReport,
+  MAX_ALERT_LABEL_UNITS,
+  SEVERITIES,
+  Severity,
+  STALE_MS,
+} from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
 import { VERSION_0_5 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
@@ -88,7 +103,10 @@ const setGroup = command(
     if (name !== undefined && !group) return refuse('no-such-group', name);
     if (group) state.table(AlertGroups).put({ author: bot.number, group: group.number, severity });
     else state.table(AlertGroups).delete(String(bot.number));
-    application.audit(author, `let the alerts of ${bot.nick} call ${group ? `@${group.name} from ${severity} on` : 'nobody'}`);
+    application.audit(
+      author,
+      `let the alerts of ${bot.nick} call ${group ? `@${group.name} from ${severity} on` : 'nobody'}`,
+    );
   },
 ).publish('let the alerts of a bot or webhook call a group, from this severity on; without a group they call nobody');
 
@@ -106,7 +124,9 @@ const setHeartbeat = command(
     const what = seconds > 0 ? `a request within every ${formatDuration(1000 * seconds)}` : 'no heartbeat';
     application.audit(author, `let the webhook ${webhook.nick} expect ${what}`);
   },
-).publish('let a webhook expect a request at least this often, and post none of them; 0 makes it an ordinary webhook again');
+).publish(
+  'let a webhook expect a request at least this often, and post none of them; 0 makes it an ordinary webhook again',
+);
 
 function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, seconds: number): Result {
   if (seconds < MIN_HEARTBEAT_SECONDS) return refuse('heartbeat-too-short', MIN_HEARTBEAT_SECONDS);
@@ -116,7 +136,8 @@ function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, second
   const cards = state.table(AlertCards).find('author', number);
   if (cards.some((one) => one.cardKey !== HEARTBEAT_KEY && one.resolvedAt === undefined))
     return refuse('webhook-has-alerts', nick);
-  const isFull = usedByBudget(state, Heartbeats, key) >= MAX_HEARTBEATS.ofOne || heartbeats.size >= MAX_HEARTBEATS.ofAll;
+  const isFull =
+    usedByBudget(state, Heartbeats, key) >= MAX_HEARTBEATS.ofOne || heartbeats.size >= MAX_HEARTBEATS.ofAll;
   return isFull ? refuse('too-many-heartbeats') : undefined;
 }
 
@@ -138,7 +159,15 @@ function openCards(state: ChatState, room: string): readonly AlertCard[] {
 }
 
 /** Times are in milliseconds since the epoch. `index` is that of the card's message, and `reports` counts the repetitions too. */
-const ALERT_ROW = { index: count, title: text, severity: Severity, since: count, lastAt: count, reports: count, stale: flag };
+const ALERT_ROW = {
+  index: count,
+  title: text,
+  severity: Severity,
+  since: count,
+  lastAt: count,
+  reports: count,
+  stale: flag,
+};
 
 const alertList = query('alerts', {
   since: VERSION_0_5,
@@ -152,7 +181,11 @@ const alertList = query('alerts', {
     if (!room) return noSuchRoom(name);
     const cards = openCards(state, room.key).filter((card) => card.index === (index ?? card.index));
     return cards.flatMap((card) => {
-      const ofCard = { index: card.index, title: titleOf(card), sender: state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK };
+      const ofCard = {
+        index: card.index,
+        title: titleOf(card),
+        sender: state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK,
+      };
       const alerts = state.table(Alerts).find('firing', messageKey(card)).sort(byImportance);
       return alerts.map(({ key, label, severity, since, lastAt, reports }) => {
         return { key, ...ofCard, label, severity, since, lastAt, reports, stale: isStale(card, time - lastAt) };
@@ -207,7 +240,8 @@ const cardList = query('alert-cards', {
 
 const settings = query('alert-settings', {
   since: VERSION_0_5,
-  summary: 'whom the alerts of your bot or webhook call, the interval of its heartbeat or 0, and the time of the last one or 0',
+  summary:
+    'whom the alerts of your bot or webhook call, the interval of its heartbeat or 0, and the time of the last one or 0',
   args: { nick: nameOrId },
   row: { group: optional(text), severity: Severity, seconds: count, lastAt: count, overdue: flag },
   answer: (context, { nick }) => {
@@ -222,7 +256,9 @@ const settings = query('alert-settings', {
     rows.flatMap(({ group, severity, seconds, lastAt, overdue }) => [
       group ? `its alerts call @${group} from ${severity} on` : 'its alerts call nobody',
       ...(seconds > 0 ? [`it expects a request within every ${formatDuration(1000 * seconds)}`] : []),
-      ...(seconds > 0 ? [`last request: ${lastAt ? dateOf(lastAt, true) : 'none yet'}${overdue ? '; overdue' : ''}`] : []),
+      ...(seconds > 0
+        ? [`last request: ${lastAt ? dateOf(lastAt, true) : 'none yet'}${overdue ? '; overdue' : ''}`]
+        : []),
     ]),
 });
 

@@ -34,7 +34,8 @@ export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Sev
 
 /** Orders alerts in the same way on every server: those that fire first, then by severity, then the latest first. */
 export function byImportance(a: Alert, b: Alert): number {
-  const rank = ({ state, severity }: Alert) => (state === 'firing' ? SEVERITIES.length : 0) + SEVERITIES.indexOf(severity);
+  const rank = ({ state, severity }: Alert) =>
+    (state === 'firing' ? SEVERITIES.length : 0) + SEVERITIES.indexOf(severity);
   return rank(b) - rank(a) || b.since - a.since || (a.key < b.key ? -1 : 1);
 }
 
@@ -78,7 +79,10 @@ function listOf(alerts: readonly Alert[]) {
 
 function fitted({ limits }: ChatState, text: string, end = ''): string {
   const bytes = limits.textBytes - utf8Length(end);
-  return shorten(isLongerThan(text, bytes) ? `${shorten(text, Math.max(0, bytes - utf8Length('…')))}…${end}` : text + end, limits.textBytes);
+  return shorten(
+    isLongerThan(text, bytes) ? `${shorten(text, Math.max(0, bytes - utf8Length('…')))}…${end}` : text + end,
+    limits.textBytes,
+  );
 }
 
 function botDetail(state: ChatState, author: number): true | undefined {
@@ -91,7 +95,13 @@ export function postCard(application: Application, draft: AlertCard, author: Aut
   const { state } = application;
   const { card, content, status } = takePicture(application, draft);
   const text = fitted(state, textOfAlert(status, content), end);
-  const message = { kind: 'message', text, bot: botDetail(state, card.author), cards: [content], alert: status } as const;
+  const message = {
+    kind: 'message',
+    text,
+    bot: botDetail(state, card.author),
+    cards: [content],
+    alert: status,
+  } as const;
   application.addEvent(roomOfKey(state, card.room, card.room), author, message);
   state.table(AlertCards).put({ ...card, position: state.position });
   return text;
@@ -112,7 +122,13 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   const reply = fitted(state, [head, ...(by ? [] : formatListedAlerts(listOf(news), news.length))].join('\n'));
   const isBack = status.state === 'firing' && monotonicTime - (before.resolvedAt ?? monotonicTime) >= FORGOTTEN_MS;
   const threadOnly = !isBack && !isConversation(card.room);
-  application.addEvent(room, author, { kind: 'message', target, text: reply, threadOnly, bot: botDetail(state, card.author) });
+  application.addEvent(room, author, {
+    kind: 'message',
+    target,
+    text: reply,
+    threadOnly,
+    bot: botDetail(state, card.author),
+  });
   const thread = { root: target, answered: 0, writers: [] };
   if (sender) application.notify(asPerson(sender.key), { seq: 0, part: 0, mentions: [], keyword: [], thread });
 }

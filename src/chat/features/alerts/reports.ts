@@ -3,7 +3,6 @@
  * different hosts, so each is first compared with what is known about its key.
  */
 
-import { type Callees } from '../../values/urgency';
 import type { Application, Author } from '../../rules/application';
 import { usedByBudget } from '../../rules/budgets';
 import {
@@ -28,6 +27,7 @@ import { movedMentions } from '../../values/cards';
 import { HOUR_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { Resolution } from '../../values/notified';
 import { clipped } from '../../values/text';
+import type { Callees } from '../../values/urgency';
 import { acknowledgeFor, markUrgent } from '../notifications/urgent';
 import { callOrHold, groupToCall, isCalling, mustHold, onCardResolved } from './alert-calls';
 import { highestSeverity, postCard, updateCard } from './card-messages';
@@ -36,7 +36,10 @@ import { highestSeverity, postCard, updateCard } from './card-messages';
 const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
 /** A summary card shows its changes at most this often. */
 export const SUMMARY_MS = 30_000;
-const SUMMARY_CONTENT = { title: 'Further alerts', text: 'These have no cards of their own, as that would be too many.' };
+const SUMMARY_CONTENT = {
+  title: 'Further alerts',
+  text: 'These have no cards of their own, as that would be too many.',
+};
 
 /** `begin` and `end` change the alert's state, and `worsen` raises its severity. Its card shows these three. */
 type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
@@ -144,11 +147,27 @@ class ReportReader {
     const named = cardKey === SUMMARY ? [content?.title, event.label].filter(Boolean).join(': ') : event.label;
     const label = clipped(named || (known?.label ?? ''), MAX_ALERT_LABEL_UNITS).replace(/\s/g, ' ');
     const startsAt = event.startsAt ?? known?.startsAt;
-    const row = { author: this.author.number, room: this.room, key: event.key, index, label, startsAt, since, isNews: true };
+    const row = {
+      author: this.author.number,
+      room: this.room,
+      key: event.key,
+      index,
+      label,
+      startsAt,
+      since,
+      isNews: true,
+    };
     const reports = known && isSame ? known.reports : 0;
     if (change === 'end') {
       const [severity, lastAt] = [(known ?? event).severity, Math.min(event.endsAt || time, time)];
-      return alerts.put({ ...row, state: 'resolved', severity, reports, lastAt, forgetAt: monotonicTime + REMEMBERED_MS });
+      return alerts.put({
+        ...row,
+        state: 'resolved',
+        severity,
+        reports,
+        lastAt,
+        forgetAt: monotonicTime + REMEMBERED_MS,
+      });
     }
     alerts.put({ ...row, state: 'firing', severity: event.severity, reports: reports + 1, lastAt: time });
     touched.raised.push(event);
@@ -176,7 +195,8 @@ class ReportReader {
   private makeRoom(): number {
     const { state, author, report } = this;
     const alerts = state.table(Alerts);
-    const free = () => Math.min(MAX_ALERTS.ofOne - usedBy(state, Alerts, author.number), MAX_ALERTS.ofAll - alerts.size);
+    const free = () =>
+      Math.min(MAX_ALERTS.ofOne - usedBy(state, Alerts, author.number), MAX_ALERTS.ofAll - alerts.size);
     const needed = report.alerts.filter((event) => !this.known(event)).length - free();
     if (needed <= 0) return free();
     const ended = alerts.find('ended', author.number);
@@ -207,7 +227,8 @@ class ReportReader {
   /** The card of the report's key or of its known alerts, or else a new one, or else the summary card. */
   private cardForNewAlerts(): AlertCard {
     const { card: content, alerts, cardKey = alerts[0]?.key ?? SUMMARY } = this.report;
-    const ofKnown = () => alerts.map((one) => this.cardOf(this.known(one))).find((one) => one && one.cardKey !== SUMMARY);
+    const ofKnown = () =>
+      alerts.map((one) => this.cardOf(this.known(one))).find((one) => one && one.cardKey !== SUMMARY);
     if (content) this.destination ??= this.cardWithKey(cardKey) ?? ofKnown();
     if (content && !this.destination && this.mayAddCard()) this.destination = this.newCard(cardKey);
     this.destination ??= this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
@@ -217,7 +238,8 @@ class ReportReader {
   private mayAddCard(): boolean {
     const { state, author, room, application } = this;
     const cards = state.table(AlertCards);
-    if (usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne || cards.size >= MAX_ALERT_CARDS.ofAll) return false;
+    if (usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne || cards.size >= MAX_ALERT_CARDS.ofAll)
+      return false;
     const isRecent = (one: AlertCard) => one.room === room && one.postedAt > application.monotonicTime - BURST.ms;
     return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
   }
@@ -230,7 +252,17 @@ class ReportReader {
     const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1 + added;
     const content = (cardKey !== SUMMARY && report.card) || SUMMARY_CONTENT;
     const times = { since: 0, postedAt: now, shownAt: now, resolvedAt: now };
-    return { author: author.number, room, cardKey, index, position: 0, content, ...times, isBehind: false, isFull: false };
+    return {
+      author: author.number,
+      room,
+      cardKey,
+      index,
+      position: 0,
+      content,
+      ...times,
+      isBehind: false,
+      isFull: false,
+    };
   }
 }
 

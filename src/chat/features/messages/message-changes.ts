@@ -1,8 +1,5 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
-import { AlertCards } from '../../state/alerts';
-import { type Card } from '../../values/cards';
-import { CARD_DETAILS, type CardDetails } from '../../values/alerts';
 import { count, listOf, nameOrId, text } from '../../../lib/schema';
 import type { Request } from '../../rules/application';
 import { accountsOf, usedByBudget } from '../../rules/budgets';
@@ -19,8 +16,11 @@ import {
 } from '../../rules/feature';
 import { checkedMessage, notInRoom, refuseResponse, requireModerator } from '../../rules/preconditions';
 import { mayRead } from '../../rules/visibility';
+import { AlertCards } from '../../state/alerts';
 import { bytesOfEdit, DeletedMessages, ReplacedTexts, stretchOf } from '../../state/erasure';
-import { Rooms, type Room } from '../../state/rooms';
+import { type Room, Rooms } from '../../state/rooms';
+import { CARD_DETAILS, type CardDetails } from '../../values/alerts';
+import type { Card } from '../../values/cards';
 import type { CheckedMessage, EventRun } from '../../values/events';
 import type { PersonKey } from '../../values/ids';
 import {
@@ -40,8 +40,10 @@ import { refuseText } from '../../values/text';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-const edit = roomCommand('edit', { index: count, text }, (request, { index, text }, room): Result =>
-  applyEdit(request, room, index, text),
+const edit = roomCommand(
+  'edit',
+  { index: count, text },
+  (request, { index, text }, room): Result => applyEdit(request, room, index, text),
 ).publish('replace the text of your own message, and erase the earlier text');
 
 /** Replaces the content of one of the sender's messages. @param cards those whose text is `text`; without them the message has none */

@@ -1,6 +1,5 @@
 /** Messages in rooms, and direct messages. */
 
-import { CARD_DETAILS } from '../../values/alerts';
 import {
   checked,
   count,
@@ -22,6 +21,7 @@ import { conversationOf, partnersIn, type Room } from '../../state/rooms';
 import type { EditableSession } from '../../state/sessions';
 import type { ChatState } from '../../state/state';
 import type { Actor } from '../../values/actor';
+import { CARD_DETAILS } from '../../values/alerts';
 import { Attachment } from '../../values/attachments';
 import { FULL_NAME } from '../../values/display-names';
 import { Name, NOTICE_SENDER, PersonKey } from '../../values/ids';
@@ -99,7 +99,12 @@ export const messages = feature({
   commands: [Messages, sendTags],
   events: [
     // `urgent`: the message has called people. Its `urgency` events say what became of that.
-    messageKind('message', 'posted', { ...DETAILS, ...CARD_DETAILS, file: optional(Attachment), urgent: optional(flag) }),
+    messageKind('message', 'posted', {
+      ...DETAILS,
+      ...CARD_DETAILS,
+      file: optional(Attachment),
+      urgent: optional(flag),
+    }),
     messageKind('action', 'posted', DETAILS),
     // `knownTo`: in a notice about credentials, the keys of the devices that caused it. It is not news on them.
     messageKind('notice', 'posted', { ...DETAILS, knownTo: optional(listOf(PersonKey, 2)) }),

@@ -6,7 +6,6 @@
  *                 └──────────────────────────▶ acknowledged ◀───────────────────────────────────────────┘
  */
 
-import { rootOf } from '../../values/replies';
 import { count, countFrom, flag, listOf, oneOf, record, text, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { isExempt, OwnBudgets, payerOf } from '../../rules/budgets';
@@ -26,8 +25,9 @@ import { DAY_MS, HOUR_MS, MAX_CALLED, MINUTE_MS, URGENT_PER_HOUR, URGENT_REPEAT_
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
 import { type StoredDetails, storedDetails } from '../../values/notified';
 import { refuse } from '../../values/refusals';
+import { replyDetailsIn, rootOf } from '../../values/replies';
 import { Texts } from '../../values/text';
-import { formatUrgency, URGENCY_DETAILS, type Urgency, type UrgencyDetails, type Callees } from '../../values/urgency';
+import { type Callees, formatUrgency, URGENCY_DETAILS, type Urgency, type UrgencyDetails } from '../../values/urgency';
 import { ignores } from '../settings/settings';
 import { setRecipients, settle } from './inbox';
 import { pushCall } from './push';
@@ -63,7 +63,8 @@ export function onPosted(application: Application, senderKey: PersonKey, isUrgen
   const details = storedDetails(message);
   const people = peopleNamedBy(state, sender, message.room, details);
   const groups = [...new Set(details.groups?.map(({ group }) => group))];
-  if (beginCalls(application, sender, { ...message, root: threadOf(message) }, { people, groups })) markUrgent(application, at);
+  if (beginCalls(application, sender, { ...message, root: threadOf(message) }, { people, groups }))
+    markUrgent(application, at);
 }
 
 /** Records in a new message that it has called people. @param at its index in `application.runs` */
@@ -74,7 +75,7 @@ export function markUrgent({ runs }: Application, at: number): void {
 
 /** The index of the first message of a message's thread, which may be its own. */
 function threadOf(message: EventRun): number {
-  return rootOf({ ...storedDetails(message), target: message.target }) ?? message.index;
+  return rootOf({ ...replyDetailsIn(message.details), target: message.target }) ?? message.index;
 }
 
 type Message = Pick<UrgentMessage, 'room' | 'index' | 'position' | 'root'>;
@@ -249,7 +250,8 @@ function recordAcknowledgement(application: Application, row: UrgentMessage, per
 export function acknowledgeFor(application: Application, message: MessageId, author: number): void {
   const { state } = application;
   const row = state.table(UrgentMessages).get(messageKey(message));
-  if (row && row.state !== 'acknowledged') recordAcknowledgement(application, row, state.personNumbered(author) as Person);
+  if (row && row.state !== 'acknowledged')
+    recordAcknowledgement(application, row, state.personNumbered(author) as Person);
 }
 
 /** Ends the calls of an alert's message, because the alert is resolved. @returns whether they were still unacknowledged */

@@ -1,0 +1,76 @@
+/** A chat with a webhook that reports alerts, and what its room shows of them. */
+
+import type { CommandOf } from '../../../src/chat/api/commands';
+import type { AlertEvent, AlertReport } from '../../../src/chat/values/alerts';
+import { storedDetails } from '../../../src/chat/values/notified';
+import { withEdits } from '../../../src/store/history/target-index';
+import { keyFor } from '../../support/people';
+import { post, setGroup, team } from './on-call';
+import { runQuery } from './queries';
+import { ALICE, code, type Done, id, sweepDue, type World } from './world';
+
+export const HOOK = id(0x400c);
+/** A time at which the log's clocks start, so that monitors can name earlier ones. */
+export const START_MS = 1_000_000_000;
+
+/** The webhook is the admin's, and its critical alerts call Bob. */
+export function monitored(): World {
+  const world = team();
+  world.does(ALICE, { type: 'add-webhook', nick: 'monitor', room: 'lobby', renew: false, code: code('monitor') });
+  world.open(HOOK, '', { code: code('monitor') });
+  world.does(ALICE, setGroup('oncall', 'bob'));
+  world.does(ALICE, { type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity: 'critical' });
+  world.timeMs = START_MS;
+  return world;
+}
+
+type Given = Partial<AlertEvent> & Pick<AlertEvent, 'key'>;
+
+/** A report whose card is named after its first alert. */
+export function alert(events: Given | readonly Given[], more: Partial<AlertReport> = {}): CommandOf<'alert'> {
+  const alerts = [events].flat().map((one): AlertEvent => ({ state: 'firing', severity: 'error', label: '', ...one }));
+  return { type: 'alert', room: 'lobby', alerts, card: { title: alerts[0]?.key }, urgent: false, ...more };
+}
+
+export function report(world: World, ...given: Parameters<typeof alert>): Done {
+  return post(world, HOOK, alert(...given));
+}
+
+/** The messages of the lobby with their latest edits, as a client that has just come gets them. */
+function messagesOf({ runs }: World) {
+  const ofLobby = runs.filter(({ room }) => room === 'lobby');
+  const messages = withEdits(ofLobby, ofLobby).filter(({ kind }) => kind === 'message');
+  return messages.map((run) => ({
+    ...storedDetails(run),
+    index: run.index,
+    text: run.texts.at(0),
+    target: run.target,
+  }));
+}
+
+export const cardsOf = (world: World) => messagesOf(world).filter((one) => one.alert);
+/** The texts in the lobby itself, without the replies that stay in threads. */
+export const roomOf = (world: World) => messagesOf(world).flatMap((one) => (one.threadOnly ? [] : one.text));
+export const threadOf = (world: World, index: number) =>
+  messagesOf(world).flatMap((one) => (one.target === index ? one.text : []));
+
+export function openAlerts({ state }: World) {
+  return runQuery(state, keyFor(ALICE), 'alerts', { room: 'lobby' }) ?? [];
+}
+
+/** Each change of an urgent message's state, after the message's index. */
+export function urgencies({ events }: Pick<Done, 'events'>): readonly string[] {
+  return events.flatMap(({ kind, target, details = '' }) =>
+    kind === 'urgency' ? `${target} ${JSON.parse(details).state}` : [],
+  );
+}
+
+/** Lets time pass, with a sweep whenever a leader would propose one. */
+export function pass(world: World, ms: number): Pick<Done, 'events'> {
+  const before = world.history.length;
+  for (let left = ms; left > 0; left -= 10_000) {
+    world.timeMs += Math.min(left, 10_000);
+    if (sweepDue(world.state, world.timeMs)) world.sweep(0);
+  }
+  return { events: world.history.slice(before) };
+}
