@@ -90,7 +90,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
 /** The title, and at its end how many of the room's alerts fire. */
 function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyphs: Glyphs): string {
   const alerts = summaryOfAlerts(chat.openAlerts);
-  const count = alerts ? truncate(` ${alerts.text}: /alerts `, columns >> 1) : '';
+  const count = alerts ? truncate(` ${alerts.text}: /alerts`, columns >> 1) : '';
   const width = columns - cellsOf(count) - (alerts ? 1 : 0);
   const title = SGR.bold + padTo(titleText(chat, width, layout, glyphs), width) + SGR.reset;
   return alerts ? `${title} ${CARD_STYLES[alerts.color].badge}${count}${SGR.reset}` : title;

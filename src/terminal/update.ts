@@ -22,7 +22,7 @@ import { type DemoPanel, focusOf, type Size, type WindowState, type WindowUpdate
 import { hasConnectionProblem } from './view/status';
 import { CLUSTER_PANE_ID, EMPTY_PANE, onClusterAnswer, queryCluster } from './widgets/cluster-pane';
 import { endEditsOfClosedRooms, updateEdits } from './widgets/edit-mode';
-import { inFocus, revealReply, visibleIn, withChat, withNotice } from './widgets/model-adapter';
+import { inFocus, revealReply, revealUnfolded, visibleIn, withChat, withNotice } from './widgets/model-adapter';
 import { dropOldNotices, isTimeoutRunning, revealNewNotice, tickNotices } from './widgets/notices';
 import { keepSelection, openInbox } from './widgets/overlay';
 import { onFilesListed } from './widgets/suggestions';
@@ -76,7 +76,7 @@ export function update(before: WindowState, event: WindowEvent, time: number): W
     const tidied = hasMoved
       ? { ...changed, chat: dropOldNotices(before.chat, { ...changed.chat, confirmation: undefined }) }
       : changed;
-    const handled = revealReply(before.chat, endEditsOfClosedRooms(tidied));
+    const handled = revealUnfolded(before.chat, revealReply(before.chat, endEditsOfClosedRooms(tidied)));
     const isOver = handled.overlay?.type === 'search' && !handled.chat.search;
     const state = isOver ? { ...handled, overlay: undefined } : keepSelection(before, handled);
     const chat = withCoverage(state);

@@ -34,7 +34,8 @@ export function currentCall({ calls }: ChatModel): Call | undefined {
 export function formatCall(model: ChatModel, { room, message }: Call): string {
   if (!message) return roomLabel(room);
   const { title, body } = noteOfCall(model, { ...message, urgent: false });
-  return `${title}: ${body}`;
+  // An alert's text begins with its state, which would leave no room for its name in a narrow view.
+  return `${title}: ${(message.alert && message.cards?.[0]?.title) || body}`;
 }
 
 function noteOfCall({ profiles, nick }: ChatModel, message: MessageEvent) {

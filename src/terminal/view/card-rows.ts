@@ -99,11 +99,12 @@ export function alertRows(
 
   const [top = '', ...rest] = overflow.length === 0 ? [oneRow] : [head, ...packed(noteParts, sheet.width, NOTE_GAP)];
   const isLinkBeside = link.length === 1 && widthOf(`${top} ${link}`) <= width;
+  const narrower = { ...sheet, width: Math.max(1, sheet.width - MORE.length) };
   const details = [
     ...(isUnfolded && shortTitle !== title ? plain(title, sheet, SGR.bold) : []),
     ...(isUnfolded && !isLinkBeside ? link : []),
-    ...packed(listedParts(alert, sheet), sheet.width - MORE.length),
-    ...detailRows(card, { ...sheet, width: Math.max(1, sheet.width - MORE.length) }),
+    ...packed(listedParts(alert, narrower), narrower.width),
+    ...detailRows(card, narrower),
   ];
   const shown = isUnfolded ? details : details.slice(0, Math.max(1, FOLDED_ROWS.alert - 1 - rest.length));
   const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');

@@ -5,7 +5,7 @@ import { noEffects, type Updated } from '../../ui/effects';
 import { scrollTo } from '../../ui/fetch-messages';
 import { findMessage, isHidden, messagesIn } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';
-import type { VisibleMessages } from '../../ui/read-markers';
+import { AT_END, type VisibleMessages } from '../../ui/read-markers';
 import type { RoomEntry } from '../../ui/room-model';
 import { changeRoom, notice } from '../../ui/rooms';
 import { pick } from '../../ui/run-command';
@@ -61,6 +61,15 @@ export function revealReply(before: ChatModel, state: WindowState): WindowState 
   const after = thread.highlighted ? thread.highlighted - 1 : thread.divider;
   const first = messagesIn(thread.entries).find(({ index }) => after !== undefined && index > after);
   return first ? inFocus(state, (focused) => noEffects(reveal(focused, thread.name, first.index))).model : state;
+}
+
+/** A message grows upward when it is unfolded. If that pushes the start of the selected one off the screen, scrolls back to it. */
+export function revealUnfolded(before: ChatModel, state: WindowState): WindowState {
+  const { current } = state.chat;
+  const { name, unfolded, highlighted = 0, scrolled = AT_END } = current;
+  if (current.key !== before.current.key || unfolded === before.current.unfolded) return state;
+  const isCut = unfolded.includes(highlighted) && highlighted <= firstVisible(current, scrolled, paneOf(state));
+  return isCut ? reveal(state, name, highlighted) : state;
 }
 
 /** Closes the thread. If its first message is at the top of the room, scrolls so that a new summary does not push it out. */

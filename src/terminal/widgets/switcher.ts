@@ -172,7 +172,7 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
   if (answer.what === 'alert-cards' && requestedRoom(chat, answer.args.room) === chat.current)
     return answer.rows.map(({ index, title, severity, since, firing, stale, calling }) => ({
       label: `${severity.padEnd('critical'.length)} ${formatDuration(chat.time - since).padStart('119 min'.length)}`,
-      note: noteOf(title, firing > 1 && counted(firing, 'alert'), calling && 'not acknowledged', stale && 'stale'),
+      note: noteOf(title, firing > 1 && counted(firing, 'alert'), calling && 'calling', stale && 'stale'),
       act: (now) => goToPlace(closeThread(now), `#${index}`),
     }));
   if (answer.what !== 'devices') return [];

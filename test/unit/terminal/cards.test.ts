@@ -9,7 +9,7 @@ import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { alertMessage, FIRING, openAlert, openAlerts, RESOLVED } from '../client/alerts';
 import { message, OWN, roomEvent } from '../client/events';
 import { HOSTILE } from './hostile-text';
-import { Story } from './window-model';
+import { inputRows, Story } from './window-model';
 
 const bare = (row: string) => row.replace(new RegExp(CODES, 'g'), '').trimEnd();
 /** The rows below the user's own join. */
@@ -79,6 +79,19 @@ describe('an alert', () => {
     expect(story.press('down', 'return').room.highlighted).toBe(3);
   });
 
+  test('stays in view when it is unfolded at the top of the screen', () => {
+    const later = Array.from({ length: 40 }, (_, at) => message({ index: 3 + at }));
+    const story = Story.online().hear(alertMessage(2, FIRING, DISK), ...later).enter('/goto #2').press('M-m');
+    expect(view(story.state, UNICODE_GLYPHS).conversation.map(bare)[0]).toContain('▸✗ FIRING');
+  });
+
+  test('that calls the user is named in the row of the call', () => {
+    const rows = [{ room: 'lobby', index: 2, state: 'waiting' }] as const;
+    const story = Story.online().hear({ type: 'answer', what: 'urgent-messages', args: {}, rows, isNews: true });
+    story.answer('call', { type: 'history', room: 'lobby', messages: [alertMessage(2, FIRING, DISK)], more: false });
+    expect(inputRows(story)[0]).toMatch(/^ URGENT prom in #lobby: DiskFull on db-2 +\| Ctrl-O/);
+  });
+
   test('is resolved by Alt-G and Enter, which pass over later messages, and by /resolve in its thread', () => {
     const story = Story.online().hear(alertMessage(2), alertMessage(3, RESOLVED), message({ index: 4 }));
     const resolved = () => story.effects().flatMap((one) => (one.type === 'post' ? one.command : []));
@@ -100,12 +113,12 @@ describe('a message of cards', () => {
   test('has a bar beside each card, a sign for its colour, and its links', () => {
     const story = Story.online().hear(cardMessage({ text: 'Build 7' }, { ...DISK, color: 'green', fields: [] }));
     expect(rowsOf(story)).toEqual([
-      '09:10       ci (bot): Build 7',
+      '09:10         ci (bot): Build 7',
       '                      ▌ ✓ DiskFull on db-2 (prom.example)',
       '                      ▌ Only 3 % is left.',
       '                      ▌ [Runbook] (wiki.example)',
       '                      ▌ Alertmanager',
-    ].map((row, at) => (at === 0 ? expect.stringContaining('ci (bot): Build 7') : row)));
+    ]);
     const drawn = view(story.state, UNICODE_GLYPHS).conversation.join();
     for (const url of [DISK.url, 'https://wiki.example/disk']) expect(drawn).toContain(`;${url}\u001b`);
   });
