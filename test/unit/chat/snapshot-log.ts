@@ -53,6 +53,7 @@ const NICKS = ['ann', 'Ann', 'bob', 'b0b', 'cy', 'eve'];
 const room = fc.constantFrom(...ROOMS, 'lobby', 'lobby');
 const nick = fc.constantFrom(...NICKS);
 const group = fc.constantFrom('ops', 'eve');
+const cards = fc.constant([{ color: 'red', title: 'down' }] as const);
 const alertEvent = fc.record({ key: fc.constantFrom('a', 'b'), state: fc.constantFrom('firing', 'resolved') });
 const text = fc.oneof(
   fc.oneof(nick, fc.constantFrom('all', 'here')).map((name) => `@${name}`),
@@ -129,6 +130,9 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc
         .tuple(room, fc.array(alertEvent, { minLength: 1, maxLength: 2 }), fc.boolean())
         .map(([name, events, hasCard]) => ({ ...alert(events, hasCard ? {} : { card: undefined }), room: name })),
+      fc.record({ type: fc.constant('post-cards'), room, cards, urgent: fc.boolean() }),
+      fc.record({ type: fc.constant('edit-cards'), room, index: fc.constantFrom(1, 2), cards }),
+      fc.constant({ type: 'heartbeat' }),
       fc.record({ type: fc.constant('resolve-alert'), room, index: fc.constantFrom(1, 2) }),
       fc.record({ type: fc.constant('set-alert-group'), nick, group, severity: fc.constant('error') }),
       fc.record({ type: fc.constant('set-heartbeat'), nick, seconds: fc.constantFrom(0, 10) }),

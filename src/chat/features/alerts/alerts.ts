@@ -35,7 +35,7 @@ import { VERSION_0_5 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
 import { MAX_HEARTBEAT_SECONDS, MAX_STRING_BYTES, MIN_HEARTBEAT_SECONDS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
-import { explain, type Refusal, refuse } from '../../values/refusals';
+import { type Refusal, refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
 import { clipped, refuseText } from '../../values/text';
 import { destinationOf } from '../messages/messages';
@@ -247,7 +247,7 @@ const settings = query('alert-settings', {
   answer: (context, { nick }) => {
     const { state } = context;
     const bot = ownBot(context, nick);
-    if ('code' in bot) return explain(bot).message;
+    if ('code' in bot) return 'you have no such bot or webhook';
     const { group = 0, severity = 'critical' } = state.table(AlertGroups).get(String(bot.number)) ?? {};
     const { seconds = 0, lastAt = 0, isOverdue = false } = state.table(Heartbeats).get(bot.key) ?? {};
     return [{ group: groupNumbered(state, group)?.name, severity, seconds, lastAt, overdue: isOverdue }];
