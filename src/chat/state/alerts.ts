@@ -92,6 +92,18 @@ const AlertCard = record({
 });
 export type AlertCard = Of<typeof AlertCard>;
 
+/** The texts of a card, which together have the limit of a message. */
+const CARD_TEXTS = [
+  'title[]',
+  'url[]',
+  'text[]',
+  'footer[]',
+  'fields.name',
+  'fields.value',
+  'buttons.label',
+  'buttons.url',
+];
+
 export const AlertCards = table('alertCards', {
   row: AlertCard,
   key: ({ author, room, cardKey }) => alertKey(author, room, cardKey),
@@ -100,7 +112,7 @@ export const AlertCards = table('alertCards', {
   bounds: (limits) => ({
     rows: SUMMARY_FACTOR * MAX_ALERT_CARDS.ofAll,
     room: maxRoomKeyUnits(limits),
-    'content.text': maxCardBytes(limits),
+    ...Object.fromEntries(CARD_TEXTS.map((path) => [`content.${path}`, maxCardBytes(limits)])),
   }),
   expiresAt: ({ resolvedAt }) => (resolvedAt === undefined ? undefined : resolvedAt + FLAPPING_MS),
   sweepDelayMs: () => HOUR_MS,

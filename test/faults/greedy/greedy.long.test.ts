@@ -158,7 +158,7 @@ test('after one member has exhausted all their quotas, others can still post, cr
   const world = World.withTwo({ ...SMALL, people: 18, rooms: 50 });
   const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, maxBytes: 2000, others: () => ['alice'] });
   let session = BOB;
-  for (let burst = 0; burst < 600; burst += 1) {
+  for (let burst = 0; burst < 1200; burst += 1) {
     if (!world.state.sessions.has(session)) {
       session = id(0x1000 + burst);
       world.open(session, '', { key: keyFor(BOB) });
