@@ -6,6 +6,7 @@ import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
 import { plainMessage } from '../../client/text/slack/slack-message';
 import { labelled, lines, link, named } from '../../client/text/slack/text-layout';
+import { withDiscordTimes } from '../../client/text/slack/times';
 import { literal, literalUrl } from './literal';
 import { levelOf, marked, markPlain, PARSING_FIELDS } from './plain-text';
 
@@ -48,9 +49,9 @@ export function jsonText(json: unknown): string {
     title: likeText(stringOf(fields.title)),
     message: likeText(stringOf(fields.message)),
     text: plainMessage(markPlain({ link_names: !isForSlack(fields), ...fields })),
-    // Discord's Markdown needs no conversion, and its embeds mention nobody.
-    content: likeText(stringOf(fields.content)),
-    embeds: marked(lines(listOf(fields.embeds).map(fieldsOf).map(embedText)), 'keywords'),
+    // Discord's Markdown differs only in its times, and its embeds mention nobody.
+    content: likeText(withDiscordTimes(stringOf(fields.content))),
+    embeds: marked(withDiscordTimes(lines(listOf(fields.embeds).map(fieldsOf).map(embedText))), 'keywords'),
   };
   const isShown = (key: string) => stringOf(known[SLACK_FIELDS.includes(key) ? 'text' : key]) !== '';
   const rest = Object.entries(fields).filter(([key, value]) => !isShown(key) && !isSetting(key, value));

@@ -8,6 +8,7 @@ import { mapProse } from '../../../chat/values/mentions';
 import { emojiOf } from '../emoji';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { labelled, lines, link, named } from './text-layout';
+import { slackTimeOf } from './times';
 
 /** Information about the Slack workspace that the message itself does not contain. */
 export interface Workspace {
@@ -123,8 +124,8 @@ class MessageReader {
 
   private reference(sign: string, to: string, label: string): string {
     if (sign === '') return link(label, to);
-    const [kind = '', id = kind, , address] = to.split('^');
-    if (kind === 'date') return link(label || id, address);
+    const [kind = '', id = kind, format = '', address] = to.split('^');
+    if (kind === 'date') return link(slackTimeOf(id, format) || label || id, address);
     if (label && !BROADCAST.test(id)) this.labels.set(id, label.replace(/^\u2060?[@#]/, '').slice(0, MAX_NAME_UNITS));
     return this.mention(sign === '#' ? '#' : '@', id);
   }
@@ -197,8 +198,10 @@ class MessageReader {
         return this.mention('@', block.user_id ?? block.usergroup_id ?? block.team_id ?? block.range);
       case 'channel':
         return this.mention('#', block.channel_id);
-      case 'date':
-        return link(stringOf(block.fallback ?? block.timestamp), block.url);
+      case 'date': {
+        const time = slackTimeOf(stringOf(block.timestamp), stringOf(block.format));
+        return link(time || stringOf(block.fallback ?? block.timestamp), block.url);
+      }
       case 'color':
         return stringOf(block.value);
       case 'image':

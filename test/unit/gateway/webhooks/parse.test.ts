@@ -127,6 +127,11 @@ test.each([
   ['a form that is not encoded', 'payload={"text": "a & 100% + b"}', 'a & 100% + b'],
   ['a form with more fields', 'a=b&payload=%7B%22text%22:%22a+%26+b%22%7D&c=d', 'a & b'],
   ['a JSON string', '"a\\nb"', 'a\nb'],
+  [
+    "Discord's times",
+    '{"content":"<t:1800000007:T> `<t:1>`","embeds":[{"fields":[{"name":"Since","value":"<t:1800000000>"}]}]}',
+    '2027-01-15 08:00:07 UTC `<t:1>`\nSince: 2027-01-15 08:00 UTC',
+  ],
   ["Mattermost's Markdown", '{"text":"**a** [b](https://b.org)","channel":"c"}', '**a** [b](https://b.org)'],
   [
     'all parts of an embed',

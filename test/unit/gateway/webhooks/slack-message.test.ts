@@ -20,7 +20,10 @@ const URL = 'https://example.org/a';
 test.each([
   ['2 <warnings> & a < b > c', '2 <warnings> & a < b > c'],
   [`<${URL}|a &gt; b> <${URL}> <mailto:a@b.org|a@b.org>`, `a > b (${URL}) ${URL} a@b.org`],
-  ['<@U1|old> <@U2|bob> <!subteam^S1|@devs> <!date^1^{date}|May 17>', '@ann @bob @devs May 17'],
+  ['<@U1|old> <@U2|bob> <!subteam^S1|@devs>', '@ann @bob @devs'],
+  ['<!date^1800000000^since {date_short} at {time}|15 January>', 'since 2027-01-15 08:00 UTC'],
+  [`<!date^1800000007^{date_num} {time_secs}^${URL}|then>`, `2027-01-15 08:00:07 UTC (${URL})`],
+  ['<!date^soon^{date}|May 17> <!date^1^no token|May 18>', 'May 17 May 18'],
   ['done:tada::+1::skin-tone-2: :flag-de: :thumbsup: :simple_smile:', 'done🎉👍🏻 🇩🇪 👍 🙂'],
   [':woman-shrugging::skin-tone-4: :v::skin-tone-6: :ours::skin-tone-2:', '🤷🏽‍♀️ ✌🏿 :ours:'],
   [':people_holding_hands::skin-tone-2-6:', '🧑🏻‍🤝‍🧑🏿'],
@@ -43,6 +46,7 @@ test.each<[string, object, string]>([
     },
     'a\nb\n[c]',
   ],
+  ['a date', rich(section({ type: 'date', timestamp: 1800000000, format: '{ago}' })), '2027-01-15 08:00 UTC'],
   ['a context', { type: 'context', elements: [marked('a'), marked('b')] }, 'a b'],
   [
     'a link as a button',
