@@ -23,7 +23,7 @@ import { withEmoji } from '../client/text/emoji';
 import { eventText } from '../client/text/events';
 import { folded } from '../client/text/folding';
 import { linksIn } from '../client/text/links';
-import { copiedOf } from '../client/text/markdown';
+import { copiedOf, linksOf } from '../client/text/markdown';
 import { formatStatus, whoOf } from '../client/text/names';
 import { isIgnored } from '../client/text/relevance';
 import { counted } from '../lib/format';
@@ -527,7 +527,10 @@ function openLink(model: ChatModel, back: number): Updated {
   for (let at = findMessage(entries, highlighted) ?? entries.length - 1; at >= 0; at -= 1) {
     const entry = entries.at(at);
     if (!entry || !('nick' in entry) || isThreadOnly(entry) || isIgnored(model.settings.ignored, entry)) continue;
-    const links = linksIn(entry.type === 'room-event' ? eventText(entry) : `${entry.text} ${entry.file?.url ?? ''}`);
+    const links =
+      entry.type === 'room-event'
+        ? linksIn(eventText(entry))
+        : [...linksOf(entry.text, !entry.bot), ...linksIn(entry.file?.url ?? '')];
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);
     left -= links.length;

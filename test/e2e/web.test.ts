@@ -480,6 +480,13 @@ testPage('Markdown and long messages are rendered; notification levels, the inbo
   await say(page, '```js\nif (a <b> c) return "<i>&amp;";\n```');
   await sees(page, '"<i>&amp;"', '.hljs-string');
   expect(await shown(page, '.message pre:has(.language) code')).toBe('if (a <b> c) return "<i>&amp;";');
+  await say(page, '## Plan\n| Step | Log |\n|---|---|\n| one | [a.org](https://a.org@b.org/1) |\n- [x] tell');
+  await page.getByRole('heading', { name: 'Plan', level: 4 }).waitFor();
+  expect(await page.getByRole('columnheader').allTextContents()).toEqual(['Step', 'Log']);
+  expect(await page.getByRole('cell', { name: 'a.org (b.org)' }).getByRole('link').allTextContents()).toEqual([
+    'b.org',
+  ]);
+  expect(await page.getByRole('checkbox', { name: 'Done' }).isChecked()).toBe(true);
   await inspect(page, 'markdown');
   await press(page, 'Show 41 more lines');
   await sees(page, 'frame49');

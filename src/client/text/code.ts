@@ -6,6 +6,12 @@ export function hasCodeBlock(text: string): boolean {
   return text.includes('```') && text.includes('\n');
 }
 
+/** Replaces each code block and each piece of inline code with one backtick. */
+export function withoutCode(text: string): string {
+  const parts = splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : '`'));
+  return parts.join('');
+}
+
 /** Whether a draft ends inside an unclosed code block. If so, Enter inserts a line break instead of posting. */
 export function isInCodeBlock(draft: string): boolean {
   const last = splitAtCode(draft).slice(-2);

@@ -68,6 +68,21 @@ export function clockOrDateOf(time: number, now: number): string {
   return isSameDay(time, now) ? clockOf(time) : dateOf(time);
 }
 
+/** Matches a time as `utcTimeOf` writes it, but not one with an offset, such as `08:00 UTC+1`. */
+const UTC_TIME = /\b(\d{4}-\d\d-\d\d) (\d\d:\d\d(:\d\d)?) UTC\b(?![+-]\d)/g;
+
+/** Rewrites `2027-01-15 08:00 UTC` as `2027-01-15 09:00 UTC+1`. The offset tells a converted time from one that was written so. */
+export function withLocalTimes(text: string): string {
+  return text.replace(UTC_TIME, (whole, day, clock, seconds) => {
+    const date = toDate(`${day}T${clock}Z`);
+    const [time, east] = [date.getTime(), -date.getTimezoneOffset()];
+    if (Number.isNaN(time) || east === 0) return whole;
+    const minutes = Math.abs(east) % 60;
+    const offset = `${east < 0 ? '-' : '+'}${Math.floor(Math.abs(east) / 60)}${minutes ? `:${two(minutes)}` : ''}`;
+    return `${dateOf(time)} ${clockOf(time, seconds ? 'seconds' : 'minutes')} UTC${offset}`;
+  });
+}
+
 /** The name of this device's time zone, such as `Europe/Paris`. */
 export function localTimeZone(): string {
   return new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC';

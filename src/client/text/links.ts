@@ -59,6 +59,20 @@ export function linksIn(text: string): readonly string[] {
     .map(addressOf);
 }
 
+/** Whether a label may link to this address. */
+export function isLinkTarget(address: string): boolean {
+  const isSafe = /^(?:https?|synod|mailto):\S+$/i.test(address);
+  return isSafe && address.length <= MAX_LINK_UNITS && linksIn(address).length === 1;
+}
+
+/**
+ * The host that a web link leads to, without the user name before it, and in ASCII, so that no look-alike letters can disguise it.
+ * undefined for other links, and for one with a backslash, because programs disagree on whether that ends the host.
+ */
+export function hostOf(link: string): string | undefined {
+  return /^https?:[^\\]+$/i.test(link) && URL.canParse(link) ? new URL(link).host : undefined;
+}
+
 /** Adds the scheme to a link that was written without one. */
 export function withScheme(link: string): string {
   if (/^[a-z]+:/i.test(link)) return link;

@@ -5,7 +5,11 @@
 
 import MarkdownIt from 'markdown-it';
 import type { Mention, MentionDetails } from '../../chat/values/notified';
-import { linksIn } from './links';
+import { withoutCode } from './code';
+import { withLocalTimes } from './dates';
+import { isLikeCommand, rolesOfMarks } from './emphasis';
+import { addressOf, isLinkTarget, linksIn } from './links';
+import { hasHeadings, sectionsOf } from './outline';
 
 export interface Span {
   readonly text: string;
@@ -17,39 +21,62 @@ export interface Span {
   readonly mention?: number;
   /** The number of the group that the span mentions. */
   readonly group?: number;
-  /** The link's target. It always has a scheme that is safe to open. */
+  /** The link's target. It always has a scheme that is safe to open. Its host is drawn after the label, which may be empty. */
   readonly href?: string | undefined;
 }
 
-export type Block = (
-  | { readonly type: 'text'; readonly spans: readonly Span[] }
-  /** A code block. `language`: the word after the opening fence; '' for none. */
-  | { readonly type: 'code'; readonly text: string; readonly language: string }
-  | { readonly type: 'quote'; readonly blocks: readonly Block[] }
-  /** One item of a list. `mark`: `-`, `2.` and so on, as it was typed. */
-  | { readonly type: 'item'; readonly mark: string; readonly blocks: readonly Block[] }
-) & {
-  /** Whether an empty line precedes the block. */
-  readonly isSpaced?: boolean;
-};
+export type Block =
+  /** `heading`: the level of a heading, from 1. */
+  (
+    | { readonly type: 'text'; readonly spans: readonly Span[]; readonly heading?: number }
+    | Table
+    /** A code block. `language`: the word after the opening fence; '' for none. */
+    | { readonly type: 'code'; readonly text: string; readonly language: string }
+    | { readonly type: 'quote'; readonly blocks: readonly Block[] }
+    /** One item of a list. `mark`: `-`, `2.` and so on, as it was typed. `isDone` is set only for a task. */
+    | { readonly type: 'item'; readonly mark: string; readonly isDone?: boolean; readonly blocks: readonly Block[] }
+  ) & {
+    /** Whether an empty line precedes the block. */
+    readonly isSpaced?: boolean;
+  };
+
+export interface Table {
+  readonly type: 'table';
+  /** The first row is the header. All rows have the same number of cells. */
+  readonly rows: readonly (readonly (readonly Span[])[])[];
+  /** For each column, whether it is aligned right. */
+  readonly isRight: readonly boolean[];
+}
 
 type Token = ReturnType<Parser['parse']>[number];
 type Parser = InstanceType<typeof MarkdownIt>;
 
 /** The parser drops content nested deeper than this, so such a text is parsed again without quotations and lists. */
 const MAX_DEPTH = 12;
-/** Bounds parsing time: a text over this many UTF-16 units gets no quotations or lists, and inline formatting stops there. */
+/** Bounds parsing time: a text over this many UTF-16 units gets no blocks but code, and inline formatting stops there. */
 const MAX_RICH_UNITS = 16_384;
 /** A quick test that lets most messages, which contain no Markdown, skip the parser. */
-const MAY_BE_MARKED = /[*_`[]|~~|^[ \t]*(?:[>+-]|\d+[.)])/m;
-/** Matches lines that start with `>` but are not quotations, such as `>= 5` and `>_<`. */
-const NO_QUOTATION = /^[ \t]*>[=_<.:]/m;
-/** After one of these characters, `*` and `_` are part of a word, a multiplication or a path, and do not start emphasis. */
-const MID_WORD = /[\w/\\.]$/;
+const MAY_BE_MARKED = /[*_`[|]|~~|^[ \t]*(?:[>#-]|\d+[.)])/m;
+/** Lines that show that a text is a paste, in which `>`, `-` and `*` begin no quotations or lists. */
+const PASTED_LINES = [
+  // Comparisons, faces, prompts and redirections: `>= 5`, `>_<`, `>>> a`, `>/dev/null`.
+  />[=_<.:>/&$]/,
+  // A crontab.
+  /\* [\d*][\d*/,-]* [\d*]/,
+  // A comment in C.
+  /\/\*|\*\/|\*$/,
+  // A diff.
+  /\+\s|@@ -/,
+  // YAML.
+  /[a-z_][\w-]*:\n +- /,
+];
+const PASTED = new RegExp(`^[ \\t]*(?:${PASTED_LINES.map(({ source }) => source).join('|')})`, 'm');
 /** Matches a text that ends inside the path of an address without a scheme. */
 const IN_WWW_PATH = /\bwww\.[\w.-]+\/\S*$/i;
-/** Compilers underline errors with tildes and carets, as in `~~^~~`, which is no strikethrough. */
-const UNDERLINE = /~~~|~\^|\^~/;
+/** Matches marks that stay text: one after a backslash, a shell's backticks after `=` or `"`, and the first of `two' `quotations'. */
+const LITERAL = /\\[*`_]|(?<=[="])`[^`]*`|`[^`\s]+'[^`]*\s(?=`[\w-])/y;
+/** Captures the address in `label (https://…)`, as the links of Slack and Discord are stored. */
+const ADDRESS_AFTER_LABEL = / \((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\)/g;
 
 let cachedParsers: { readonly flat: Parser; readonly nested: Parser } | undefined;
 
@@ -71,6 +98,16 @@ function newParser(more: readonly string[]): Parser {
       fence?.(state, line, end, isSilent) === true,
     { alt: ['paragraph', 'blockquote', 'list'] },
   );
+  // Narrow CommonMark's rule for emphasis. The source of an inline state is one line.
+  parser.inline.State = class extends parser.inline.State {
+    private readonly isCommand = isLikeCommand(this.src);
+
+    override scanDelims(at: number, canSplitWord: boolean) {
+      const { can_open, can_close, length } = super.scanDelims(at, canSplitWord);
+      const { opens, closes } = rolesOfMarks(this.src, at, length, this.isCommand);
+      return { can_open: can_open && opens, can_close: can_close && closes, length };
+    }
+  };
   // Treat `*` and `_` inside a URL as part of the URL, not as formatting.
   parser.inline.ruler.before('backticks', 'address', (state, isSilent) => {
     const isInAddress = state.src.startsWith('://', state.pos) || IN_WWW_PATH.test(state.pending.slice(-256));
@@ -81,8 +118,7 @@ function newParser(more: readonly string[]): Parser {
     return address !== '';
   });
   parser.normalizeLink = (address) => address;
-  parser.validateLink = (address) =>
-    !/\s/.test(address) && linksIn(address).length === 1 && /^(https?|synod|mailto):/i.test(address);
+  parser.validateLink = isLinkTarget;
   // Unlike standard Markdown, end a quotation or list at a line without `>` or indent: in a chat, that is usually a reply.
   parser.block.ruler.before(
     'paragraph',
@@ -91,14 +127,13 @@ function newParser(more: readonly string[]): Parser {
       isSilent && (state.parentType === 'blockquote' || (state.sCount[line] as number) < state.blkIndent),
     { alt: ['blockquote', 'paragraph'] },
   );
-  // A backslash escapes formatting only at the start of a word. Elsewhere it is literal, as in paths, regexes and ¯\_(ツ)_/¯.
-  parser.inline.ruler.before('backticks', 'backslash', (state, isSilent) => {
-    const pair = state.src.slice(state.pos, state.pos + 2);
-    if (!/^\\[*`_]$/.test(pair)) return false;
-    const isHiding =
-      pair !== '\\_' && /(^|\s)\\[*`]/.test(state.src.slice(Math.max(0, state.pos - 256), state.pos + 2));
-    if (!isSilent) state.pending += isHiding ? pair.slice(1) : pair;
-    state.pos += 2;
+  // Unlike standard Markdown, keep the backslash before a mark: `find -name \*.js` needs it, and so does ¯\_(ツ)_/¯.
+  parser.inline.ruler.before('backticks', 'literal', (state, isSilent) => {
+    LITERAL.lastIndex = state.pos;
+    const [text = ''] = LITERAL.exec(state.src) ?? [];
+    if (text === '' || state.pos + text.length > state.posMax) return false;
+    if (!isSilent) state.pending += text;
+    state.pos += text.length;
     return true;
   });
   return parser;
@@ -108,12 +143,43 @@ function newParser(more: readonly string[]): Parser {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
 const PLACEHOLDER = /@\u0003(\d+)\u0004/g;
 
-/** @param people,groups the mentions that the message has recorded. `typed` may be only the beginning of its text */
+/**
+ * @param people,groups the mentions that the message has recorded. `typed` may be only the beginning of its text
+ * @param isVerbatim whether times and addresses stay as they are, as in a person's message. See `forReader`
+ */
 export function blocksOf(
   typed: string,
   people: readonly Mention[] = [],
   groups: MentionDetails['groups'] = [],
+  isVerbatim = false,
 ): readonly Block[] {
+  const blocks = parseWithMentions(typed, people, groups);
+  return isVerbatim ? blocks : mapBlocks(blocks, forReader);
+}
+
+/** Shows a program's UTC times in the reader's zone, and only the host of an address after a label. Code stays as it is. */
+function forReader(span: Span): readonly Span[] {
+  if (span.code) return [span];
+  const text = withLocalTimes(span.text);
+  const parts = span.href ? [text] : text.split(ADDRESS_AFTER_LABEL);
+  return parts.map((part, at) => {
+    if (at % 2 === 0) return { ...span, text: part };
+    return isLinkTarget(part) ? { text: '', href: part } : { ...span, text: ` (${part})` };
+  });
+}
+
+/** Replaces each span, and the text of each code block. */
+function mapBlocks(blocks: readonly Block[], inSpan: (span: Span) => readonly Span[], inCode = (code: string) => code) {
+  const map = (block: Block): Block => {
+    if (block.type === 'code') return { ...block, text: inCode(block.text) };
+    if (block.type === 'text') return { ...block, spans: block.spans.flatMap(inSpan) };
+    if (block.type !== 'table') return { ...block, blocks: block.blocks.map(map) };
+    return { ...block, rows: block.rows.map((row) => row.map((cell) => cell.flatMap(inSpan))) };
+  };
+  return blocks.map(map);
+}
+
+function parseWithMentions(typed: string, people: readonly Mention[], groups: NonNullable<MentionDetails['groups']>) {
   const all: readonly (Mention & { readonly group?: number })[] = [
     ...people,
     ...groups.map((one) => ({ ...one, person: 0 })),
@@ -136,40 +202,51 @@ export function blocksOf(
       .map((text, at) => ({ ...span, ...(at % 2 === 0 ? { text } : mentionAt(text)) }));
     return parts.filter(({ text }) => text !== '');
   };
-  const restore = (block: Block): Block => {
-    if (block.type === 'code') return { ...block, text: restored(block.text) };
-    return block.type === 'text'
-      ? { ...block, spans: block.spans.flatMap(split) }
-      : { ...block, blocks: block.blocks.map(restore) };
-  };
-  return parse(marked).map(restore);
+  return mapBlocks(parse(marked), split, restored);
 }
 
 function parse(typed: string): readonly Block[] {
   if (!MAY_BE_MARKED.test(typed)) return [{ type: 'text', spans: [{ text: typed }] }];
   const text = withFencesAlone(typed);
-  const nested =
-    text.length <= MAX_RICH_UNITS && !NO_QUOTATION.test(text) ? parsers().nested.parse(text, {}) : undefined;
+  const prose = text.length <= MAX_RICH_UNITS ? withoutCode(text) : '';
+  const nested = prose !== '' && !PASTED.test(prose) ? parsers().nested.parse(text, {}) : undefined;
   const tokens = nested?.every(({ level }) => level < MAX_DEPTH - 1) ? nested : parsers().flat.parse(text, {});
-  return new Reader(text.split('\n'), tokens.values()).blocks();
+  return new Reader(text.split('\n'), tokens.values(), hasHeadings(prose.split('\n'))).blocks();
+}
+
+/** The addresses that a message's links open, in the order in which they are drawn. @param isVerbatim see `blocksOf` */
+export function linksOf(text: string, isVerbatim: boolean): readonly string[] {
+  const spansIn = (block: Block): readonly Span[] => {
+    if (block.type === 'code') return [block];
+    if (block.type === 'table') return block.rows.flat(2);
+    return block.type === 'text' ? block.spans : block.blocks.flatMap(spansIn);
+  };
+  const spans = blocksOf(text, [], [], isVerbatim).flatMap(spansIn);
+  return spans.flatMap(({ text, href }, at) =>
+    href === undefined ? linksIn(text) : spans[at + 1]?.href === href ? [] : [addressOf(href)],
+  );
 }
 
 /** The text that `/copy` copies from a message: its code blocks if it has any, or else the whole text. */
 export function copiedOf(text: string): string {
   const codeIn = (blocks: readonly Block[]): readonly string[] =>
     blocks.flatMap((block) => ('blocks' in block ? codeIn(block.blocks) : block.type === 'code' ? [block.text] : []));
-  const code = codeIn(blocksOf(text));
+  const code = codeIn(parse(text));
   return code.length > 0 ? code.join('\n') : text;
 }
 
 /** A message as one line of plain text without Markdown syntax, for excerpts. */
 export function plainOf(text: string): string {
+  const textOf = (spans: readonly Span[]) => spans.map((span) => span.text).join('');
   const textOfBlock = (block: Block): string => {
     if (block.type === 'code') return block.text;
-    if (block.type === 'text') return block.spans.map((span) => span.text).join('');
-    return [...(block.type === 'item' ? [block.mark] : []), ...block.blocks.map(textOfBlock)].join(' ');
+    if (block.type === 'text') return textOf(block.spans);
+    if (block.type === 'table') return block.rows.map((row) => row.map(textOf).join(' | ')).join('; ');
+    const marks =
+      block.type === 'item' ? [block.mark, block.isDone === undefined ? '' : block.isDone ? '[x]' : '[ ]'] : [];
+    return [...marks, ...block.blocks.map(textOfBlock)].join(' ');
   };
-  return blocksOf(text).map(textOfBlock).join(' ').replace(/\s+/g, ' ');
+  return parse(text).map(textOfBlock).join(' ').replace(/\s+/g, ' ');
 }
 
 /** Moves ``` fences onto their own lines, to accept Slack-style code blocks. Applies only to messages with one code block. */
@@ -190,6 +267,7 @@ class Reader {
   constructor(
     private readonly lines: readonly string[],
     private readonly tokens: Iterator<Token>,
+    private readonly hasHeadings: boolean,
   ) {}
 
   /** Reads blocks up to the end of the enclosing quotation, list or list item. */
@@ -203,24 +281,49 @@ class Reader {
       const isSpaced = blocks.length > 0 && /^[\s>]*$/.test(this.lines[first - 1] ?? '');
       if (type === 'fence') blocks.push({ type: 'code', ...codeOf(info.trim(), content.replace(/\n$/, '')), isSpaced });
       else if (type === 'blockquote_open') blocks.push({ type: 'quote', blocks: this.blocks(), isSpaced });
-      else if (type === 'list_item_open')
-        blocks.push({ type: 'item', mark: info + markup, blocks: this.blocks(), isSpaced });
-      else if (type === 'inline') {
-        const indent = level === 1 ? (/^[ \t]*/.exec(this.lines[first] ?? '')?.[0] ?? '') : '';
-        blocks.push({ type: 'text', spans: this.spans(indent + content), isSpaced });
-      } else for (const [at, item] of this.blocks().entries()) blocks.push(at === 0 ? { ...item, isSpaced } : item);
+      else if (type === 'list_item_open') blocks.push({ ...itemOf(info + markup, this.blocks()), isSpaced });
+      else if (type === 'inline' && level > 1) blocks.push({ type: 'text', spans: this.spans(content), isSpaced });
+      else {
+        const several = type === 'inline' ? this.paragraph(first, content) : this.blocks();
+        for (const [at, one] of several.entries()) blocks.push(at === 0 ? { ...one, isSpaced } : one);
+      }
     }
     return blocks;
+  }
+
+  /** Reads a paragraph outside of quotations and lists. It keeps its indent, and may contain headings and tables. */
+  private paragraph(first: number, content: string): readonly Block[] {
+    const text = (/^[ \t]*/.exec(this.lines[first] ?? '')?.[0] ?? '') + content;
+    if (text.length > this.unitsLeft) return [{ type: 'text', spans: this.spans(text) }];
+    return sectionsOf(text, this.hasHeadings).map((one): Block => {
+      if ('text' in one)
+        return { type: 'text', spans: this.spans(one.text), ...(one.heading && { heading: one.heading }) };
+      return { ...one, type: 'table', rows: one.rows.map((row) => row.map((cell) => this.spans(cell))) };
+    });
   }
 
   private spans(text: string): readonly Span[] {
     this.unitsLeft -= text.length;
     if (this.unitsLeft < 0) return [{ text }];
-    const tokens: Token[] = [];
     const { flat } = parsers();
-    flat.inline.parse(text, flat, {}, tokens);
-    return spansOf(tokens, UNDERLINE.test(text));
+    // Each line is parsed by itself, so that a stray mark in a log cannot pair with one in another line.
+    const tokensOf = (line: string) => {
+      const tokens: Token[] = [];
+      flat.inline.parse(line, flat, {}, tokens);
+      return tokens;
+    };
+    return spansOf(text.split(/^/m).flatMap(tokensOf));
   }
+}
+
+/** An item whose text begins with `[ ]` or `[x]` is a task. */
+function itemOf(mark: string, blocks: readonly Block[]): Block {
+  const [top, ...below] = blocks;
+  const [first, ...spans] = top?.type === 'text' ? top.spans : [];
+  const [box, tick] = (first && !first.code && !first.href && /^\[([ xX])\] /.exec(first.text)) || [];
+  if (!first || !box) return { type: 'item', mark, blocks };
+  const task = { type: 'text', spans: [{ ...first, text: first.text.slice(box.length) }, ...spans] } as const;
+  return { type: 'item', mark, isDone: tick !== ' ', blocks: [task, ...below] };
 }
 
 /** Treats the text after an opening fence as the first line of the code, unless it looks like the name of a language. */
@@ -231,9 +334,9 @@ function codeOf(info: string, text: string): { readonly text: string; readonly l
 
 type Style = Omit<Span, 'text'>;
 
-function spansOf(tokens: readonly Token[], hasUnderline: boolean): readonly Span[] {
+function spansOf(tokens: readonly Token[]): readonly Span[] {
   const spans: Span[] = [];
-  /** The styles of the open `*`, `_` and links, innermost last. A `*` or `_` kept as plain text repeats the previous entry. */
+  /** The styles of the open emphasis and links, innermost last. */
   const styles: Style[] = [{}];
   let lastStyle: Style | undefined;
   const add = (text: string, style: Style) => {
@@ -242,13 +345,11 @@ function spansOf(tokens: readonly Token[], hasUnderline: boolean): readonly Span
     lastStyle = style;
   };
   for (const [at, token] of tokens.entries()) {
-    const { type, markup, content, nesting } = token;
+    const { type, content, nesting } = token;
     const next = tokens[at + 1];
     const style = styles.at(-1) as Style;
-    if (nesting < 0) {
-      styles.pop();
-      if (style === styles.at(-1)) add(markup, style);
-    } else if (type === 'link_open') {
+    if (nesting < 0) styles.pop();
+    else if (type === 'link_open') {
       const link = { ...style, href: String(token.attrGet('href')) };
       const title = token.attrGet('title');
       styles.push(link);
@@ -259,15 +360,7 @@ function spansOf(tokens: readonly Token[], hasUnderline: boolean): readonly Span
       )
         add(link.href, link);
     } else if (nesting === 0) add(content, type === 'code_inline' ? { ...style, code: true } : style);
-    else if (
-      markup === '__' ||
-      (markup === '~~' && hasUnderline) ||
-      next?.content.startsWith('/') ||
-      (style === lastStyle && MID_WORD.test(spans.at(-1)?.text.slice(-1) ?? ''))
-    ) {
-      add(markup, style);
-      styles.push(style);
-    } else styles.push({ ...style, [type === 'strong_open' ? 'bold' : type === 's_open' ? 'strike' : 'italic']: true });
+    else styles.push({ ...style, [type === 'strong_open' ? 'bold' : type === 's_open' ? 'strike' : 'italic']: true });
   }
   return spans;
 }

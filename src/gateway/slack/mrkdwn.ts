@@ -2,6 +2,7 @@
 import { mapProse, NO_KEYWORDS, NO_MENTION, splitAtCode } from '../../chat/values/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import { emojiNamed, emojiOf } from '../../client/text/emoji';
+import { isLikeCommand, rolesOfMarks } from '../../client/text/emphasis';
 import { MARKED, markLinks, withScheme } from '../../client/text/links';
 import { SLACK_EMOJI_NAMES } from '../../lib/generated/slack-emoji-names';
 import { groupId, userId } from './ids';
@@ -14,7 +15,7 @@ const SKIN_TONES = [...'🏻🏼🏽🏾🏿'];
 const MENTION = /\u0003([^\u0004]*)\u0004/g;
 const LABELLED_LINK = /\[([^[\]<>\n]+)\]\(<([^<>|]+)>\)/g;
 /** Captures the mark and the text of `**bold**`, `*italics*` and `~~strikethrough~~`. The first alternative skips links. */
-const STYLED = /<[^>]*>|(?<![\w*~/\\.])(\*\*?|~~)(?!\s)([^*~\n]+)(?<!\s)\1(?![\w*~])/g;
+const STYLED = new RegExp(String.raw`${MARKED.source}|(?<![*~])(\*\*?|~~)(?!\s)([^*~\n]+)(?<!\s)\2(?![\w*~])`, 'g');
 const MARKS: Readonly<Record<string, string>> = { '**': '*', '*': '_', '~~': '~' };
 
 type Text = Pick<MessageEvent, 'text' | 'mentions' | 'groups'>;
@@ -50,13 +51,22 @@ export function mrkdwnOf(message: Text): string {
 }
 
 function proseOf(text: string): string {
-  return escaped(markLinks(text))
+  return escaped(markLinks(text).replace(/.+/g, withSlackStyles))
     .replace(MARKED, (_, link) =>
       withScheme(link) === link ? `<${link.replaceAll('|', '%7C')}>` : `<${withScheme(link)}|${link}>`,
     )
     .replace(LABELLED_LINK, '<$2|$1>')
-    .replace(STYLED, (whole, mark, inner) => (mark ? MARKS[mark] + inner + MARKS[mark] : whole))
     .replace(EMOJI, (emoji) => (emojiName(emoji) === emoji ? emoji : `:${emojiName(emoji)}:`));
+}
+
+/** Converts only the marks that our own clients draw as emphasis, so that a bot gets a pasted command unchanged. */
+function withSlackStyles(line: string): string {
+  const isCommand = isLikeCommand(line);
+  return line.replace(STYLED, (whole: string, _link, mark = '', inner: string, at: number) => {
+    const rolesAt = (offset: number) => rolesOfMarks(line, at + offset, mark.length, isCommand);
+    const isStyle = mark !== '' && rolesAt(0).opens && rolesAt(whole.length - mark.length).closes;
+    return isStyle ? MARKS[mark] + inner + MARKS[mark] : whole;
+  });
 }
 
 function escaped(text: string): string {

@@ -4,16 +4,17 @@ import type { Attachment } from '../../chat/values/attachments';
 import type { ProfileLookup } from '../../client/session/profiles';
 import { shownText } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
-import { markLinks } from '../../client/text/links';
-import { type Block, blocksOf, type Span } from '../../client/text/markdown';
+import { hostOf, markLinks } from '../../client/text/links';
+import { type Block, blocksOf, type Span, type Table } from '../../client/text/markdown';
 import { mentionText } from '../../client/text/names';
 import type { ThemeName } from '../../config/preferences';
 import { formatBytes } from '../../lib/format';
 import { getOrInsert } from '../../lib/multimap';
 import type { DisplayedMessage } from '../../ui/room-model';
 import { cellsOf, graphemes, printable, printableLine, truncate, wrap } from '../state/cells';
-import { hyperlink, withLinks } from './links';
+import { hyperlink, markLabel, withLinks } from './links';
 import { ACCENT_STYLES, CODE_STYLES, type Glyphs, SGR } from './style';
+import { COLUMN_GAP, columnWidths } from './table';
 
 /** The layout parameters for rendering a message. */
 export interface Frame {
@@ -69,19 +70,18 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
   const text = captionOf(message);
   if (file && text === '' && !isHeadAlone && cellsOf(head) < width / 2) return [fileRow(`${head} `, file, width)];
   const short = isUnfolded ? undefined : folded(text);
-  const lines = linesOf(
-    blocksOf(message.deleted ? shownText(message) : (short?.start ?? text), message.mentions, message.groups),
-    frame,
-  );
+  const shown = message.deleted ? shownText(message) : (short?.start ?? text);
+  const lines = linesOf(blocksOf(shown, message.mentions, message.groups, !message.bot), frame);
   const last = lines.at(-1);
   if (message.edited && !message.deleted && !short) {
     if (last && !last.isCode) lines[lines.length - 1] = { ...last, text: `${last.text} ${styled('(edited)', DIM)}` };
     else lines.push({ text: styled('(edited)', DIM) });
   }
   if (short) lines.push({ text: styled(`${message.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM) });
-  // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
+  // A table, or a multi-line list or quotation, starts below the nick, so that its rows line up.
   const [top] = lines;
-  const isBeside = !isHeadAlone && top !== undefined && !top.isCode && (!top.before || lines.length === 1);
+  const isBeside =
+    !isHeadAlone && top !== undefined && !top.isCode && !top.isTable && (!top.before || lines.length === 1);
   const first = isBeside ? (top.before ?? '') + top.text : '';
   const rows = [
     ...wrap(`${head} ${first}`, width, margin),
@@ -115,10 +115,11 @@ interface TextLine {
   readonly before?: string;
   readonly indent?: string;
   readonly isCode?: true;
+  readonly isTable?: true;
 }
 
 function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
-  const { glyphs, profiles } = frame;
+  const { glyphs } = frame;
   const within = (inner: readonly Block[], first: string, others: string) => {
     const lines = linesOf(inner, frame);
     return (lines.length > 0 ? lines : [{ text: '' }]).map(({ before = '', indent = '', ...line }: TextLine, at) => {
@@ -128,12 +129,11 @@ function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
   const ownLines = (block: Block): readonly TextLine[] => {
     switch (block.type) {
       case 'text':
-        return block.spans
-          .map((span) => (span.mention ? { ...span, text: mentionText(profiles, span) } : span))
-          .map(spanText)
-          .join('')
+        return spansText(block.spans, frame, block.heading !== undefined)
           .split('\n')
           .map((text) => ({ text }));
+      case 'table':
+        return tableRows(block, frame).map((text) => ({ text, isTable: true }));
       case 'code': {
         const code = printable(block.text)
           .split('\n')
@@ -142,25 +142,54 @@ function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
       }
       case 'quote':
         return within(block.blocks, `${glyphs.quotation} `, `${glyphs.quotation} `);
-      case 'item':
-        return within(
-          block.blocks,
-          `${/^[*-]$/.test(block.mark) ? glyphs.bullet : block.mark} `,
-          ' '.repeat(block.mark.length + 1),
-        );
+      case 'item': {
+        const box = block.isDone === undefined ? '' : block.isDone ? glyphs.done : glyphs.task;
+        const mark = /^[*-]$/.test(block.mark) ? box || glyphs.bullet : `${block.mark} ${box}`.trim();
+        return within(block.blocks, `${mark} `, ' '.repeat(mark.length + 1));
+      }
     }
   };
   return blocks.flatMap((block) => [...(block.isSpaced ? [{ text: '' }] : []), ...ownLines(block)]);
 }
 
-/** Renders a span. A link's URL is printed after its label, because a terminal may have no other way to reveal it. */
-function spanText({ text, bold, italic, strike, code, href, mention }: Span, at: number, all: readonly Span[]): string {
-  const address =
-    href !== undefined && href !== text && all[at + 1]?.href !== href ? ` (${markLinks(printable(href))})` : '';
+/** Renders a table in columns whose cells wrap. If its words are too wide for that, each cell gets a line after its column's name. */
+function tableRows({ rows, isRight }: Table, frame: Frame): readonly string[] {
+  const { width, margin, glyphs } = frame;
+  const texts = rows.map((row, at) => row.map((cell) => spansText(cell, frame, at === 0)));
+  const widths = columnWidths(texts, width - cellsOf(margin));
+  const [names = [], ...body] = texts;
+  if (!widths) {
+    const rule = styled(glyphs.rule.repeat(3), DIM);
+    const records = body.flatMap((row) => [rule, ...row.map((cell, at) => `${names[at]}: ${cell}`)]);
+    return body.length > 0 ? records.slice(1) : names;
+  }
+  const rowsOfCells = (cells: readonly string[]) => {
+    const columns = widths.map((cellWidth, at) => carryStyles(wrap(cells[at] ?? '', cellWidth, ''), glyphs));
+    const padded = (text = '', at: number) => {
+      const padding = ' '.repeat(Math.max(0, (widths[at] ?? 0) - cellsOf(text)));
+      return isRight[at] ? padding + text : text + padding;
+    };
+    const height = Math.max(...columns.map(({ length }) => length));
+    return Array.from({ length: height }, (_, row) => columns.map((one, at) => padded(one[row], at)).join(COLUMN_GAP));
+  };
+  const rule = styled(widths.map((cellWidth) => glyphs.rule.repeat(cellWidth)).join(COLUMN_GAP), DIM);
+  return [...rowsOfCells(names), rule, ...body.flatMap(rowsOfCells)].map((row) => row.trimEnd());
+}
+
+function spansText(spans: readonly Span[], { profiles }: Frame, isBold = false): string {
+  const named = spans.map((span) => (span.mention ? { ...span, text: mentionText(profiles, span) } : span));
+  return named.map((span, at) => spanText(isBold ? { ...span, bold: true } : span, named[at + 1])).join('');
+}
+
+/** Renders a span. A link's host follows its label, and only the host is clickable, because a label can say anything. */
+function spanText({ text, bold, italic, strike, code, href, mention }: Span, next: Span | undefined): string {
+  const isLabel = href !== undefined && href !== text;
   const flags = (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0);
-  return (
-    (mention === undefined ? styled(markLinks(printable(text)), flags) : styled(printable(text), MENTION)) + address
-  );
+  const shown = isLabel || mention !== undefined ? printable(text) : markLinks(printable(text));
+  const drawn = styled(shown, mention === undefined ? flags : MENTION);
+  if (!isLabel || next?.href === href) return drawn;
+  const host = hostOf(href);
+  return `${drawn} (${host ? markLabel(host, href) : markLinks(printable(href))})`;
 }
 
 function styled(text: string, flags: number): string {

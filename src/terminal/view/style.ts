@@ -43,6 +43,9 @@ export const UNICODE_GLYPHS = {
   code: '│',
   quotation: '▎',
   bullet: '•',
+  /** The prefixes of an open and a finished task. */
+  task: '☐',
+  done: '✓',
   rule: '─',
   /** The suffix of a private room's name. */
   private: '◆',
@@ -78,6 +81,8 @@ export const ASCII_GLYPHS: Glyphs = {
   code: ':',
   quotation: '>',
   bullet: '-',
+  task: '[ ]',
+  done: '[x]',
   rule: '-',
   private: '(p)',
   favourite: '+',

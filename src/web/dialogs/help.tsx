@@ -28,6 +28,8 @@ const FORMATTING: readonly HelpRow[] = [
   ['```js', 'Code block with syntax highlighting'],
   ['> text', 'Quote'],
   ['- text', 'List'],
+  ['- [ ] text', 'Task'],
+  ['## Text', 'Heading'],
   ['@username @here #room :tada:', 'Mentions, rooms and emoji, completed as you type'],
   ['//text', 'Send a message that starts with a slash'],
 ];

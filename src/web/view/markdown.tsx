@@ -3,8 +3,8 @@
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
 import { parseLink } from '../../client/text/history-location';
-import { splitAtLinks, splitAtRooms, withScheme } from '../../client/text/links';
-import type { Block, Span } from '../../client/text/markdown';
+import { hostOf, splitAtLinks, splitAtRooms, withScheme } from '../../client/text/links';
+import type { Block, Span, Table } from '../../client/text/markdown';
 import { mentionText } from '../../client/text/names';
 import { sanitizeLine, sanitizeWithTabs } from '../../client/text/sanitize';
 import { Profiles } from './avatar';
@@ -15,19 +15,23 @@ const Highlighted = lazy(async () => (await import('./highlighter')).Highlighted
 /** Code longer than this is not highlighted, because some grammars take superlinear time. In UTF-16 units. */
 const MAX_HIGHLIGHTED = 5000;
 
-/** Matches a link label that looks like an address. Such a label could mislead, so the link's real URL is shown after it. */
+/** Matches a link label that looks like an address. Such a label could mislead, so only the real host after it is a link. */
 const LIKE_ADDRESS = /\S[.@。]\S|:\/\//;
 
 export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChildren {
   return blocks.map((block, at) => {
     const style = block.isSpaced ? 'spaced' : undefined;
     if (block.type === 'code') return <Code text={sanitizeWithTabs(block.text)} language={block.language} />;
-    if (block.type === 'text')
+    if (block.type === 'table') return <TableView {...block} />;
+    if (block.type === 'text') {
+      // The room's name and the days are the headings of levels 1 and 2.
+      const Tag = block.heading ? (`h${Math.min(block.heading + 2, 6)}` as 'h3') : 'p';
       return (
-        <p class={style}>
+        <Tag class={style}>
           <bdi>{block.spans.map(spanOf)}</bdi>
-        </p>
+        </Tag>
       );
+    }
     if (block.type === 'quote')
       return (
         <blockquote class={style}>
@@ -38,9 +42,11 @@ export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChild
     if (blocks[at - 1]?.type === 'item') return null;
     const items: ComponentChildren[] = [];
     for (let item = blocks[at]; item?.type === 'item'; item = blocks[at + items.length]) {
+      const isTask = item.isDone !== undefined;
       items.push(
         <li>
-          <span>{/^[*-]$/.test(item.mark) ? '•' : item.mark}</span>
+          {/^[*-]$/.test(item.mark) ? !isTask && <span>•</span> : <span>{item.mark}</span>}
+          {isTask && <input type="checkbox" aria-label="Done" checked={item.isDone} disabled />}
           <div>
             <Blocks blocks={item.blocks} />
           </div>
@@ -49,6 +55,28 @@ export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChild
     }
     return <ul class={style}>{items}</ul>;
   });
+}
+
+function TableView({ rows, isRight }: Table) {
+  const [header, ...body] = rows.map((cells, row) => {
+    const Cell = row === 0 ? 'th' : 'td';
+    return (
+      <tr>
+        {cells.map((spans, at) => (
+          <Cell class={isRight[at] ? 'right' : undefined}>{spans.map(spanOf)}</Cell>
+        ))}
+      </tr>
+    );
+  });
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a wide table scrolls, which must work by keyboard too
+    <div class="table" tabIndex={0}>
+      <table>
+        <thead>{header}</thead>
+        <tbody>{body}</tbody>
+      </table>
+    </div>
+  );
 }
 
 function Code({ text, language }: { text: string; language: string }) {
@@ -66,10 +94,11 @@ function spanOf(
   at: number,
   all: readonly Span[],
 ): ComponentChildren {
-  // Show the real URL if the label has mixed formatting: its parts could spell a fake address that no single part matches.
+  // A label with mixed formatting is no link either: its parts could spell a fake address that no single part matches.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
-  const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
-  let drawn = code ? sanitizeWithTabs(text) : withLinks(text, withRooms);
+  const isLabel = href !== undefined && text !== href;
+  const isMasked = isLabel && (text === '' || isInParts || LIKE_ADDRESS.test(text));
+  let drawn = code || isLabel ? sanitizeWithTabs(text) : withLinks(text, withRooms);
   if (href !== undefined && !isMasked) drawn = linkTo(href, sanitizeWithTabs(text));
   if (code) drawn = <code>{drawn}</code>;
   if (group) drawn = <GroupMention text={text} group={group} />;
@@ -77,7 +106,9 @@ function spanOf(
   if (italic) drawn = <em>{drawn}</em>;
   if (strike) drawn = <s>{drawn}</s>;
   if (bold) drawn = <strong>{drawn}</strong>;
-  return isMasked && all[at + 1]?.href !== href ? [drawn, ' (', linkTo(href), ')'] : drawn;
+  if (!isLabel || all[at + 1]?.href === href) return drawn;
+  const host = hostOf(href);
+  return [drawn, ' (', isMasked || !host ? linkTo(href, host) : <bdi class="muted">{host}</bdi>, ')'];
 }
 
 function Mention(span: Span) {

@@ -205,12 +205,11 @@ function Text({ message, isUnfolded }: { message: DisplayedMessage; isUnfolded?:
   if (deleted) return <p class="text deleted">This message was deleted.</p>;
   if (text === file?.name) return null;
   const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
+  const shown = (isUnfolded ? undefined : folded(text)?.start) ?? text;
   return (
     <div class={`text${style}`}>
       {action && [<Nick of={message} />, ' ']}
-      <Blocks
-        blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text, message.mentions, message.groups)}
-      />
+      <Blocks blocks={blocksOf(shown, message.mentions, message.groups, !message.bot)} />
       {edited && <small> (edited)</small>}
     </div>
   );

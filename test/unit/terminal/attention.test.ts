@@ -24,13 +24,38 @@ describe('a message', () => {
       said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
     );
     expect(rows(story).slice(-5)).toEqual([
-      '09:10              bob: see this (https://a.example)',
+      '09:10              bob: see this (a.example)',
       '                      ┊ ▎ 09:10 ✓ eve: hi',
       '                      ┊ • one',
       '                      │ if a:',
       '                      │     b  = 1',
     ]);
     expect(shown(story).conversation.at(-5)).toContain(`${SGR.bold}see${SGR.reset}`);
+  });
+
+  test('has its heading, its table and its tasks drawn, and the widest column wraps', () => {
+    const table = `| Time | Event | Lost |\n|---|---|--:|\n| 09:10 | ${'the **disk is** full, '.repeat(3)}| 7 |`;
+    const story = Story.online().hear(said(`## Timeline\n${table}\n- [x] tell\n- [ ] fix`));
+    expect(rows(story).slice(-7)).toEqual([
+      '09:10              bob: Timeline',
+      '                      ┊ Time   Event                       Lost',
+      '                      ┊ ─────  ──────────────────────────  ────',
+      '                      ┊ 09:10  the disk is full, the disk     7',
+      '                      ┊        is full, the disk is full,',
+      '                      ┊ ✓ tell',
+      '                      ┊ ☐ fix',
+    ]);
+    expect(shown(story).conversation.at(-7)).toContain(`${SGR.bold}Timeline`);
+  });
+
+  test('with a table whose words do not fit side by side has one line for each cell', () => {
+    const [id, link] = ['a'.repeat(30), `https://example.org/${'b'.repeat(10)}`];
+    const story = Story.online().hear(said(`Id | Log\n--|--\n${id} | ${link}\nc | d`));
+    expect(
+      rows(story)
+        .slice(-5)
+        .map((row) => row.trim()),
+    ).toEqual([`┊ Id: ${id}`, `┊ Log: ${link}`, '┊ ───', '┊ Id: c', '┊ Log: d']);
   });
 
   test('with code is pasted and copied with its tabs', () => {

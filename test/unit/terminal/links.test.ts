@@ -2,7 +2,7 @@ import { shownText } from '../../../src/client/text/events';
 import { linksIn, markLinks } from '../../../src/client/text/links';
 import { sanitizeLine } from '../../../src/client/text/sanitize';
 import { view } from '../../../src/terminal/screen';
-import { withLinks } from '../../../src/terminal/view/links';
+import { CODES, withLinks } from '../../../src/terminal/view/links';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { message, roomEvent } from '../client/events';
 import { Story } from './window-model';
@@ -31,6 +31,19 @@ test.each([20, 40, 80])('at %i columns, no margin marker interrupts a wrapped li
   const text = rows.replace(/\u001b(?:\[[\d;]*m|\][^\u001b]*\u001b\\)/g, '');
   expect(text.replace(/\n */g, '')).toContain(`${link}┊ and more`);
 });
+
+test.each([20, 80])(
+  "at %i columns, a bot's link shows its host, and a click or /open opens the whole address",
+  (columns) => {
+    const address = `https://bank.example@build.example.org/${'x'.repeat(90)}`;
+    const story = Story.online({ columns, rows: 24 }).hear(message({ index: 2, bot: true, text: `log (${address})` }));
+    const rows = view(story.state, UNICODE_GLYPHS).conversation.join('\n');
+    const text = rows.split(CODES).filter((_, at) => at % 2 === 0);
+    expect(text.join('').replace(/[\s┊]/g, '')).toMatch(/log\(build\.example\.org\)$/);
+    expect([...new Set(rows.match(/(?<=id=synod;)[!-~]+/g))]).toEqual([address]);
+    expect(story.enter('/open').effects()).toContainEqual({ type: 'open-link', address });
+  },
+);
 
 describe('/open', () => {
   const story = () =>

@@ -309,9 +309,9 @@ function quoted(text: string): string {
 }
 
 function styled(text: string, style: Fields): string {
-  const word = text.trim();
-  const marks = Object.entries(STYLES).flatMap(([name, mark]) => (style[name] && word !== '' ? [mark] : []));
-  return text.replace(word, () => marks.reduce((inner, mark) => mark + inner + mark, word));
+  const marks = Object.entries(STYLES).flatMap(([name, mark]) => (style[name] ? [mark] : []));
+  // In our Markdown a style ends with its line.
+  return text.replace(/\S(?:.*\S)?/g, (words) => marks.reduce((inner, mark) => mark + inner + mark, words));
 }
 
 function listed(items: readonly string[], { style, indent, offset }: Fields): string {

@@ -7,6 +7,7 @@ test.each([
   ['ann: hi @nobody @all', '<@U0000000007>: hi @nobody <!channel>'],
   ['<@U0000000001>', '&lt;@U0000000001&gt;'],
   ['**bold @ann** *it* _it_ ~~no~~ 2*3*4', '*bold <@U0000000007>* _it_ _it_ ~no~ 2*3*4'],
+  ["'*.js' or '*.ts'\nrm *tmp*\n*[a](https://a.org)*", "'*.js' or '*.ts'\nrm *tmp*\n_<https://a.org|a>_"],
   ['`**@ann** <b> 👍 https://a.org`', '`**@ann** &lt;b&gt; 👍 https://a.org`'],
   ['see https://a.org/?x=1&y=2.', 'see <https://a.org/?x=1&amp;y=2>.'],
   ['[the docs](https://a.org/b) bob@a.org', '<https://a.org/b|the docs> <mailto:bob@a.org|bob@a.org>'],

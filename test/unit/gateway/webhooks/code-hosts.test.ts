@@ -187,7 +187,7 @@ test("text in a code host's webhook event cannot inject mentions, links or forma
     fc.string({ unit }),
   );
   const spansOf = (block: Block): readonly Span[] =>
-    block.type === 'code' ? [] : block.type === 'text' ? block.spans : block.blocks.flatMap(spansOf);
+    'blocks' in block ? block.blocks.flatMap(spansOf) : block.type === 'text' ? block.spans : [];
   fc.assert(
     fc.property(requests, fc.integer({ min: 64, max: 120 }), (request, textBytes) => {
       const [text = '', cut = ''] = [read(request), read(request, textBytes)];

@@ -47,6 +47,7 @@ test.each<[string, object, string]>([
     'a\nb\n[c]',
   ],
   ['a date', rich(section({ type: 'date', timestamp: 1800000000, format: '{ago}' })), '2027-01-15 08:00 UTC'],
+  ['two bold lines', rich(section(words('a\nb ', { bold: true }))), '**a**\n**b** '],
   ['a context', { type: 'context', elements: [marked('a'), marked('b')] }, 'a b'],
   [
     'a link as a button',

@@ -1,0 +1,47 @@
+/**
+ * Decides which `*`, `_` and `~~` may begin or end emphasis. They count only around words, so that wildcards, pointers and
+ * identifiers keep them (ADR 38). Pure.
+ */
+import { withoutCode } from './code';
+
+/** What separates words: a space, an emoji, or a character of a script such as Chinese, which has no spaces. */
+const GAP = String.raw`[^!-~\p{Cased}]`;
+/** The first or last character of a word. Mentions and links are delimited by control characters while they are parsed. */
+const WORD = String.raw`(?:[a-zA-Z\d\x60]|[^ -~])`;
+const pattern = (source: string) => new RegExp(source, 'uy');
+
+/** A single mark opens directly before a word or link. `(*name)` is a pointer, and `_STDIO_H_` a name. */
+const OPENS_SINGLE = pattern(
+  String.raw`(?<=(?:^|${GAP})[([]?(?:\*\*|~~|_){0,2})(?:\*|_(?!\w{1,64}_\w)(?:\*\*)?)(?:~~)?(?:[@#(]?${WORD}(?!\w{0,64}\)(?!\*|_))|\[[^\]]{1,200}\]\()`,
+);
+/** A single mark closes after a word or sentence, and only punctuation may follow. */
+const CLOSES_SINGLE = pattern(
+  String.raw`(?<=(?:${WORD}|[)%])[.!?:]{0,3}(?:\*\*|~~){0,2})[*_](?=[.,;:!?)*_~]{0,6}(?:$|${GAP}|\]\())`,
+);
+/** Double marks are rare in commands. They open anywhere but inside a word, a path or a formula, or under a compiler's error. */
+const OPENS_DOUBLE = pattern(
+  String.raw`(?:(?<=^|${GAP})|(?<![a-zA-Z\d/\\.)\]])(?=[*~]+[-_@#$([]{0,3}${WORD}))(?:\*{2,3}(?![*/])|~~(?![~^]))`,
+);
+/** Parts of a line that show it to be a command or code. */
+const COMMAND_PARTS = [
+  // An option, an assignment, or a pattern in a shell's `case`.
+  /(?:^|\s)--?[a-z]| = |^\s*\(?\*\S+\*\)/,
+  // A prompt, or a common command that takes wildcards.
+  /^\s*(?:[$%]|sudo|rm|ls|cp|mv|cat|du|grep|git|case|chmod|chown|apt|dnf|yum) /,
+];
+
+/** Whether `*word*` and `_word_` in this line are more likely a wildcard and a name than emphasis. */
+export function isLikeCommand(line: string): boolean {
+  const prose = withoutCode(line);
+  return COMMAND_PARTS.some((part) => part.test(prose));
+}
+
+/** What the run of `length` equal marks at offset `at` of a line may do. @param isCommand see `isLikeCommand` */
+export function rolesOfMarks(line: string, at: number, length: number, isCommand: boolean) {
+  const matches = (test: RegExp) => {
+    test.lastIndex = at;
+    return test.test(line);
+  };
+  if (length > 1) return { opens: matches(OPENS_DOUBLE), closes: line[at] !== '_' };
+  return { opens: !isCommand && matches(OPENS_SINGLE), closes: matches(CLOSES_SINGLE) };
+}
