@@ -44,6 +44,9 @@ export const UNICODE_GLYPHS = {
   code: '│',
   quotation: '▎',
   bullet: '•',
+  /** The prefixes of an open and a finished task. */
+  task: '☐',
+  done: '✓',
   rule: '─',
   /** The left edge of a card, and the signs of the colours that have a meaning. */
   bar: '▌',
@@ -84,6 +87,8 @@ export const ASCII_GLYPHS: Glyphs = {
   code: ':',
   quotation: '>',
   bullet: '-',
+  task: '[ ]',
+  done: '[x]',
   rule: '-',
   bar: '|',
   red: 'x',
