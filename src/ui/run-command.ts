@@ -60,7 +60,7 @@ import { setPreference } from './preferences';
 import { addresseesOf, callsNobody, setUrgent, withUrgency } from './reach';
 import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
 import { identifyRecipients } from './recipients';
-import type { RoomModel } from './room-model';
+import type { DisplayedMessage, RoomModel } from './room-model';
 import {
   changeCurrent,
   changeRoom,
@@ -534,10 +534,7 @@ function openLink(model: ChatModel, back: number): Updated {
   for (let at = findMessage(entries, highlighted) ?? entries.length - 1; at >= 0; at -= 1) {
     const entry = entries.at(at);
     if (!entry || !('nick' in entry) || isThreadOnly(entry) || isIgnored(model.settings.ignored, entry)) continue;
-    const links =
-      entry.type === 'room-event'
-        ? linksIn(eventText(entry))
-        : [...linksOf(entry.text, !entry.bot), ...linksIn(entry.file?.url ?? '')];
+    const links = entry.type === 'room-event' ? linksIn(eventText(entry)) : linksOfMessage(entry);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);
     left -= links.length;
@@ -545,6 +542,12 @@ function openLink(model: ChatModel, back: number): Updated {
   return noEffects(
     notice(model, `there is no such link: the loaded messages of this room have ${counted(back - left, 'link')}`),
   );
+}
+
+/** A message's links. Those of its file and of its cards' titles come last, so that `/open` takes them first. */
+function linksOfMessage({ text, bot, file, cards = [] }: DisplayedMessage): readonly string[] {
+  const main = [...cards, file].flatMap((one) => linksIn(one?.url ?? ''));
+  return [...linksOf(text, !bot).filter((link) => !main.includes(link)), ...main];
 }
 
 /** Opens a web link in the browser, or jumps to the message that a `synod://` link points to. */

@@ -72,6 +72,7 @@ export function shownOfRoom(model: ChatModel) {
     authors: byMessage(drawn),
     'states of urgent messages': byMessage((one) => one.urgency),
     'cards and alerts': byMessage((one) => [one.cards, one.alert]),
+    'open alerts': model.openAlerts,
     'reactions and pins': byMessage((one) => badgesFor(one, settings.ignored, person).filter((b) => !b.opensThread)),
     'thread summaries': byMessage(({ thread }) => thread && [thread.count, thread.lastTime]),
     'thread participants': byMessage(({ thread }) => thread?.repliers.map(drawn)),

@@ -124,6 +124,10 @@ describe('a message of cards', () => {
     ]);
     const drawn = view(story.state, UNICODE_GLYPHS).conversation.join();
     for (const url of [DISK.url, 'https://wiki.example/disk']) expect(drawn).toContain(`;${url}\u001b`);
+    expect(story.enter('/open').enter('/open 2').effects()).toMatchObject([
+      { address: DISK.url },
+      { address: 'https://wiki.example/disk' },
+    ]);
   });
 
   test('with only texts looks like an ordinary message', () => {

@@ -237,6 +237,7 @@ describe('a client that resumes a saved session', () => {
       ...Array(6).fill({}),
       { room: idOfRoom('Lobby'), capped: true },
       { room: idOfRoom('dev'), capped: true },
+      { room: idOfRoom('Lobby') },
     ]);
     for (const name of rooms.slice(2, 20)) client.enter(`/join ${name}`);
     expect(client.chat.watchedRooms).toEqual(['r17', 'Lobby', 'r16', 'r15', 'r14', 'r13', 'r12', 'r11'].map(idOfRoom));

@@ -77,6 +77,7 @@ describe("a room's members", () => {
     expect(client.subscribed).toMatchObject([
       ...Array(6).fill({}),
       { what: 'names', args: { room: idOfRoom('lobby') } },
+      { what: 'alert-cards' },
     ]);
     expect(client.effects()).toMatchObject([{}, { query: { type: 'history' } }]);
   });
