@@ -361,9 +361,7 @@ function threadRows(room: RoomModel, { index, thread, alert, author }: MessageEv
   const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, names.join(', ')]
     .filter(Boolean)
     .join(' · ');
-  const margin = alert
-    ? `${' '.repeat(timestampWidth(pane) || 1)}${pane.glyphs.thread} `
-    : marginOf(pane, pane.glyphs.thread);
+  const margin = (alert ? wideMarginOf : marginOf)(pane, pane.glyphs.thread);
   return row(margin + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
 }
 
@@ -428,7 +426,7 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const head = lead + who;
   const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
   const [top = '', ...others] =
-    cards && !cards.every(isTextOnly) ? cardRows(message, cards, frame, theme) : messageRows(message, frame);
+    cards && !cards.every(isTextOnly) ? cardRows(message, cards, isHeadAlone ? { ...frame, margin: wideMarginOf(pane) } : frame, theme) : messageRows(message, frame);
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
   const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
   // In a very narrow pane the nick may be wrapped across rows. It is then left uncoloured.
@@ -476,6 +474,11 @@ function nickColumnWidth({ width }: Pane): number {
 /** The prefix of a post's other rows. Its glyph is below the colon of the nick, so that all text starts in the same column. */
 function marginOf(pane: Pane, glyph = pane.glyphs.continued): string {
   return `${' '.repeat(timestampWidth(pane) + Math.max(MARK_WIDTH, nickColumnWidth(pane) - 1))}${glyph} `;
+}
+
+/** Like `marginOf`, but without the nick column, for cards that do not begin beside a nick. */
+function wideMarginOf(pane: Pane, glyph = pane.glyphs.continued): string {
+  return `${' '.repeat(timestampWidth(pane) || 1)}${glyph} `;
 }
 
 /** The timestamp before a line, with a space after it; '' if there is none. */

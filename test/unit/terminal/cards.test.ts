@@ -130,6 +130,11 @@ describe('a message of cards', () => {
     ]);
   });
 
+  test('uses the width of the nick column if the nick has a row of its own', () => {
+    const posted = { ...cardMessage({ color: 'red', title: 'Build failed' }), nick: 'lobby-webhook' };
+    expect(rowsOf(Story.online().hear(posted))).toEqual(['09:10   lobby-webhook (bot):', '      ▌ ✗ Build failed']);
+  });
+
   test('with only texts looks like an ordinary message', () => {
     const posted = cardMessage({ text: '**one**\n- two' }, { text: 'three', fields: [] });
     expect(rowsOf(Story.online().hear(posted))).toEqual(rowsOf(Story.online().hear({ ...posted, cards: undefined })));
