@@ -426,7 +426,9 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const head = lead + who;
   const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
   const [top = '', ...others] =
-    cards && !cards.every(isTextOnly) ? cardRows(message, cards, isHeadAlone ? { ...frame, margin: wideMarginOf(pane) } : frame, theme) : messageRows(message, frame);
+    cards && !cards.every(isTextOnly)
+      ? cardRows(message, cards, isHeadAlone ? { ...frame, margin: wideMarginOf(pane) } : frame, theme)
+      : messageRows(message, frame);
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
   const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
   // In a very narrow pane the nick may be wrapped across rows. It is then left uncoloured.
