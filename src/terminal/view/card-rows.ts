@@ -5,14 +5,14 @@ import type { Card, CardColor } from '../../chat/values/cards';
 import { folded } from '../../client/text/folding';
 import { hostOf, isLinkTarget } from '../../client/text/links';
 import { mentionText, urgencyText } from '../../client/text/names';
+import type { ThemeName } from '../../config/preferences';
 import { counted } from '../../lib/format';
 import { getOrInsert } from '../../lib/multimap';
-import { alertView, isTextOnly, partOf } from '../../ui/cards';
+import { alertView, isTextOnly, type OpenAlert, partOf } from '../../ui/cards';
 import type { DisplayedMessage } from '../../ui/room-model';
 import { cellsOf, printableLine, truncate, wrap } from '../state/cells';
 import { CODES, hyperlink } from './links';
 import { type Frame, messageRows, withStyles } from './message-rows';
-import type { Pane } from './room-view';
 import { CARD_STYLES, type Glyphs, SGR } from './style';
 
 /** How many rows a folded message of cards has, and a folded alert without the state of its calls. */
@@ -26,7 +26,8 @@ const MORE = ' …';
 type Part = readonly string[];
 
 /** What the parts of a message's cards are laid out with. `width` is that of the space beside the bar. */
-interface Sheet extends Pick<Pane, 'width' | 'glyphs' | 'theme' | 'profiles'> {
+interface Sheet extends Pick<Frame, 'width' | 'glyphs' | 'profiles'> {
+  readonly theme: ThemeName;
   readonly message: DisplayedMessage;
 }
 
@@ -36,7 +37,7 @@ const cache = new WeakMap<Card, Map<string, Part>>();
 const MAX_SHEETS = 4;
 
 /** Renders a message of cards as `messageRows` does a text. A bar in each card's colour takes the place of the continuation mark. */
-export function cardRows(message: DisplayedMessage, cards: readonly Card[], frame: Frame, theme: Pane['theme']): Part {
+export function cardRows(message: DisplayedMessage, cards: readonly Card[], frame: Frame, theme: ThemeName): Part {
   const { head, glyphs, isHeadAlone, isUnfolded } = frame;
   const margin = cellsOf(frame.margin) < frame.width / 2 ? frame.margin : frame.margin.trimStart();
   const sheet = { ...frame, theme, message, width: frame.width - cellsOf(margin) };
@@ -76,7 +77,7 @@ interface AlertFormat {
 export function alertRows(
   message: DisplayedMessage & { readonly index?: number },
   alert: AlertStatus,
-  pane: Pane,
+  pane: Omit<Sheet, 'message'> & { readonly now: number; readonly openAlerts: readonly OpenAlert[] },
   { lead, sender, isMention, isUnfolded }: AlertFormat,
 ): Part {
   const { glyphs, now, profiles } = pane;
