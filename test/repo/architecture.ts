@@ -231,9 +231,9 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'tools/backup': 'all',
   },
   'gateway/webhooks': {
-    lib: ['format'],
+    lib: ['crypto', 'format', 'multimap'],
     'gateway/http': ['error', 'parse-json', 'charset'],
-    chat: ['values/text', 'values/mentions'],
+    chat: ['values/alerts', 'values/cards', 'values/text', 'values/mentions'],
     client: ['text/emoji', 'text/folding', 'text/markdown', 'text/sanitize', 'text/slack/'],
   },
   'tools/import': {

@@ -62,6 +62,21 @@ function textOfCard({ color, title, url, text, fields = [], buttons = [], footer
   return sign ? `${sign}${BLOCK_START.test(body) ? '\n' : ' '}${body}` : body;
 }
 
+/** Changes each text of a card that is not empty, in the order of `textOfCards`. @param changeUrl changes its links */
+export function mapCard(card: Card, change: (text: string) => string, changeUrl = (url: string) => url): Card {
+  const { title, url, text, fields, buttons, footer } = card;
+  const of = (part: string) => part && change(part);
+  return {
+    ...card,
+    ...(title && { title: change(title) }),
+    ...(url && { url: changeUrl(url) }),
+    ...(text && { text: change(text) }),
+    ...(fields && { fields: fields.map(({ name, value }) => ({ name: of(name), value: of(value) })) }),
+    ...(buttons && { buttons: buttons.map((one) => ({ label: of(one.label), url: changeUrl(one.url) })) }),
+    ...(footer && { footer: change(footer) }),
+  };
+}
+
 /** Returns why these cards are invalid, or undefined if they are valid. Blank parts are refused, as the text would not count them. */
 export function refuseCards(cards: readonly Card[], limits: Pick<ChatLimits, 'textBytes'>): Refusal | undefined {
   for (const card of cards) {

@@ -269,7 +269,9 @@ export class Posts {
     for (const refused of this.settle(seq, 1, nowMs)) {
       if (refused.command.type === 'say') this.unconfirmed -= 1;
       const wasPlaceholder = refused.isTooNew && code === 'not-allowed';
-      if (!isSilent(refused)) this.out.emitError(code, wasPlaceholder ? NOT_UPGRADED : message, refused);
+      if (isSilent(refused)) continue;
+      if (wasPlaceholder) this.out.emitError('upgrading', NOT_UPGRADED, refused);
+      else this.out.emitError(code, message, refused);
     }
   }
 

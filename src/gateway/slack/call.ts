@@ -10,7 +10,7 @@ import type { Caller } from '../http/callers';
 import { fail } from '../http/error';
 import { HOLD_MS, type PendingRequest } from '../http/requests';
 import { orThrow } from '../http/responses';
-import { cleanText } from '../webhooks/parse';
+import { cleanText } from '../webhooks/literal';
 import { markPlain, PARSING_FIELDS, trimMarks } from '../webhooks/plain-text';
 import { groupOf, personOf, roomQueryOf } from './ids';
 import { Lookup, whichRoom } from './lookup';

@@ -1,6 +1,6 @@
 /** Puts text that strangers wrote, such as the title of an issue, into a message without giving it any effect there. */
 import { clipped } from '../../chat/values/text';
-import { sanitize } from '../../client/text/sanitize';
+import { sanitize, sanitizeWithTabs } from '../../client/text/sanitize';
 import { stringOf } from '../../client/text/slack/json';
 
 /** The maximum length of a title, an excerpt or a name, in UTF-16 units. */
@@ -11,6 +11,12 @@ export const READ_UNITS = 2000;
 const ACTIVE = /[@＠*`\\]|~~|\]\(|:\/\/|www\.|mailto:|(?<![a-z\d])_|_(?![a-z\d])/i;
 /** Matches a word that is inline code already, apart from punctuation. */
 const CODE = /^\(?`[^`]+`[).,:;]*$/;
+
+/** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */
+export function cleanText(text: string): string {
+  const sanitized = sanitizeWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
+  return sanitized.slice(sanitized.lastIndexOf('\n', sanitized.search(/\S/)) + 1);
+}
 
 /** Shortens a value to one line. Our Markdown has no general escape (ADR 38), so words that could have an effect become code. */
 export function literal(value: unknown): string {

@@ -5,13 +5,13 @@
 
 import { leadingName, NO_MENTION, proseOf } from '../../chat/values/mentions';
 import { isLongerThan, shorten, utf8Length } from '../../chat/values/text';
-import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
 import { decodeText } from '../http/charset';
 import { fail } from '../http/error';
 import { parseJson } from '../http/parse-json';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { isForSlack, isUrgent, jsonText, TEXT_FIELDS } from './formats';
+import { cleanText } from './literal';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 
 /** Replaces the end of a message that is too long. */
@@ -151,12 +151,6 @@ function nonEmpty(message: WebhookMessage): WebhookMessage {
   if (message.text === '')
     fail('bad-request', 'The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
   return message;
-}
-
-/** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */
-export function cleanText(text: string): string {
-  const sanitized = sanitizeWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
-  return sanitized.slice(sanitized.lastIndexOf('\n', sanitized.search(/\S/)) + 1);
 }
 
 /** Appends a note to a finished text, and truncates it. Neither the note nor code that loses its end mentions anybody. */

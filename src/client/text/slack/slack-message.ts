@@ -63,10 +63,14 @@ const HIDDEN_KEYS =
   /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
 
 export function plainMessage(message: unknown, workspace: Workspace = {}): string {
-  return new MessageReader(workspace).message(fieldsOf(message)).replace(TOKEN, '');
+  return withoutTokens(new MessageReader(workspace).message(fieldsOf(message)));
 }
 
-class MessageReader {
+export function withoutTokens(text: string): string {
+  return text.replace(TOKEN, '');
+}
+
+export class MessageReader {
   /** The names for user and channel IDs, collected from mentions in the text. Blocks have only the IDs. */
   private readonly labels = new Map<string, string>();
 
@@ -84,9 +88,14 @@ class MessageReader {
     return lines(text, covers(text, comment) ? '' : comment, files);
   }
 
+  /** The text of a message that may also have blocks. */
+  textBeside(mrkdwn: unknown, blocks: unknown): string {
+    return NO_TEXT.includes(mrkdwn) && listOf(blocks).length > 0 ? '' : this.mrkdwn(mrkdwn);
+  }
+
   /** Merges a message's text and blocks without duplication. The text may repeat the blocks, summarize them, or be unrelated. */
-  private textAndBlocks(mrkdwn: unknown, blocks: unknown): string {
-    const text = NO_TEXT.includes(mrkdwn) && listOf(blocks).length > 0 ? '' : this.mrkdwn(mrkdwn);
+  textAndBlocks(mrkdwn: unknown, blocks: unknown): string {
+    const text = this.textBeside(mrkdwn, blocks);
     const shown = listOf(blocks).map((block) => ({ block: fieldsOf(block), text: this.block(block, 0) }));
     // Fast path: blocks usually repeat the text exactly.
     if (shown.every((one) => one.text === text && !('rows' in one.block)) && text.trim() !== '') return text;
@@ -99,7 +108,7 @@ class MessageReader {
 
   // ---- Text with markup -------------------------------------------------------------------------------------------
 
-  private mrkdwn(value: unknown): string {
+  mrkdwn(value: unknown): string {
     // Fast path: every pattern below needs one of these characters.
     if (!/[:*~<&]/.test(stringOf(value))) return stringOf(value);
     return unescaped(
@@ -138,7 +147,7 @@ class MessageReader {
   // ---- Blocks -----------------------------------------------------------------------------------------------------
 
   /** Converts a block, or any part of one, to text. */
-  private block(value: unknown, depth: number): string {
+  block(value: unknown, depth: number): string {
     if (depth > MAX_DEPTH) return this.omit('a block that is nested too deeply');
     if (Array.isArray(value)) return lines(value.map((one) => this.block(one, depth + 1)));
     if (typeof value !== 'object') return this.mrkdwn(value);
@@ -225,7 +234,7 @@ class MessageReader {
   // ---- Attachments and files --------------------------------------------------------------------------------------
 
   /** @param context the text of the message itself */
-  private attachment(one: Fields, context: string): string {
+  attachment(one: Fields, context: string): string {
     const source = stringOf(one.from_url ?? one.original_url ?? one.app_unfurl_url);
     if (one.is_share || one.is_msg_unfurl) return this.forwarded(one, source);
     if (source !== '' && context.includes('://')) return this.omit('the preview of a link');
@@ -242,8 +251,7 @@ class MessageReader {
     );
     // `fallback` is Slack's summary of the attachment for notifications, so it is used only if there is no body.
     const fallback = body === '' ? this.mrkdwn(one.fallback) : '';
-    const isDuplicate = covers(lines(context.slice(0, COMPARED_UNITS), head, foot), fallback);
-    return lines(head, body, isDuplicate ? '' : fallback, foot);
+    return lines(head, body, repeats(fallback, context, lines(head, foot)) ? '' : fallback, foot);
   }
 
   private bodyOf(attachment: Fields, blocks: unknown): string {
@@ -320,8 +328,13 @@ function listed(items: readonly string[], { style, indent, offset }: Fields): st
   return items.map((item, at) => `${margin}${mark(at)} ${item}`).join('\n');
 }
 
+/** Whether an attachment's fallback says nothing beyond the text of its message and what is shown of the attachment. */
+export function repeats(fallback: string, context: string, shown: string): boolean {
+  return covers(lines(context.slice(0, COMPARED_UNITS), shown), fallback);
+}
+
 /** Whether `text` contains all words of `other` in the same order, ignoring markup. */
-function covers(text: string, other: string, wordsOfText?: readonly string[]): boolean {
+export function covers(text: string, other: string, wordsOfText?: readonly string[]): boolean {
   const words = wordsOf(other);
   if (words.length === 0) return text.includes(other.trim());
   const known = wordsOfText ?? wordsOf(text);

@@ -1,0 +1,117 @@
+/** Makes valid cards (ADR 83) of what the converters of the senders' formats produce. Pure. */
+
+import {
+  CARD_COLORS,
+  CARD_URL,
+  type Card,
+  type CardColor,
+  MAX_CARD_BUTTONS,
+  MAX_CARD_FIELDS,
+  MAX_CARDS,
+  mapCard,
+  refuseCards,
+  textOfCards,
+} from '../../chat/values/cards';
+import { leadingName, NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/values/mentions';
+import { clipped, isLongerThan } from '../../chat/values/text';
+import { stringOf } from '../../client/text/slack/json';
+import { lines, link } from '../../client/text/slack/text-layout';
+import { cleanText, literalUrl } from './literal';
+import { trimMarks } from './plain-text';
+
+/** Replaces the end of a message that is too long. */
+export const TRUNCATION_NOTE = '\n[the rest was left out]';
+/** The parts of a card are not shortened to less than this. */
+const MIN_PART_UNITS = 40;
+const NAMED_COLORS = new Map<string, CardColor>([
+  ...CARD_COLORS.map((color) => [color, color] as const),
+  ['danger', 'red'],
+  ['warning', 'yellow'],
+  ['orange', 'yellow'],
+  ['good', 'green'],
+]);
+
+/** The nearest of our colours to a name, or to a hexadecimal colour such as `#36a64f`. */
+export function colorOf(value: unknown): CardColor | undefined {
+  const name = stringOf(value).toLowerCase();
+  const [, hex] = /^#?((?:[\da-f]{3}){1,2})$/.exec(name) ?? [];
+  if (!hex) return NAMED_COLORS.get(name);
+  const digits = hex.length === 3 ? hex.replace(/./g, '$&$&') : hex;
+  const [red, green, blue] = [0, 2, 4].map((at) => Number.parseInt(digits.slice(at, at + 2), 16)) as [number, number, number];
+  if (Math.max(red, green, blue) - Math.min(red, green, blue) < 32) return 'gray';
+  // In degrees: red is at 0, green at 120, and blue at -120.
+  const hue = (Math.atan2(Math.sqrt(3) * (green - blue), 2 * red - green - blue) * 180) / Math.PI;
+  if (hue < -30 || hue >= 170) return 'blue';
+  return hue < 20 ? 'red' : hue < 70 ? 'yellow' : 'green';
+}
+
+/** Whether a card has more than a text. */
+export function hasFrame({ color, title, url, fields = [], buttons = [], footer }: Card): boolean {
+  return Boolean(color || title || url || footer) || fields.length + buttons.length > 0;
+}
+
+/** Sanitizes cards, and drops what is blank. A title or a button that a card cannot have, as with an `ftp` link, becomes text. */
+export function tidied(cards: readonly Card[]): readonly Card[] {
+  return cards.flatMap((sent) => {
+    const { color, title = '', url = '', text = '', fields = [], buttons = [], footer } = mapCard(sent, cleanText, cleanText);
+    const isTitle = !title.includes('\n') && (url === '' || targetOf(title, url) !== '');
+    const links = buttons.map((one) => ({ ...one, target: targetOf(one.label, one.url) }));
+    const asText = links.filter(({ target }) => !target).map((one) => link(one.label, one.url));
+    const parts = {
+      title: isTitle ? title : '',
+      url: isTitle ? targetOf(title, url) : '',
+      text: lines(isTitle ? '' : link(title, url), text, asText),
+      fields: fields.filter(({ name, value }) => name + value !== ''),
+      buttons: links.flatMap(({ label, target }) => (target ? { label, url: target } : [])),
+      footer,
+    };
+    const filled = Object.entries(parts).filter(([, part]) => part?.length);
+    return filled.length > 0 ? { ...(color && { color }), ...Object.fromEntries(filled) } : [];
+  });
+}
+
+/** The address of a link as a card can have it; '' if it is no web link, or has no label of its own. */
+function targetOf(label: string, url: string): string {
+  const target = literalUrl(url.replaceAll(NO_MENTION, '').replaceAll(NO_KEYWORDS, '').trim());
+  return CARD_URL.test(target) && link(label, url) !== url ? target : '';
+}
+
+/** Keeps a `name:` at the very start from being a mention. */
+export function withoutLeadingName(cards: readonly Card[]): readonly Card[] {
+  let mark = leadingName(textOfCards(cards)) ? NO_MENTION : '';
+  const markFirst = (text: string) => {
+    const markedText = mark + text;
+    mark = '';
+    return markedText;
+  };
+  return cards.map((card) => mapCard(card, markFirst));
+}
+
+/**
+ * Removes the needless marks of plain text from tidied cards.
+ * @returns undefined if the message is to be posted as their text: they have only text, or exceed a limit of cards
+ */
+export function finished(marked: readonly Card[], textBytes: number): readonly Card[] | undefined {
+  const isTooFull = ({ fields = [], buttons = [] }: Card) =>
+    fields.length > MAX_CARD_FIELDS || buttons.length > MAX_CARD_BUTTONS;
+  if (!marked.some(hasFrame) || marked.length > MAX_CARDS || marked.some(isTooFull)) return undefined;
+  const cards = marked.map((card) => mapCard(card, trimMarks));
+  return refuseCards(cards, { textBytes }) || exposesCode(cards) ? undefined : cards;
+}
+
+/** Whether the text of the cards has as prose what a part has as code, as after a stray backtick. Code has no marks, so it would notify. */
+function exposesCode(cards: readonly Card[]): boolean {
+  const together = proseOf(textOfCards(cards));
+  const apart = textOfCards(cards.map((card) => mapCard(card, proseOf)));
+  return Array.from(apart.matchAll(/\0/g)).some(({ index }) => together[index] !== '\0');
+}
+
+/** Shortens the longest texts, fields and footers until the cards' text has at most `maxBytes`, if it can. Titles and links stay. */
+export function shortened(cards: readonly Card[], maxBytes: number, units = maxBytes): readonly Card[] {
+  const cut = cards.map((card) => {
+    const { title, buttons } = card;
+    return { ...mapCard(card, (text) => clipped(text, units)), title, buttons };
+  });
+  const isDone = units < MIN_PART_UNITS || !isLongerThan(textOfCards(cut), maxBytes);
+  return isDone ? cut : shortened(cut, maxBytes, Math.floor(0.8 * units));
+}
