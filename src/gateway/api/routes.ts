@@ -11,11 +11,12 @@ import { parseJson } from '../http/parse-json';
 import type { PendingRequest, Requests } from '../http/requests';
 import { json, problem, respond, tooMany } from '../http/responses';
 import type { Bindings } from '../http/server';
+import { enqueue, enqueueProblem } from './enqueue';
 import { streamEvents } from './events';
 import { openApiDocument } from './openapi';
 import { keyOf, OPERATIONS, type Operation } from './operations';
 import { upload, uploadPicture } from './upload';
-import { postWebhook, webhookProblem } from './webhooks';
+import { postWebhook, webhookError } from './webhooks';
 
 const NO_TOKEN: Problem = { code: 'bad-token', message: 'send a token as Authorization: Bearer TOKEN' };
 const NO_ROUTE: Problem = { code: 'not-found', message: 'there is no such operation; /api/openapi.json lists all' };
@@ -44,7 +45,11 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
       // Senders written for Discord append a path segment after the token, which is ignored.
       const [, , token = ''] = req.path.split('/');
       const post = (request: PendingRequest) => callers.serve(token, request, (caller) => postWebhook(request, caller));
-      return requests.run(env, post, webhookProblem);
+      return requests.run(env, post, (why) => problem(webhookError(why)));
+    })
+    .all('/v2/enqueue', ({ req, env }) => {
+      if (req.method !== 'POST') return wrongMethod(['POST']);
+      return requests.run(env, (request) => enqueue(request, callers), enqueueProblem);
     })
     .all('/api/openapi.json', ({ req }) => {
       document ??= `${JSON.stringify(openApiDocument())}\n`;

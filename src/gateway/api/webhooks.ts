@@ -5,14 +5,14 @@
 
 import type { CommandOf, PlainCommand } from '../../chat/api/commands';
 import { safeName } from '../../chat/values/attachments';
-import type { AckEvent } from '../../client/session/events';
+import type { AckEvent, ErrorEvent } from '../../client/session/events';
 import { toDate } from '../../lib/format';
 import type { Caller } from '../http/callers';
 import { fail, HttpError, type Problem } from '../http/error';
 import { inMemory, storeFile } from '../http/files';
-import { type Form, isMultipart, MAX_HOST_EVENT_BYTES, parseForm, queryOf, readBody } from '../http/input';
+import { type Form, isMultipart, MAX_WEBHOOK_BYTES, parseForm, queryOf, readBody } from '../http/input';
 import type { PendingRequest } from '../http/requests';
-import { json, orThrow, problem, respond, statusOf } from '../http/responses';
+import { json, orThrow, respond, statusOf } from '../http/responses';
 import { hostEventOf } from '../webhooks/code-hosts';
 import { readForm, readWebhook, type WebhookMessage, withNote } from '../webhooks/parse';
 import { keyOf } from './operations';
@@ -23,38 +23,43 @@ const WEBHOOK_ROOM = 'own';
 export const FILES_MS = 15_000;
 const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
 const NO_ROOM: Problem = { code: 'not-in-room', message: 'this webhook no longer has a room; add a new webhook' };
+const EMPTY = 'The message is empty. Send bare text, or JSON like {"text": "backup done"}.';
 
-/** The error response for a webhook. The token is part of the URL, so a wrong token is a 404 and not a 401. */
-export function webhookProblem(why: Problem): Response {
-  return problem(why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why);
+/** Words an error for a webhook's sender. The token is part of the URL, so a wrong token is a 404 and not a 401. */
+export function webhookError(why: Problem): Problem {
+  return why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why;
 }
 
-/** Posts a webhook request as a message. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
+/** Posts a webhook request as a message or as alerts. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
 export async function postWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
   const { textBytes } = caller.connection.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const event = hostEventOf(headers);
-  const body = await readBody(request, caller, event && MAX_HOST_EVENT_BYTES);
+  const body = await readBody(request, caller, MAX_WEBHOOK_BYTES);
   const form = isMultipart(request) ? await parseForm(body, contentType) : undefined;
   const files = form?.files ?? [];
   const message = form
     ? readForm(form.fields, files.length > 0, textBytes)
     : readWebhook(body, contentType, textBytes, event);
   if (!message) return new Response(null, { status: 204 });
-  const { text, kind } = message;
+  const { text } = message;
   // GitHub keeps the ID when it redelivers an event. Gitea does not, and GitLab sends an Idempotency-Key.
   const delivery = event?.host === 'github' && headers['x-github-delivery'];
   const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
   const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
+  if (files.length === 0) {
+    request.markSubmitted();
+    return confirmation(request, caller, text, await postMessage(caller, message, key, digest));
+  }
   const stored: CommandOf<'share'>[] = [];
   try {
-    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored) : [say(text, kind)];
+    const commands = await storeFiles(request, caller, text, files, stored);
     request.markSubmitted();
-    const isFallback = files.length > 0 && commands[0]?.type === 'say';
-    return confirmation(request, caller, text, await postAll(caller, commands, key, digest, isFallback));
+    const outcome = await postAll(caller, commands, key, digest, commands[0]?.type === 'say');
+    return confirmation(request, caller, text, orThrow(outcome));
   } finally {
     // Cancel each upload, so that files without a message stop counting against the quota. The servers keep posted files.
     for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
@@ -62,24 +67,46 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
 }
 
 /**
- * Posts the messages of one request. `isFallback` means that storing the files failed, so only the text is posted. That case
- * uses a different request hash, so that a retry can recognize it and does not post an incomplete set of files.
- * @returns the acknowledgement of the first message @throws HttpError
+ * Posts a request without files, and resolves when all of it is committed. While a server of 0.4.0 is in the cluster, cards and
+ * alerts are posted as text. The servers take any of these commands as a heartbeat if the webhook expects one. @throws HttpError
+ */
+export async function postMessage(
+  caller: Caller,
+  { text, kind, cards, reports }: WebhookMessage,
+  key: string | undefined,
+  digest: string,
+): Promise<AckEvent> {
+  if (text === '') {
+    const outcome = await caller.session.post({ type: 'heartbeat' });
+    if (outcome.type === 'error' && ['bad-text', 'upgrading'].includes(outcome.code)) fail('bad-request', EMPTY);
+    return orThrow(outcome);
+  }
+  const commands: PlainCommand[] = (reports ?? []).map((report) => ({ type: 'alert', room: '', ...report }));
+  if (cards) commands.push({ type: 'post-cards', room: '', cards, urgent: kind === 'urgent' });
+  if (commands.length > 0) {
+    const outcome = await postAll(caller, commands, key, digest, commands.length > 1);
+    if (outcome.type === 'ack' || outcome.code !== 'upgrading') return orThrow(outcome);
+  }
+  return orThrow(await postAll(caller, [say(text, kind)], key, digest, false));
+}
+
+/**
+ * Posts the commands of one request. Two attempts may turn it into different numbers of commands: with its files or without, as
+ * alerts or as text. One of the two forms is `isVariant`, and has another request hash, so that a retry does not add to the other.
+ * @returns the outcome of the first command @throws HttpError if a later one fails
  */
 async function postAll(
   caller: Caller,
   commands: readonly PlainCommand[],
   key: string | undefined,
   digest: string,
-  isFallback: boolean,
-): Promise<AckEvent> {
-  const postFirst = (asFallback: boolean) =>
-    caller.post(commands[0] as PlainCommand, key, () => (asFallback ? caller.hashOf('fallback', digest) : digest));
-  const first = await postFirst(isFallback);
-  // `key-reused` may mean that an earlier attempt posted the files and this one only the text, or the reverse. The two cases have
-  // different request hashes, so retry with the other hash to get the earlier attempt's acknowledgement.
-  if (first.type === 'error' && first.code === 'key-reused') return orThrow(await postFirst(!isFallback));
-  if (first.type === 'error') throw new HttpError(first);
+  isVariant: boolean,
+): Promise<AckEvent | ErrorEvent> {
+  const postFirst = (asVariant: boolean) =>
+    caller.post(commands[0] as PlainCommand, key, () => (asVariant ? caller.hashOf('fallback', digest) : digest));
+  const first = await postFirst(isVariant);
+  // `key-reused` may mean that an earlier attempt posted the other form. Its request hash gets that attempt's acknowledgement.
+  if (first.type === 'error') return first.code === 'key-reused' ? postFirst(!isVariant) : first;
   const outcomes = await Promise.all(
     commands
       .slice(1)

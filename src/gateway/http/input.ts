@@ -16,8 +16,8 @@ import type { PendingRequest } from './requests';
 const MAX_BODY_BYTES = 1024 * 1024;
 /** The maximum size of a multipart form, both before and after decompression. Discord's webhooks have the same limit. */
 const MAX_FORM_BYTES = 10 * 1024 * 1024;
-/** The maximum size of a code host's event. A push to GitHub lists up to 2,048 commits, each with the files that it changed. */
-export const MAX_HOST_EVENT_BYTES = 5 * 1024 * 1024;
+/** The maximum size of a webhook's body. A push to GitHub lists up to 2,048 commits, and Alertmanager sends thousands of alerts at once. */
+export const MAX_WEBHOOK_BYTES = 5 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
 /** The maximum size of what precedes the file in a form. */
 const MAX_PREAMBLE_BYTES = 4096;
@@ -103,11 +103,18 @@ export async function readBody(
   return body as Buffer;
 }
 
-/** Reads a small body that has the token in it, within the budget of unauthenticated requests. @throws HttpError 408, 413, 429 */
-export async function readBodyWithToken(request: PendingRequest, callers: Callers): Promise<Buffer> {
+/**
+ * Reads a small body that has the token in it, within the budget of unauthenticated requests.
+ * @param advice for the sender of a larger body @throws HttpError 408, 413, 429
+ */
+export async function readBodyWithToken(
+  request: PendingRequest,
+  callers: Callers,
+  maxBytes = EAGER_BYTES,
+  advice = 'send the token as Authorization: Bearer TOKEN',
+): Promise<Buffer> {
   const hold = (bytes: number) => {
-    const message = `with a body of more than ${EAGER_BYTES} bytes, send the token as Authorization: Bearer TOKEN`;
-    if (bytes > EAGER_BYTES) fail('too-large', message);
+    if (bytes > maxBytes) fail('too-large', `the body exceeds ${maxBytes} bytes; ${advice}`);
     if (!request.isAnswered) callers.holdWithoutToken(request, REQUEST_BYTES + bytes);
   };
   request.setTimeout(BODY_MS, TOO_SLOW);

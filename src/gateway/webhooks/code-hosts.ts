@@ -2,6 +2,7 @@
  * Summarizes the events of GitHub, Gitea and GitLab. Pure. These hosts report one action in several events, such as a failed job
  * and then its failed run, so only one kind of event is posted for each action. All text from a payload passes through `literal`.
  */
+import type { Card, CardColor } from '../../chat/values/cards';
 import { plainOf } from '../../client/text/markdown';
 import { type Fields, fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
 import { lines, named } from '../../client/text/slack/text-layout';
@@ -30,6 +31,12 @@ const VERBS: readonly (readonly [RegExp, string])[] = [
   [/^(?:changes_requested|rejected)$/, 'requested changes to'],
 ];
 
+const VERB_COLORS: Readonly<Record<string, CardColor>> = {
+  merged: 'green',
+  approved: 'green',
+  'requested changes to': 'yellow',
+};
+
 /** @param headers with names in lower case */
 export function hostEventOf(headers: Fields): CodeHostEvent | undefined {
   // Gitea comes first, because it sends GitHub's headers too.
@@ -45,16 +52,16 @@ export function isHostPayload({ host }: CodeHostEvent, body: Fields): boolean {
   return Boolean(body.object_kind ?? body.event_name) && texts.every((key) => key === 'message' && 'after' in body);
 }
 
-/** @returns a message of at most five lines that ends with a link, or undefined if the event is not to be posted */
-export function hostEventText(event: CodeHostEvent, body: Fields): string | undefined {
-  const text = event.host === 'gitlab' ? fromGitLab(event, body) : fromGitHub(event, body);
+/** @returns a card of at most four lines whose title is a link, or undefined if the event is not to be posted */
+export function hostEventCard(event: CodeHostEvent, body: Fields): Card | undefined {
+  const card = event.host === 'gitlab' ? fromGitLab(event, body) : fromGitHub(event, body);
   const { full_name, name } = fieldsOf(body.repository);
   const repository = literal(full_name ?? fieldsOf(body.project).path_with_namespace ?? name);
-  return text && repository ? `[${repository}] ${text}` : text;
+  return card && repository ? { ...card, title: `[${repository}] ${card.title}` } : card;
 }
 
 /** Reads an event of GitHub, or of Gitea, which follows GitHub's format. */
-function fromGitHub({ host, name }: CodeHostEvent, body: Fields): string | undefined {
+function fromGitHub({ host, name }: CodeHostEvent, body: Fields): Card | undefined {
   const actor = literal(fieldsOf(body.sender).login ?? fieldsOf(body.pusher).login ?? fieldsOf(body.pusher).name);
   // Both hosts report a deletion as `delete`. GitHub always sends a push as well, but Gitea does so only for tags.
   if (name === 'push' && host === 'github') return push(actor, body, body.compare, 'releases/tag');
@@ -79,11 +86,12 @@ function fromGitHub({ host, name }: CodeHostEvent, body: Fields): string | undef
       ? `commit ${shortId(comment.commit_id)}`
       : `${kind} #${literal(item.number ?? body.number)}`;
   const url = comment.html_url ?? item.html_url;
-  return verb && summary(`${actor} ${verb} ${subject}`, item.title, url, excerpt(comment.body ?? comment.content));
+  if (!verb) return undefined;
+  return summary(`${actor} ${verb} ${subject}`, item.title, url, excerpt(comment.body ?? comment.content), VERB_COLORS[verb]);
 }
 
 /** Other CI services report with check suites or statuses. Those of the host's own Actions would repeat `workflow_run`. */
-function gitHubBuild(name: string, body: Fields): string | undefined {
+function gitHubBuild(name: string, body: Fields): Card | undefined {
   const run = fieldsOf(body[name]);
   const [app, target] = [fieldsOf(run.app), stringOf(body.target_url)];
   const result = stringOf(body.action === 'completed' ? run.conclusion : body.state);
@@ -95,7 +103,7 @@ function gitHubBuild(name: string, body: Fields): string | undefined {
   return failure(run.name || fieldsOf(body.workflow).name, ref, run.display_title, run.html_url);
 }
 
-function fromGitLab({ name }: CodeHostEvent, body: Fields): string | undefined {
+function fromGitLab({ name }: CodeHostEvent, body: Fields): Card | undefined {
   const [object, user] = [fieldsOf(body.object_attributes), fieldsOf(body.user)];
   const kind = body.object_kind ?? body.event_name;
   const item = kind === 'note' ? fieldsOf(body.merge_request ?? body.issue ?? body.snippet ?? body.commit) : object;
@@ -111,7 +119,7 @@ function fromGitLab({ name }: CodeHostEvent, body: Fields): string | undefined {
   if (kind === 'issue' || kind === 'work_item' || kind === 'merge_request') {
     const isReady = object.action === 'update' && fieldsOf(fieldsOf(body.changes).draft).previous === true;
     const verb = verbOf(isReady ? 'ready_for_review' : object.action);
-    return verb && summary(`${actor} ${verb} ${subject}`, item.title, object.url);
+    return verb ? summary(`${actor} ${verb} ${subject}`, item.title, object.url, '', VERB_COLORS[verb]) : undefined;
   }
   if (kind === 'note' && !object.system && object.action !== 'update') {
     const other = body.commit ? `commit ${shortId(item.id)}` : literal(object.noteable_type).toLowerCase();
@@ -125,7 +133,7 @@ function fromGitLab({ name }: CodeHostEvent, body: Fields): string | undefined {
 }
 
 /** @param url shows the pushed commits @param tagPath leads from the repository's URL to the pages of its tags */
-function push(actor: string, body: Fields, url: unknown, tagPath: string): string {
+function push(actor: string, body: Fields, url: unknown, tagPath: string): Card {
   const name = stringOf(body.ref).replace(/^refs\/(?:heads|tags)\//, '');
   const isTag = stringOf(body.ref).startsWith('refs/tags/');
   const what = `${isTag ? 'tag' : 'branch'} ${literal(name)}`;
@@ -144,18 +152,18 @@ function push(actor: string, body: Fields, url: unknown, tagPath: string): strin
   return summary(headline, '', home.startsWith(stringOf(url)) ? home : url, list);
 }
 
-function release({ name, draft, prerelease, tag, tag_name = tag, url, html_url = url }: Fields): string | undefined {
+function release({ name, draft, prerelease, tag, tag_name = tag, url, html_url = url }: Fields): Card | undefined {
   const headline = `${prerelease ? 'Pre-release' : 'Release'} ${literal(tag_name)} was published`;
   return draft ? undefined : summary(headline, name === tag_name ? '' : name, html_url);
 }
 
-function failure(build: unknown, ref: unknown, title: unknown, url: unknown): string {
-  return summary(`${literal(build) || 'A build'} **failed** on ${literal(ref)}`, title, url);
+function failure(build: unknown, ref: unknown, title: unknown, url: unknown): Card {
+  return summary(`${literal(build) || 'A build'} failed on ${literal(ref)}`, title, url, '', 'red');
 }
 
-/** `headline` and `details` are Markdown. `title` and `url` are unchecked values from the payload. */
-function summary(headline: string, title: unknown, url: unknown, details = ''): string {
-  return lines(named(headline, literal(title)), details, literalUrl(url));
+/** `headline` and `details` have passed `literal`. `title` and `url` are unchecked values from the payload. */
+function summary(headline: string, title: unknown, url: unknown, details = '', color?: CardColor): Card {
+  return { color, title: named(headline, literal(title)), url: literalUrl(url), text: details };
 }
 
 /** Quotes the beginning of a comment as plain text, without what it quotes itself and without the HTML comments of bots. */

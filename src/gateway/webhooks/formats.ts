@@ -1,18 +1,30 @@
-/** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
+/** Converts the JSON payloads of common webhook senders to cards. Unknown fields are shown as they are, so that nothing is lost. */
 
+import { type Card, type CardColor, mapCard, textOfCards } from '../../chat/values/cards';
 import { clipped } from '../../chat/values/text';
 import { folded } from '../../client/text/folding';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
-import { plainMessage } from '../../client/text/slack/slack-message';
-import { labelled, lines, link, named } from '../../client/text/slack/text-layout';
+import { labelled, lines } from '../../client/text/slack/text-layout';
 import { withDiscordTimes } from '../../client/text/slack/times';
+import { colorOf, hasFrame } from './cards';
 import { literal, literalUrl } from './literal';
-import { levelOf, marked, markPlain, PARSING_FIELDS } from './plain-text';
+import { levelOf, marked, PARSING_FIELDS } from './plain-text';
+import { slackCards } from './slack-cards';
 
 const SLACK_FIELDS = ['text', 'blocks', 'attachments'];
 /** The fields that hold a message's text, in display order. `content` and `embeds` are Discord's, and `alerts` is Alertmanager's. */
-export const TEXT_FIELDS: readonly string[] = ['title', 'message', ...SLACK_FIELDS, 'content', 'embeds', 'alerts'];
+export const TEXT_FIELDS: readonly string[] = ['title', 'message', ...SLACK_FIELDS, 'content', 'embeds', 'cards', 'alerts'];
+const CARD_KEYS = ['color', 'title', 'url', 'text', 'fields', 'buttons', 'footer'];
+/** The colours for Apprise's `type`, and for the `state` of Grafana's legacy alerts. */
+const STATE_COLORS = new Map<unknown, CardColor>([
+  ['failure', 'red'],
+  ['alerting', 'red'],
+  ['warning', 'yellow'],
+  ['no_data', 'yellow'],
+  ['success', 'green'],
+  ['ok', 'green'],
+]);
 
 /** Delivery settings in Slack and Discord payloads. They are ignored, because a webhook has a fixed name and room. */
 const SETTINGS =
@@ -39,23 +51,34 @@ export function isUrgent(fields: Fields): boolean {
   return /^(?:1|true)$/i.test(stringOf(fields.urgent)) && TEXT_FIELDS.some((key) => key in fields);
 }
 
-/** One body may match several formats, which are then all shown. */
-export function jsonText(json: unknown): string {
+/** One body may match several formats, which are then all shown. The cards have the marks of plain text, and are not tidied yet. */
+export function jsonCards(json: unknown): readonly Card[] {
   const fields = fieldsOf(json);
   const likeText = (text: string) => (isForSlack(fields) ? marked(text, levelOf(fields)) : text);
-  if (listOf(fields.alerts).some((one) => fieldsOf(one).labels)) return likeText(alertsText(fields));
-  if (!TEXT_FIELDS.some((key) => key !== 'alerts' && key in fields)) return likeText(unknownText(json));
-  const known: Fields = {
-    title: likeText(stringOf(fields.title)),
-    message: likeText(stringOf(fields.message)),
-    text: plainMessage(markPlain({ link_names: !isForSlack(fields), ...fields })),
-    // Discord's Markdown differs only in its times, and its embeds mention nobody.
-    content: likeText(withDiscordTimes(stringOf(fields.content))),
-    embeds: marked(withDiscordTimes(lines(listOf(fields.embeds).map(fieldsOf).map(embedText))), 'keywords'),
+  if (!TEXT_FIELDS.some((key) => key !== 'alerts' && key in fields)) return [{ text: likeText(unknownText(json)) }];
+  const known: Readonly<Record<string, readonly Card[]>> = {
+    message: [{ text: likeText(stringOf(fields.message)) }],
+    text: slackCards({ link_names: !isForSlack(fields), ...fields }),
+    // Discord's Markdown differs only in its times.
+    content: [{ text: likeText(withDiscordTimes(stringOf(fields.content))) }],
+    embeds: listOf(fields.embeds).map(fieldsOf).map(embedCard).map(fromDiscord),
+    components: [fromDiscord({ buttons: linkButtonsOf(fields.components) })],
+    cards: ownCards(fields.cards).map((card) => mapCard(card, likeText, likeText)),
   };
-  const isShown = (key: string) => stringOf(known[SLACK_FIELDS.includes(key) ? 'text' : key]) !== '';
+  const title = likeText(stringOf(fields.title));
+  const isGrafana = title !== '' && 'ruleName' in fields;
+  const state = isGrafana ? 'state' : 'type';
+  const color = title || stringOf(fields.message) ? STATE_COLORS.get(fields[state]) : undefined;
+  const head = { color, title, url: isGrafana ? likeText(stringOf(fields.ruleUrl)) : '' };
+  const shown = [
+    ...Object.keys(known).filter((key) => /\S/.test(textOfCards(known[key] ?? []))),
+    ...Object.entries({ title, [state]: color, ruleUrl: head.url }).flatMap(([key, value]) => (value ? key : [])),
+  ];
+  const isShown = (key: string) => shown.includes(SLACK_FIELDS.includes(key) ? 'text' : key);
   const rest = Object.entries(fields).filter(([key, value]) => !isShown(key) && !isSetting(key, value));
-  return lines(Object.values(known).map(stringOf), likeText(unknownText(Object.fromEntries(rest))));
+  const parts = [...Object.values(known).flat(), { text: likeText(unknownText(Object.fromEntries(rest))) }];
+  if (parts.some(hasFrame)) return [{ ...head, ...parts[0] }, ...parts.slice(1)];
+  return [{ ...head, text: lines(parts.map(({ text = '' }) => text)) }];
 }
 
 /** Whether a field is a delivery setting and not content, such as Apprise's `type: info` or Mattermost's `priority` object. */
@@ -66,40 +89,58 @@ function isSetting(key: string, value: unknown): boolean {
   );
 }
 
-function embedText({ author, title, url, description, fields, image, footer }: Fields): string {
+/** Our own structure. Google Chat has `cards` too, with other keys, and those are left to `unknownText`. */
+function ownCards(value: unknown): readonly Card[] {
+  const cards = listOf(value);
+  const isOurs = (one: unknown) =>
+    typeof one === 'object' && Object.keys(fieldsOf(one)).every((key) => CARD_KEYS.includes(key));
+  return (cards.every(isOurs) ? cards : []).map(fieldsOf).map(({ color, title, url, text, fields, buttons, footer }) => ({
+    color: colorOf(color),
+    title: outline(title),
+    url: stringOf(url),
+    text: stringOf(text) || outline(text),
+    fields: namedValuesOf(fields),
+    buttons: listOf(buttons).map(buttonOf),
+    footer: outline(footer),
+  }));
+}
+
+function namedValuesOf(fields: unknown) {
+  return listOf(fields)
+    .map(fieldsOf)
+    .map(({ name, value }) => ({ name: stringOf(name), value: outline(value) }));
+}
+
+function buttonOf(button: unknown) {
+  const { label, url } = fieldsOf(button);
+  return { label: stringOf(label), url: stringOf(url) };
+}
+
+/** Discord's colour is a number, and 0 is none. */
+function embedCard({ color, author, title, url, description, fields, image, footer }: Fields): Card {
   const { url: picture } = fieldsOf(image);
-  return lines(
-    stringOf(fieldsOf(author).name),
-    link(stringOf(title), url),
-    stringOf(description).trim(),
-    listOf(fields)
-      .map(fieldsOf)
-      .map(({ name, value }) => named(stringOf(name), stringOf(value))),
-    picture ? labelled('image', '', picture) : '',
-    stringOf(fieldsOf(footer).text),
-  );
+  const rgb = Number(stringOf(color));
+  return {
+    color: rgb === 0 ? undefined : colorOf(rgb > 0 ? rgb.toString(16).padStart(6, '0') : color),
+    title: stringOf(title),
+    url: stringOf(url),
+    text: lines(stringOf(description).trim(), picture ? labelled('image', '', picture) : ''),
+    fields: namedValuesOf(fields),
+    footer: [fieldsOf(author).name, fieldsOf(footer).text].map(stringOf).filter(Boolean).join(' · '),
+  };
 }
 
-/** Formats the alerts of an Alertmanager payload. Grafana's variant has a ready-made `message`, which is used instead. */
-function alertsText({ title, message, alerts, truncatedAlerts }: Fields): string {
-  if (stringOf(message) !== '') return lines(stringOf(title), stringOf(message));
-  const more = truncatedAlerts ? `and ${stringOf(truncatedAlerts)} more` : '';
-  return lines(listOf(alerts).map(fieldsOf).map(alertText), more);
+/** Discord's rows of components, if all of those are links. Others are left to `unknownText`. */
+function linkButtonsOf(rows: unknown) {
+  const ofRow = (row: unknown) => listOf(fieldsOf(row).components ?? row);
+  const buttons = listOf(rows).flatMap(ofRow).map(buttonOf);
+  return buttons.every(({ url }) => url !== '') ? buttons : [];
 }
 
-function alertText({ status, labels, annotations, generatorURL }: Fields): string {
-  const { alertname, ...others } = fieldsOf(labels);
-  const { summary, description, ...notes } = fieldsOf(annotations);
-  const head = [status ? `[${stringOf(status).toUpperCase()}]` : '', stringOf(alertname)].filter(Boolean).join(' ');
-  return lines(
-    named(head, stringOf(summary)),
-    stringOf(description),
-    outline(notes),
-    Object.entries(others)
-      .map(([name, value]) => `${name}=${stringOf(value)}`)
-      .join(', '),
-    stringOf(generatorURL),
-  );
+/** Discord's embeds and buttons mention nobody. */
+function fromDiscord(card: Card): Card {
+  const convert = (text: string) => marked(withDiscordTimes(text), 'keywords');
+  return mapCard(card, convert, convert);
 }
 
 /**
@@ -127,7 +168,7 @@ function leavesOf(value: unknown, path: readonly string[]): { path: readonly str
 }
 
 /** Formats any JSON as a YAML-like outline with one line per value. Empty values are omitted. */
-function outline(value: unknown): string {
+export function outline(value: unknown): string {
   if (typeof value !== 'object') return stringOf(value).trim();
   const indented = (text: string) => text.replaceAll('\n', '\n  ');
   return lines(

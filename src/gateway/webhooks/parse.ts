@@ -3,19 +3,20 @@
  * a form, so the format is mostly detected from the body: JSON, a URL-encoded form, or bare text.
  */
 
-import { leadingName, NO_MENTION, proseOf } from '../../chat/values/mentions';
+import type { AlertReport } from '../../chat/values/alerts';
+import { type Card, mapCard, textOfCards } from '../../chat/values/cards';
+import { NO_MENTION, proseOf } from '../../chat/values/mentions';
 import { isLongerThan, shorten, utf8Length } from '../../chat/values/text';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
 import { decodeText } from '../http/charset';
 import { fail } from '../http/error';
 import { parseJson } from '../http/parse-json';
-import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
-import { isForSlack, isUrgent, jsonText, TEXT_FIELDS } from './formats';
-import { cleanText } from './literal';
+import { hasAlerts, readAlerts } from './alertmanager';
+import { finished, hasFrame, shortened, TRUNCATION_NOTE, tidied, withoutLeadingName } from './cards';
+import { type CodeHostEvent, hostEventCard, isHostPayload } from './code-hosts';
+import { isForSlack, isUrgent, jsonCards, TEXT_FIELDS } from './formats';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 
-/** Replaces the end of a message that is too long. */
-const TRUNCATION_NOTE = '\n[the rest was left out]';
 /** Matches a truncated line, and captures what precedes its inline code. Code without its end would no longer disable a mention. */
 const CODE_IN_CUT_LINE = /(?<![^\n])([^`\n]*)`[^\n]*(?=\n\[.*\]$)/;
 /** Matches a body that starts like JSON, but not text such as `[ERROR] x` or `{web1} is up`. */
@@ -38,14 +39,17 @@ const BAD_JSON =
 const BAD_TYPE = 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.';
 
 export interface WebhookMessage {
+  /** '' if the request has no content. Beside cards or reports it says the same, for where those cannot be posted. */
   readonly text: string;
   readonly kind: 'message' | 'urgent';
+  readonly cards?: readonly Card[] | undefined;
+  readonly reports?: readonly AlertReport[];
 }
 
 /**
  * @param maxBytes the maximum size of a message; at least 64
  * @param event set if the request has the headers of a code host
- * @returns a message with a valid text, or undefined for an event of a code host that is not posted @throws HttpError 400, 413, 415
+ * @returns a valid or empty message, or undefined for an event of a code host that is not posted @throws HttpError 400, 413, 415
  */
 export function readWebhook(
   body: Uint8Array,
@@ -64,13 +68,13 @@ export function readWebhook(
   const fields = urlEncodedForm(source, contentType);
   if (fields) return readJson(jsonOf(fields), maxBytes, event);
   if (!TEXT_TYPES.test(contentType)) fail('unsupported-type', BAD_TYPE);
-  return nonEmpty(messageOf(decoded, false, maxBytes));
+  return messageOf(decoded, false, maxBytes);
 }
 
-/** The message of a form: from the JSON in `payload` or `payload_json`, or else from all fields. With files, its text may be ''. */
+/** The message of a form: from the JSON in `payload` or `payload_json`, or else from all fields. */
 export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boolean, maxBytes: number) {
   const json = jsonOf(fields);
-  if (!hasFiles) return nonEmpty(messageOf(json, true, maxBytes));
+  if (!hasFiles) return messageOf(json, true, maxBytes);
   if (isUrgent(fieldsOf(json))) fail('bad-request', 'An urgent message cannot have files. Send them separately.');
   // Discord senders list the form's files as `attachments` with an `id`. Leave those out of the text.
   const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
@@ -78,9 +82,12 @@ export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boo
 }
 
 function readJson(json: unknown, maxBytes: number, event: CodeHostEvent | undefined): WebhookMessage | undefined {
-  if (!event || !isHostPayload(event, fieldsOf(json))) return nonEmpty(messageOf(json, true, maxBytes));
-  const text = hostEventText(event, fieldsOf(json));
-  return text ? { text: truncateText(text, maxBytes).replace(CODE_IN_CUT_LINE, '$1'), kind: 'message' } : undefined;
+  if (!event || !isHostPayload(event, fieldsOf(json))) return messageOf(json, true, maxBytes);
+  const card = hostEventCard(event, fieldsOf(json));
+  if (!card) return undefined;
+  const cards = withoutLeadingName(tidied([card]));
+  const text = truncateText(textOfCards(cards), maxBytes).replace(CODE_IN_CUT_LINE, '$1');
+  return { text, kind: 'message', cards: finished(cards, maxBytes) };
 }
 
 function jsonOf(fields: Readonly<Record<string, string>>): unknown {
@@ -119,15 +126,22 @@ function unescaped(value: string, contentType: string): string {
   return decodeText(Buffer.from(latin1, 'latin1'), contentType);
 }
 
-/** The message's text is '' if the content has none. */
+/** Cards that exceed a limit of theirs are posted as their text, which may be much longer. */
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): WebhookMessage {
+  const fields = fieldsOf(content);
+  const kind = isUrgent(fields) ? 'urgent' : 'message';
+  if (hasAlerts(fields)) {
+    const { reports, text } = readAlerts(fields, maxBytes);
+    return { text: truncateText(text, maxBytes), kind, reports };
+  }
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
-  const text = cleanText(isJson ? jsonText(value) : (value as string));
-  const mark = leadingName(text) && !mayAddressByName(fieldsOf(content)) ? NO_MENTION : '';
-  return {
-    text: text && trimMarks(truncateText(mark + markDisallowed(text, fieldsOf(content)), maxBytes, isCut)),
-    kind: isUrgent(fieldsOf(content)) ? 'urgent' : 'message',
-  };
+  const sent = tidied(isJson ? jsonCards(value) : [{ text: value as string }]);
+  const addressed = mayAddressByName(fields) ? sent : withoutLeadingName(sent);
+  const cards = addressed.map((card) => mapCard(card, (text) => markDisallowed(text, fields)));
+  const mustShorten = cards.some(hasFrame) && isLongerThan(textOfCards(cards), maxBytes);
+  const kept = mustShorten ? shortened(cards, maxBytes - utf8Length(TRUNCATION_NOTE)) : cards;
+  const text = cards.length > 0 ? trimMarks(truncateText(textOfCards(kept), maxBytes, isCut || mustShorten)) : '';
+  return { text: text.trim() && text, kind, cards: isCut ? undefined : finished(cards, maxBytes) };
 }
 
 /** Whether a leading `ann:` is a mention, as on IRC. It is none at Slack or Discord, nor in a title or a link's label. */
@@ -147,12 +161,6 @@ function markDisallowed(text: string, { allowed_mentions: allowed }: Fields): st
   return text.replace(/[@＠]/g, (sign, at) => (isAllowed(at) ? sign : NO_MENTION + sign));
 }
 
-function nonEmpty(message: WebhookMessage): WebhookMessage {
-  if (message.text === '')
-    fail('bad-request', 'The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
-  return message;
-}
-
 /** Appends a note to a finished text, and truncates it. Neither the note nor code that loses its end mentions anybody. */
 export function withNote(text: string, note: string, maxBytes: number): string {
   const prose = proseOf(text);
@@ -161,7 +169,7 @@ export function withNote(text: string, note: string, maxBytes: number): string {
 }
 
 /** Truncates a text to `maxBytes`, and appends a note if so. @param isCut it was truncated earlier, so always append the note */
-function truncateText(text: string, maxBytes: number, isCut = false): string {
+export function truncateText(text: string, maxBytes: number, isCut = false): string {
   if (!isCut && !isLongerThan(text, maxBytes)) return text;
   return shorten(text, maxBytes - utf8Length(TRUNCATION_NOTE)) + TRUNCATION_NOTE;
 }

@@ -197,7 +197,7 @@ describe('when a client posts,', () => {
       expect(eventsIn(resent, 'error')).toEqual([]);
       script.says({ type: 'failed', seq: 1, code: 'not-allowed', message: 'no' }).acks(2, 1, 8);
       expect(eventsIn(script.look(), 'error')).toMatchObject([
-        { id: 'pin', message: expect.stringContaining('upgraded') },
+        { id: 'pin', code: 'upgrading', message: expect.stringContaining('upgraded') },
       ]);
       expect(eventsIn(script.says(error).look(), 'error')).toMatchObject([{ code }]);
     });

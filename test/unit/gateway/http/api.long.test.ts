@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { EventSource } from 'eventsource';
-import type { Command } from '../../../../src/chat/api/commands';
+import { type Command, versionNeededBy } from '../../../../src/chat/api/commands';
 import { ChatSession } from '../../../../src/client/session/chat-session';
 import type { Invitation } from '../../../../src/client/session/invitations';
 import { COMMENT_MS } from '../../../../src/gateway/api/events';
@@ -16,8 +16,10 @@ import { CHUNK_MS } from '../../../../src/gateway/http/files';
 import { BODY_MS } from '../../../../src/gateway/http/input';
 import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../../src/gateway/http/server';
+import { OLDEST_VERSION } from '../../../../src/protocol/wire/frames';
 import { until } from '../../../support/harness/until';
 import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
+import recorded from '../webhooks/alert-requests.json';
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
 type Json = any;
@@ -48,7 +50,7 @@ function invented(number: number): string {
 
 /** A room with a bot and a webhook, both of the admin. */
 function withPrograms(
-  story: (scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void> }) => Promise<void>,
+  story: (scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void>; ask: ChatSession['query'] }) => Promise<void>,
 ) {
   return withGateway((gateway, _, room) =>
     withAdmin(async (does, session) => {
@@ -58,7 +60,7 @@ function withPrograms(
         return made.type === 'invited' ? (made.token ?? made.link ?? '') : made.message;
       };
       const scene = await sceneOf(gateway, room.slice(1), make);
-      await story({ ...scene, does }).finally(scene.close);
+      await story({ ...scene, does, ask: session.query.bind(session) }).finally(scene.close);
     }),
   );
 }
@@ -117,6 +119,131 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
     raw,
   };
 }
+
+describe('a webhook of a monitor', () => {
+  const keyed = (key: string) => ({ headers: { 'idempotency-key': key } });
+  const stormOf = (count: number, names: number, status = 'firing') => {
+    const alertOf = (_: unknown, at: number) => ({
+      status,
+      labels: { alertname: `Down${at % names}`, instance: `host${at}.example.org:9100`, severity: 'critical' },
+      annotations: { summary: `host${at} is down`, description: 'It does not answer. '.repeat(15) },
+      startsAt: '2020-01-01T00:00:00Z',
+      fingerprint: at.toString(16).padStart(16, '0'),
+    });
+    return JSON.stringify({ groupKey: '{}', alerts: Array.from({ length: count }, alertOf) });
+  };
+
+  function monitorOf({ url, room, webhookPath, call, gateway }: Awaited<ReturnType<typeof sceneOf>>) {
+    const secret = webhookPath.replace('/hooks/', '');
+    const enqueue = async (body: string) => {
+      const answer = await fetch(`${url}/v2/enqueue`, { method: 'POST', body: body.replace('TOKEN', secret) });
+      return [answer.status, (await answer.json()) as Json];
+    };
+    const open = async (): Promise<Json[]> => (await call(`alert-cards?room=${room}`)).rows;
+    /** Lets the servers refuse all that 0.4.0 does not know, until the mock is restored. */
+    const downgrade = () => {
+      const { session } = gateway.http.callers.get(secret, '');
+      const post = session.post.bind(session);
+      const refusal = { type: 'error', code: 'upgrading', message: 'no' } as const;
+      const isNew = (command: Command) => versionNeededBy({ commands: [command] } as Json) > OLDEST_VERSION;
+      return jest.spyOn(session, 'post').mockImplementation(async (one) => (isNew(one) ? refusal : post(one)));
+    };
+    return { enqueue, open, downgrade };
+  }
+
+  test("keeps one card for the recorded life of Alertmanager's group, although each request comes twice", () =>
+    withPrograms(async (scene) => {
+      const seen = [];
+      for (const [name, sent] of Object.entries(recorded).filter(([one]) => one.startsWith('alertmanager-webhook'))) {
+        const body = sent.replaceAll('2027-', '2020-');
+        for (const _ of [1, 2]) expect([name, (await scene.webhook(body)).status]).toEqual([name, 200]);
+        seen.push((await monitorOf(scene).open()).map(({ index, firing }) => ({ index, firing })));
+      }
+      const index = seen[0]?.[0]?.index;
+      expect(seen).toEqual([1, 2, 1, 0, 1].map((firing) => (firing ? [{ index, firing }] : [])));
+      expect((await fetch(scene.url + scene.webhookPath)).status).toBe(405);
+    }));
+
+  test('shows that alerts were cut off, even in a report that only repeats the others', () =>
+    withPrograms(async ({ webhook, texts }) => {
+      const report = (truncatedAlerts: number) => JSON.stringify({ ...JSON.parse(stormOf(1, 1)), truncatedAlerts });
+      for (const count of [0, 7]) await webhook(report(count));
+      expect((await texts())[0]).toContain('✗ 7 more, which the monitor left out');
+    }));
+
+  test('has committed all of 5,000 alerts when it answers, on 50 cards and a summary', () =>
+    withPrograms(async (scene) => {
+      expect((await scene.webhook(stormOf(5000, 200), keyed('storm'))).status).toBe(200);
+      const cards = await monitorOf(scene).open();
+      expect([cards.length, cards.reduce((sum, { firing }) => sum + firing, 0)]).toEqual([51, 5000]);
+    }));
+
+  test('takes the recorded events of the Events API, and makes up a key where none came', () =>
+    withPrograms(async (scene) => {
+      const { enqueue, open } = monitorOf(scene);
+      const accepted = (dedup_key: unknown) => [202, { status: 'success', message: 'Event processed', dedup_key }];
+      expect(await enqueue(recorded['python-events-3-resolve'])).toEqual(accepted('k1'));
+      const [, { dedup_key: key }] = await enqueue(recorded['python-events-1-trigger']);
+      expect(await enqueue(recorded['python-events-2-acknowledge'].replace('k1', key))).toEqual(accepted(key));
+      expect(await open()).toMatchObject([{ title: 'Disk of db1 is 97% full', severity: 'critical' }]);
+      await enqueue(recorded['python-events-3-resolve'].replace('k1', key));
+      const counts = [];
+      for (const [, body] of Object.entries(recorded).filter(([name]) => name.startsWith('alertmanager-events'))) {
+        expect(await enqueue(body)).toEqual(accepted(JSON.parse(body).dedup_key));
+        counts.push((await open()).length);
+      }
+      expect(counts).toEqual([1, 1, 1, 0, 1]);
+    }));
+
+  test("refuses a wrong event in PagerDuty's form", () =>
+    withPrograms(async (scene) => {
+      const { enqueue } = monitorOf(scene);
+      const invalid = { status: 'invalid event', message: 'Event object is invalid', errors: [expect.any(String)] };
+      for (const body of [
+        '{',
+        'null',
+        recorded['python-events-1-trigger'].replace('TOKEN', invented(2)),
+        '{"routing_key":"TOKEN","event_action":"trigger"}',
+        '{"routing_key":"TOKEN","event_action":"resolve"}',
+        '{"routing_key":"TOKEN","event_action":"snooze","dedup_key":"a"}',
+      ])
+        expect(await enqueue(body)).toEqual([400, invalid]);
+      expect((await enqueue(' '.repeat(MIB)))[0]).toBe(413);
+      expect((await fetch(`${scene.url}/v2/enqueue`)).status).toBe(405);
+    }));
+
+  test('takes each request as a heartbeat if it expects one, unless the request only resolves', () =>
+    withPrograms(async (scene) => {
+      const { webhook, webhookNick: nick, does, texts, ask } = scene;
+      await does({ type: 'set-heartbeat', nick, seconds: 3600 });
+      expect((await webhook(stormOf(2, 2, 'resolved'))).status).toBe(200);
+      expect(await ask('alert-settings', { nick })).toMatchObject([{ lastAt: 0 }]);
+      expect((await webhook('')).status).toBe(200);
+      expect(await ask('alert-settings', { nick })).not.toMatchObject([{ lastAt: 0 }]);
+      for (const [at, body] of ['', '{}', 'done', '{"title":"a","message":"b"}', stormOf(2, 2)].entries())
+        for (const init of [{}, keyed(String(at))]) expect(await (await webhook(body, init)).text()).toBe('ok');
+      expect((await monitorOf(scene).enqueue(recorded['python-events-1-trigger']))[0]).toBe(202);
+      expect(await texts()).toEqual([]);
+    }));
+
+  test('posts text while a server of 0.4.0 runs, and does not post again for a retry after the upgrade', () =>
+    withPrograms(async (scene) => {
+      const { webhook, texts } = scene;
+      const { downgrade, enqueue } = monitorOf(scene);
+      const bodies = ['{"attachments":[{"color":"danger","title":"down"}]}', stormOf(1, 1), stormOf(3, 3)];
+      const sendAll = async () => {
+        for (const [at, body] of bodies.entries()) expect((await webhook(body, keyed(String(at)))).status).toBe(200);
+      };
+      const old = downgrade();
+      await sendAll();
+      await enqueue(recorded['python-events-3-resolve']);
+      expect((await webhook('')).status).toBe(400);
+      old.mockRestore();
+      await sendAll();
+      const [one, three] = [/^\[FIRING\] host0 is down/, /host0 is.*host1 is.*host2 is/s].map(expect.stringMatching);
+      expect(await texts()).toEqual(['✗ down', one, three, '[RESOLVED] k1']);
+    }));
+});
 
 describe('a webhook', () => {
   test('posts a large GitHub push once per delivery ID, and acknowledges a GitHub ping only at a valid URL', () =>
@@ -645,7 +772,7 @@ describe('given bad HTTP input,', () => {
   test('each kind of invalid request gets its status code and an explanation', () =>
     withPrograms(async ({ request, webhook, url, room }) => {
       const post = (body: string | Uint8Array, headers = {}) => request('post', { method: 'POST', body, headers });
-      const large = 'x'.repeat(1024 * 1024 + 1);
+      const large = 'x'.repeat(5 * MIB + 1);
       const cases = [
         [401, request('me', {}, 'a'.repeat(24))],
         [401, fetch(`${url}/api/me`)],

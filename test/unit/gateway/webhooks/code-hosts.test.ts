@@ -69,22 +69,22 @@ const POSTED: readonly (readonly [string, Request, string?])[] = [
   ['ann opened issue #7: Tax', github('issues', { action: 'opened', issue })],
   ['ann reopened issue #7: Tax', gitlab('issue', { action: 'reopen' })],
   ['ann closed pull request #7: Tax', github('pull_request', pull('closed'))],
-  ['ann merged pull request #7: Tax', github('pull_request', pull('closed', { merged: true }))],
+  ['✓ ann merged pull request #7: Tax', github('pull_request', pull('closed', { merged: true }))],
   [
     'ann opened pull request #7: Use `a b`, `@c/d`',
     github('pull_request', pull('opened', { title: 'Use `a b`, @c/d' })),
   ],
-  ['ann merged merge request !7: Tax', gitlab('merge_request', { action: 'merge' })],
+  ['✓ ann merged merge request !7: Tax', gitlab('merge_request', { action: 'merge' })],
   [
     'ann asked for a review of merge request !7: Tax',
     gitlab('merge_request', { action: 'update' }, { changes: { draft: { previous: true } } }),
   ],
   [
-    'ann approved pull request #7: Tax',
+    '✓ ann approved pull request #7: Tax',
     github('pull_request_review', { ...pull('submitted'), review: { state: 'approved' } }),
   ],
   [
-    'ann requested changes to pull request #7: Tax\n> No',
+    '⚠ ann requested changes to pull request #7: Tax\n> No',
     gitea('pull_request_rejected', { ...pull('reviewed'), review: { content: 'No' } }),
   ],
   ['ann commented on issue #7: Tax\n> Because of this', github('issue_comment', { action: 'created', issue, comment })],
@@ -95,16 +95,16 @@ const POSTED: readonly (readonly [string, Request, string?])[] = [
   ],
   ['Release v1 was published: First', github('release', { action: 'published', release })],
   ['Release v1 was published', gitlab('release', {}, { action: 'create', tag: 'v1', name: 'v1', url })],
-  ['CI **failed** on main', completed('workflow_run')],
-  ['Robo **failed** on main', completed('check_suite', { app: { name: 'Robo' } }), `${HOME}/commit/abc/checks`],
-  ['lint **failed** on abc', gitea('status', status)],
-  ['Pipeline #3 **failed** on main', gitlab('pipeline', { id: 3, ref: 'main', status: 'failed' })],
+  ['✗ CI failed on main', completed('workflow_run')],
+  ['✗ Robo failed on main', completed('check_suite', { app: { name: 'Robo' } }), `${HOME}/commit/abc/checks`],
+  ['✗ lint failed on abc', gitea('status', status)],
+  ['✗ Pipeline #3 failed on main', gitlab('pipeline', { id: 3, ref: 'main', status: 'failed' })],
 ];
 
 test.each(POSTED.map(([text, request, link = url]) => ({ text, request, link })))(
   "a code host's webhook event, sent as JSON or as a form, is posted as the message $text",
   ({ text, request, link }) => {
-    expect(read(request)).toBe(`[acme/shop] ${text}\n${link}`);
+    expect(read(request)).toBe(text.replace(/^([✗⚠✓] )?(.*)/, (_, sign = '', title) => `${sign}[acme/shop] ${title} (${link})`));
     const form = Buffer.from(String(new URLSearchParams({ payload: JSON.stringify(request.body) })));
     expect(readWebhook(form, 'application/x-www-form-urlencoded', 65_536, hostEventOf(request.headers))?.text).toBe(
       read(request),
@@ -193,10 +193,10 @@ test("text in a code host's webhook event cannot inject mentions, links or forma
       const [text = '', cut = ''] = [read(request), read(request, textBytes)];
       for (const one of [text, cut]) assert.deepEqual(findMentions(one, () => 1).mentions, []);
       expect(refuseText(cut, { textBytes })).toBeUndefined();
-      expect(text.split('\n').length).toBeLessThanOrEqual(5);
+      expect(text.split('\n').length).toBeLessThanOrEqual(4);
       const spans = blocksOf(text).flatMap(spansOf);
       expect(
-        spans.filter((one) => one.href || one.italic || one.strike || (one.bold && one.text !== 'failed')),
+        spans.filter((one) => one.href || one.italic || one.strike || one.bold),
       ).toEqual([]);
       expect(spans.flatMap((one) => (one.code ? [] : linksIn(one.text)))).toEqual([expect.stringContaining(HOME)]);
     }),

@@ -31,7 +31,7 @@ const BACKUP = ['Backup done', '412 files & 2 <warnings>'];
 /** The lines for each of the recorded requests. */
 const LINES: Readonly<Record<string, readonly string[]>> = {
   'alertmanager-discord': [
-    FIRING,
+    `✗ ${FIRING}`,
     'Alerts Firing:',
     'Labels:',
     ' - alertname = DiskFull',
@@ -42,23 +42,27 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
     ' - summary = Disk of db1 is 97% full',
     'Source: http://prom.example.org/graph',
   ],
-  'alertmanager-slack': [`${FIRING} (http://alerts.example.org:9093/#/alerts?receiver=slack-ok)`],
+  'alertmanager-slack': [`✗ ${FIRING} (http://alerts.example.org:9093/#/alerts?receiver=slack-ok)`],
   'alertmanager-webhook': [
-    '[FIRING] DiskFull: Disk of db1 is 97% full',
+    '[FIRING] Disk of db1 is 97% full',
     'Only 3 GB left on <root> & falling',
-    'instance=db1.example.org:9100, severity=page',
-    'http://prom.example.org/graph',
+    '✗ db1.example.org:9100 · Disk of db1 is 97% full',
+    'instance: db1.example.org:9100',
+    'severity: page',
+    'Source (http://prom.example.org/graph)',
+    `Silence (http://alerts.example.org:9093/#/silences/new?filter=${encodeURIComponent('{alertname="DiskFull",instance="db1.example.org:9100",severity="page"}')})`,
+    'DiskFull',
   ],
   'apprise-json': BACKUP,
   'apprise-mattermost': BACKUP,
   'gitea-discord-push': [
-    'ann',
-    `[ann/tools:main] 1 new commit (${GIT}/tools/commit/0bd2321ee326577f899de8b422b83f43dac3172e)`,
+    `✓ [ann/tools:main] 1 new commit (${GIT}/tools/commit/0bd2321ee326577f899de8b422b83f43dac3172e)`,
     `[0bd2321](${GIT}/tools/commit/0bd2321ee326577f899de8b422b83f43dac3172e) Add b - ann`,
+    'ann',
   ],
   'gitea-slack-issue': [
     `[ann/tools (${GIT}/tools)] Issue opened: #1 Crash when a > b (${GIT}/tools/issues/1) by ann (${GIT})`,
-    `#1 Crash when a > b (${GIT}/tools/issues/1)`,
+    `⚠\n#1 Crash when a > b (${GIT}/tools/issues/1)`,
     'Steps:',
     '1. run',
   ],
@@ -71,7 +75,7 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
   'shoutrrr-generic': ['Updated 2 containers'],
   'slack-messenger-ruby': ['Pipeline #7 (https://ci.example.org/7) passed & done'],
   'slack-sdk': ['Build 41 (https://ci.example.org/41) **passed**', 'main · 3 min'],
-  'slack-webhook-js': ['Deploy of release 7 (https://ci.example.org/7) done 🎉', 'Host: web1'],
+  'slack-webhook-js': ['Deploy of release 7 (https://ci.example.org/7) done 🎉', '✓ Host: web1'],
 };
 
 test.each(requests)('a webhook from $sender is parsed with any Content-Type', ({ sender, contentType, body }) => {
@@ -136,15 +140,14 @@ test.each([
   [
     'all parts of an embed',
     '{"content":"a","embeds":[{"fields":[{"name":"b","value":0}],"image":{"url":"http://c"},"footer":{"text":"d"}}]}',
-    'a\nb: 0\n[image] http://c\nd',
+    'a\n[image] http://c\nb: 0\nd',
   ],
   [
     'several alerts',
     '{"alerts":[{"status":"resolved","labels":{"alertname":"A"},"annotations":{"runbook":"r"}},{"labels":{"b":"c"}}],"truncatedAlerts":2}',
-    '[RESOLVED] A\nrunbook: r\nb=c\nand 2 more',
+    '[FIRING] Alert\n✗ b=c\nb: c\n[RESOLVED] A\nrunbook: r\nand 2 more',
   ],
-  ['alerts with a message of their own', '{"alerts":[{"labels":{"a":"b"}}],"title":"c","message":"d"}', 'c\nd'],
-  ['fields beside a message', '{"host":"db1","message":"full","type":"failure"}', 'full\nhost: db1\ntype: failure'],
+  ['fields beside a message', '{"host":"db1","message":"full","type":"failure"}', '✗ full\nhost: db1'],
   ['a known field of another shape', '{"message":{"id":7}}', 'message:\n  id: 7'],
   [
     'unknown JSON',
@@ -197,12 +200,11 @@ test('a webhook form with files may have no text, and its attachment metadata is
   expect(readForm({ payload_json: '{"content":"a","attachments":[{"id":0,"filename":"b"}]}' }, true, 64).text).toBe(
     'a',
   );
-  expect(() => readForm({}, false, 64)).toThrow(expect.objectContaining({ code: 'bad-request' }));
 });
 
 test.each(['', ' \r\n', '\u001b[0m', '{}', '[]', '{"text":" ","username":"a"}', '{"content":"","embeds":[]}'])(
-  'the webhook body %j is refused as empty',
-  (body) => expect(read(body)).toEqual({ problem: expect.stringContaining('empty') }),
+  'the webhook body %j has no text',
+  (body) => expect(read(body)).toEqual({ text: '' }),
 );
 
 test.each(['{', '{"text":"a', '{"text":"a\nb"}', "{'text':'a'}", '[{"a"', 'payload=%7B%22text', '{text: a}'])(
@@ -260,7 +262,7 @@ test('any webhook body gives either a valid message or an error', () => {
   fc.assert(
     fc.property(body, fc.constantFrom(FORM, JSON_TYPE), fc.integer({ min: 64, max: 200 }), (bytes, type, textBytes) => {
       const result = outcomeOf(bytes, type, textBytes);
-      if (typeof result === 'string') expect(refuseText(result, { textBytes })).toBeUndefined();
+      if (typeof result === 'string' && result !== '') expect(refuseText(result, { textBytes })).toBeUndefined();
     }),
     { numRuns: 300 },
   );

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { textOfCards } from '../../../../src/chat/values/cards';
 import { KEYWORD_UNITS, KeywordIndex } from '../../../../src/chat/values/keywords';
 import { findMentions, NO_KEYWORDS } from '../../../../src/chat/values/mentions';
 import { eventOf } from '../../../../src/client/session/log-events';
@@ -6,8 +7,11 @@ import { blocksOf } from '../../../../src/client/text/markdown';
 import { readWebhook, withNote } from '../../../../src/gateway/webhooks/parse';
 import type { WireEvent } from '../../../../src/protocol/wire/events';
 
-const read = (payload: object, maxBytes = 4096) =>
-  readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', maxBytes)?.text ?? '';
+/** The text that the servers search for mentions and keywords. */
+function read(payload: object, maxBytes = 4096): string {
+  const { text = '', cards } = readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', maxBytes) ?? {};
+  return cards ? textOfCards(cards) : text;
+}
 const mentionsIn = (text: string) =>
   findMentions(text, (nick) => (['bob', 'room-bot', 'oncall'].includes(nick) ? 7 : undefined)).mentions.map(
     ({ from, to }) => text.slice(from, to),
@@ -62,6 +66,11 @@ test.each<[object, string]>([
   [{ text: '<https://a.org|bob: hi>' }, ''],
   [{ attachments: [{ title: 'bob: hi' }] }, ''],
   [{ blocks: [{ type: 'usergroup', usergroup_id: 'bob' }] }, ''],
+  [{ embeds: [{ title: '```', description: '``` @all ```' }] }, ''],
+  [{ embeds: [{ fields: [{ name: 'a', value: '> @all' }] }] }, ''],
+  [{ embeds: [{ title: 'a', url: 'https://a.org/"@all' }, { title: 'a', url: 'see @all' }] }, ''],
+  [{ content: 'a', components: [{ components: [{ label: '@all', url: 'https://a.org' }] }] }, ''],
+  [{ cards: [{ title: '@bob', fields: [{ name: 'a', value: '@here' }] }] }, '@bob,@here'],
 ])('the payload %j mentions "%s"', (payload, expected) => {
   expect(mentionsIn(read(payload)).join()).toBe(expected);
 });
@@ -70,6 +79,8 @@ test.each<[object, string]>([
   [{ text: 'fire', link_names: false }, 'fire'],
   [{ text: 'fire\r500\n- *fire*\n`a` fire ```\nb\n``` fire', mrkdwn: false }, ''],
   [{ text: '>\u0338 fire', mrkdwn: false }, ''],
+  [{ blocks: [{ type: 'header', text: { type: 'plain_text', text: 'fire' } }, section('mrkdwn', '500')] }, '500'],
+  [{ embeds: [{ title: 'fire', fields: [{ name: 'a', value: 'fire' }] }], allowed_mentions: { parse: [] } }, ''],
   [{ content: 'fire', allowed_mentions: { parse: [] } }, ''],
   [{ blocks: [section('plain_text', 'a fire'), section('mrkdwn', 'error 500')] }, '500'],
   [{ blocks: [{ type: 'image', alt_text: 'fire' }, { rows: [[{ type: 'raw_text', text: 'a\nfire' }]] }] }, ''],
@@ -154,4 +165,26 @@ test('no plain text notifies anybody, however it is split, cleaned or truncated'
     expect(keywords.ownersIn(read({ text: parts.join(''), mrkdwn: false }, 64))).toEqual([]);
   });
   fc.assert(property, { numRuns: 1000, seed: 1 });
+});
+
+test('no plain text notifies anybody, however it is spread over the parts of cards', () => {
+  const unit = fc.constantFrom('@all', ' fire ', 'bob:', '`', '```', '\n', ' ', '> ', 'https://a.org/', '"', '\u0001');
+  const plain = fc.string({ unit, maxLength: 4 }).map((words) => ({ type: 'plain_text', text: words }));
+  const block = fc.oneof(
+    fc.record({ type: fc.constantFrom('header', 'section'), text: plain }),
+    fc.record({ type: fc.constant('section'), fields: fc.array(plain, { maxLength: 2 }) }),
+    fc.record({ type: fc.constant('context'), elements: fc.array(plain, { maxLength: 2 }) }),
+    plain.map((label) => ({ type: 'actions', elements: [{ type: 'button', text: label, url: 'https://a.org' }] })),
+  );
+  const property = fc.property(fc.array(block, { maxLength: 4 }), fc.constantFrom(64, 4096), (blocks, maxBytes) => {
+    const stored = read({ attachments: [{ color: 'danger', blocks }] }, maxBytes);
+    expect([...mentionsIn(stored), ...keywords.ownersIn(stored)]).toEqual([]);
+  });
+  fc.assert(property, { numRuns: 1000, seed: 1 });
+});
+
+test('a reader of cards gets plain text as it was sent', () => {
+  const cards = [{ title: `${NO_KEYWORDS}~/bin/x` }];
+  const event = { kind: 'message', room: 'lobby', text: textOfCards(cards), details: JSON.stringify({ cards }) };
+  expect(eventOf(event as WireEvent)).toMatchObject({ cards: [{ title: '~/bin/x' }] });
 });

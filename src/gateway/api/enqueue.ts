@@ -1,0 +1,48 @@
+/** `POST /v2/enqueue`: PagerDuty's Events API v2. The `routing_key` in the body is a webhook's secret. */
+
+import { hexOf } from '../../lib/format';
+import { type Callers, REQUEST_BYTES } from '../http/callers';
+import { decodeText } from '../http/charset';
+import { fail, type Problem } from '../http/error';
+import { readBodyWithToken } from '../http/input';
+import { parseJson } from '../http/parse-json';
+import type { PendingRequest } from '../http/requests';
+import { respond, statusOf } from '../http/responses';
+import { readEvent } from '../webhooks/pagerduty';
+import { keyOf } from './operations';
+import { postMessage, webhookError } from './webhooks';
+
+/** PagerDuty's limit, which senders such as Alertmanager keep to. */
+const MAX_EVENT_BYTES = 512 * 1024;
+
+/** @throws HttpError, SchemaError */
+export async function enqueue(request: PendingRequest, callers: Callers): Promise<Response> {
+  const { headers } = request.http.incoming;
+  const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details');
+  const event = Object(parseJson(decodeText(body, headers['content-type'] ?? '')));
+  if (typeof event.routing_key !== 'string') fail('bad-request', "send a JSON object with a webhook's secret as 'routing_key'");
+  return callers.serve(event.routing_key, request, async (caller) => {
+    const { limits, machine } = caller.connection;
+    caller.hold(request, REQUEST_BYTES + body.length);
+    await caller.until('writable', request);
+    caller.chargeParsing(body.length);
+    const key = keyOf(headers, caller);
+    const message = readEvent(event, key ?? hexOf(machine.randomBytes(16)), limits.textBytes);
+    request.markSubmitted();
+    await postMessage(caller, message, key, key ? caller.hashOf('body', body) : '');
+    return answer(202, { status: 'success', message: 'Event processed', dedup_key: message.key });
+  });
+}
+
+/** An error in PagerDuty's form. There, an unknown routing key is an invalid event too. */
+export function enqueueProblem(why: Problem): Response {
+  const status = why.code === 'bad-token' ? 400 : statusOf(why.code);
+  const { code, message } = webhookError(why);
+  const head = status === 400 ? { status: 'invalid event', message: 'Event object is invalid' } : { status: code, message };
+  return answer(status, { ...head, errors: [message] });
+}
+
+function answer(status: number, body: object): Response {
+  const headers = status === 429 || status === 503 ? { 'retry-after': '1' } : {};
+  return respond(`${JSON.stringify(body)}\n`, 'application/json', status, headers);
+}

@@ -1,0 +1,54 @@
+/** Converts an event of PagerDuty's Events API v2 to a report of one alert (ADR 84). Pure. */
+
+import type { AlertEvent, AlertReport } from '../../chat/values/alerts';
+import type { Card } from '../../chat/values/cards';
+import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
+import { lines } from '../../client/text/slack/text-layout';
+import { fail } from '../http/error';
+import { alertCard, alertKeyOf, lineOf, severityOf, textInsteadOf } from './alerts';
+import { TRUNCATION_NOTE } from './cards';
+import { outline } from './formats';
+import { truncateText, type WebhookMessage } from './parse';
+
+const STATES = new Map<unknown, AlertEvent['state']>([
+  ['trigger', 'firing'],
+  ['acknowledge', 'acknowledged'],
+  ['resolve', 'resolved'],
+]);
+/** Matches the state that Alertmanager and Grafana put before a summary. It would stay on the card after the alert has ended. */
+const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
+
+/** @param newKey the key for a trigger that has none @returns the message, and the key for the response @throws HttpError 400 */
+export function readEvent(event: Fields, newKey: string, textBytes: number): WebhookMessage & { readonly key: string } {
+  const state = STATES.get(event.event_action) ?? fail('bad-request', "'event_action' must be trigger, acknowledge or resolve");
+  const payload = fieldsOf(event.payload);
+  const summary = stringOf(payload.summary).replace(STATE_PREFIX, '').trim();
+  if (state === 'firing' && summary === '') fail('bad-request', "'payload.summary' is missing or blank");
+  const key = stringOf(event.dedup_key) || (state === 'firing' ? newKey : fail('bad-request', "'dedup_key' is missing"));
+  // The event's `timestamp` is no `startsAt`: senders give each repetition a new one, which would count as a new outage.
+  const alert = { key: alertKeyOf(key), state, severity: severityOf(payload.severity), label: '' };
+  const card = summary ? alertCard(cardOf(summary, event), textBytes) : undefined;
+  const report: AlertReport = { alerts: [alert], card, urgent: false };
+  return { key, kind: 'message', text: truncateText(textInsteadOf(report), textBytes), reports: [report] };
+}
+
+function cardOf(summary: string, event: Fields): Card {
+  const { source, component, group, class: kind, custom_details } = fieldsOf(event.payload);
+  const links = [
+    { text: stringOf(event.client) || 'Source', href: event.client_url },
+    ...listOf(event.links),
+    ...listOf(event.images).map(fieldsOf).map(({ alt, src }) => ({ text: stringOf(alt) || 'Image', href: src })),
+  ];
+  const { value, isCut } = truncateJson({ links, about: { source, component, group, class: kind }, custom_details }, []);
+  const { links: kept, about, custom_details: details } = fieldsOf(value);
+  const hasNames = typeof details === 'object' && !Array.isArray(details);
+  const fields = [...Object.entries(fieldsOf(about)), ...(hasNames ? Object.entries(fieldsOf(details)) : [])];
+  const buttons = listOf(kept).map(fieldsOf).map(({ text, href }) => ({ label: lineOf(text) || 'Link', url: stringOf(href) }));
+  return {
+    title: lineOf(summary),
+    text: lines(lineOf(summary) === summary ? '' : summary, hasNames ? '' : outline(details)),
+    fields: fields.map(([name, one]) => ({ name, value: outline(one) })).filter((one) => one.value !== ''),
+    buttons: buttons.filter(({ url }) => url !== ''),
+    footer: isCut ? TRUNCATION_NOTE : '',
+  };
+}
