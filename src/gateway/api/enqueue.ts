@@ -20,7 +20,8 @@ export async function enqueue(request: PendingRequest, callers: Callers): Promis
   const { headers } = request.http.incoming;
   const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details');
   const event = Object(parseJson(decodeText(body, headers['content-type'] ?? '')));
-  if (typeof event.routing_key !== 'string') fail('bad-request', "send a JSON object with a webhook's secret as 'routing_key'");
+  if (typeof event.routing_key !== 'string')
+    fail('bad-request', "send a JSON object with a webhook's secret as 'routing_key'");
   return callers.serve(event.routing_key, request, async (caller) => {
     const { limits, machine } = caller.connection;
     caller.hold(request, REQUEST_BYTES + body.length);
@@ -38,7 +39,8 @@ export async function enqueue(request: PendingRequest, callers: Callers): Promis
 export function enqueueProblem(why: Problem): Response {
   const status = why.code === 'bad-token' ? 400 : statusOf(why.code);
   const { code, message } = webhookError(why);
-  const head = status === 400 ? { status: 'invalid event', message: 'Event object is invalid' } : { status: code, message };
+  const head =
+    status === 400 ? { status: 'invalid event', message: 'Event object is invalid' } : { status: code, message };
   return answer(status, { ...head, errors: [message] });
 }
 

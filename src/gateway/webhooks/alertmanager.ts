@@ -137,18 +137,27 @@ function cardOf(name: string, alerts: readonly Alert[], payload: Fields): Card {
   const what = summary || name;
   const place = placeOf(labels);
   const title = lineOf(what.includes(place.replace(/[.:].*/s, '')) ? what : `${what} (${place})`);
-  const custom = [stringOf(payload.title).replace(DEFAULT_TITLE, ''), stringOf(payload.message).replace(DEFAULT_MESSAGE, '')];
+  const custom = [
+    stringOf(payload.title).replace(DEFAULT_TITLE, ''),
+    stringOf(payload.message).replace(DEFAULT_MESSAGE, ''),
+  ];
 
   const notes = new Map<string, string[]>();
   for (const alert of alerts) for (const [key, value] of alert.annotations) pushTo(notes, key, value);
   const links = [...ofFirst].filter(([, value]) => literalUrl(value));
   const shownElsewhere = ['summary', annotations.has('description') ? 'description' : '', ...links.map(([key]) => key)];
   const fields = [
-    ...[...labels].filter(([key, value]) => key !== 'alertname' && !(key === 'severity' && value === severityOf(value))),
-    ...[...notes].filter(([key]) => !shownElsewhere.includes(key)).map(([key, values]) => [key, firstOf(values)] as const),
+    ...[...labels].filter(
+      ([key, value]) => key !== 'alertname' && !(key === 'severity' && value === severityOf(value)),
+    ),
+    ...[...notes]
+      .filter(([key]) => !shownElsewhere.includes(key))
+      .map(([key, values]) => [key, firstOf(values)] as const),
   ];
   const buttons = [
-    ...links.map(([key, url]) => [key.replace(/_?url$/i, '').replace(/^./, (first) => first.toUpperCase()), url] as const),
+    ...links.map(
+      ([key, url]) => [key.replace(/_?url$/i, '').replace(/^./, (first) => first.toUpperCase()), url] as const,
+    ),
     ...Object.entries({ Dashboard: sent.dashboardURL, Panel: sent.panelURL, Image: sent.imageURL }),
     ...Object.entries({ Source: sent.generatorURL, Silence: silenceOf(alerts, labels, payload) }),
   ];
@@ -172,17 +181,23 @@ function firstOf(values: readonly string[]): string {
 function silenceOf([first]: readonly Alert[], labels: Texts, { externalURL }: Fields): unknown {
   if (first?.sent.silenceURL || !literalUrl(externalURL)) return first?.sent.silenceURL;
   const matchers = Array.from(labels, ([name, value]) => `${name}=${JSON.stringify(value)}`).join(',');
-  return literalUrl(`${stringOf(externalURL)}/#/silences/new?filter=${encodeURIComponent(`{${matchers.toWellFormed()}}`)}`);
+  return literalUrl(
+    `${stringOf(externalURL)}/#/silences/new?filter=${encodeURIComponent(`{${matchers.toWellFormed()}}`)}`,
+  );
 }
 
 /**
  * Stands for the alerts that `max_alerts` has cut off. It is an alert and not a line of the card, because a card does not change
  * for a report that only repeats its alerts. The servers ignore its end if it has not fired.
  */
-function truncationOf({ cardKey, alerts }: { cardKey: string; alerts: readonly AlertEvent[] }, count: number): AlertEvent {
+function truncationOf(
+  { cardKey, alerts }: { cardKey: string; alerts: readonly AlertEvent[] },
+  count: number,
+): AlertEvent {
   const { state, severity } = alerts[0] as AlertEvent;
   const key = `${cardKey} truncated`;
-  if (count > 0 && state === 'firing') return { key, state, severity, label: `${count} more, which the monitor left out` };
+  if (count > 0 && state === 'firing')
+    return { key, state, severity, label: `${count} more, which the monitor left out` };
   return { key, state: 'resolved', severity, label: 'the monitor leaves out no more alerts' };
 }
 

@@ -1,7 +1,20 @@
 /** What the converters of Alertmanager's and PagerDuty's formats share: they make valid reports of alerts (ADR 84). Pure. */
 
-import { type AlertEvent, type AlertReport, MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, type Severity } from '../../chat/values/alerts';
-import { CARD_SIGNS, type Card, MAX_CARD_BUTTONS, MAX_CARD_FIELDS, maxCardBytes, textOfCards } from '../../chat/values/cards';
+import {
+  type AlertEvent,
+  type AlertReport,
+  MAX_ALERT_KEY_UNITS,
+  MAX_ALERT_LABEL_UNITS,
+  type Severity,
+} from '../../chat/values/alerts';
+import {
+  CARD_SIGNS,
+  type Card,
+  MAX_CARD_BUTTONS,
+  MAX_CARD_FIELDS,
+  maxCardBytes,
+  textOfCards,
+} from '../../chat/values/cards';
 import { clipped, isLongerThan, shorten, utf8Length } from '../../chat/values/text';
 import { sanitize } from '../../client/text/sanitize';
 import { stringOf } from '../../client/text/slack/json';

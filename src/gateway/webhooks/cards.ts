@@ -37,12 +37,16 @@ export function colorOf(value: unknown): CardColor | undefined {
   const [, hex] = /^#?((?:[\da-f]{3}){1,2})$/.exec(name) ?? [];
   if (!hex) return NAMED_COLORS.get(name);
   const digits = hex.length === 3 ? hex.replace(/./g, '$&$&') : hex;
-  const [red, green, blue] = [0, 2, 4].map((at) => Number.parseInt(digits.slice(at, at + 2), 16)) as [number, number, number];
+  const [red, green, blue] = [0, 2, 4].map((at) => Number.parseInt(digits.slice(at, at + 2), 16)) as [
+    number,
+    number,
+    number,
+  ];
   if (Math.max(red, green, blue) - Math.min(red, green, blue) < 32) return 'gray';
   // In degrees: red is at 0, green at 120, and blue at -120.
   const hue = (Math.atan2(Math.sqrt(3) * (green - blue), 2 * red - green - blue) * 180) / Math.PI;
   if (hue < -30 || hue >= 170) return 'blue';
-  return hue < 20 ? 'red' : hue < 70 ? 'yellow' : 'green';
+  return hue < 15 ? 'red' : hue < 70 ? 'yellow' : 'green';
 }
 
 /** Whether a card has more than a text. */
@@ -53,7 +57,15 @@ export function hasFrame({ color, title, url, fields = [], buttons = [], footer 
 /** Sanitizes cards, and drops what is blank. A title or a button that a card cannot have, as with an `ftp` link, becomes text. */
 export function tidied(cards: readonly Card[]): readonly Card[] {
   return cards.flatMap((sent) => {
-    const { color, title = '', url = '', text = '', fields = [], buttons = [], footer } = mapCard(sent, cleanText, cleanText);
+    const {
+      color,
+      title = '',
+      url = '',
+      text = '',
+      fields = [],
+      buttons = [],
+      footer,
+    } = mapCard(sent, cleanText, cleanText);
     const isTitle = !title.includes('\n') && (url === '' || targetOf(title, url) !== '');
     const links = buttons.map((one) => ({ ...one, target: targetOf(one.label, one.url) }));
     const asText = links.filter(({ target }) => !target).map((one) => link(one.label, one.url));
@@ -96,14 +108,17 @@ export function finished(marked: readonly Card[], textBytes: number): readonly C
     fields.length > MAX_CARD_FIELDS || buttons.length > MAX_CARD_BUTTONS;
   if (!marked.some(hasFrame) || marked.length > MAX_CARDS || marked.some(isTooFull)) return undefined;
   const cards = marked.map((card) => mapCard(card, trimMarks));
-  return refuseCards(cards, { textBytes }) || exposesCode(cards) ? undefined : cards;
+  return refuseCards(cards, { textBytes }) || movesCode(cards) ? undefined : cards;
 }
 
-/** Whether the text of the cards has as prose what a part has as code, as after a stray backtick. Code has no marks, so it would notify. */
-function exposesCode(cards: readonly Card[]): boolean {
+/**
+ * Whether joining the parts of the cards moves code or a quotation, as a stray backtick can. Then a text without marks could become
+ * prose, or a mark become code, and plain text would notify.
+ */
+function movesCode(cards: readonly Card[]): boolean {
   const together = proseOf(textOfCards(cards));
   const apart = textOfCards(cards.map((card) => mapCard(card, proseOf)));
-  return Array.from(apart.matchAll(/\0/g)).some(({ index }) => together[index] !== '\0');
+  return Array.from(apart.matchAll(/[\0\u2063]/g)).some(({ index }) => together[index] !== apart[index]);
 }
 
 /** Shortens the longest texts, fields and footers until the cards' text has at most `maxBytes`, if it can. Titles and links stay. */

@@ -87,7 +87,13 @@ function fromGitHub({ host, name }: CodeHostEvent, body: Fields): Card | undefin
       : `${kind} #${literal(item.number ?? body.number)}`;
   const url = comment.html_url ?? item.html_url;
   if (!verb) return undefined;
-  return summary(`${actor} ${verb} ${subject}`, item.title, url, excerpt(comment.body ?? comment.content), VERB_COLORS[verb]);
+  return summary(
+    `${actor} ${verb} ${subject}`,
+    item.title,
+    url,
+    excerpt(comment.body ?? comment.content),
+    VERB_COLORS[verb],
+  );
 }
 
 /** Other CI services report with check suites or statuses. Those of the host's own Actions would repeat `workflow_run`. */

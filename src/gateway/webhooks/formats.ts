@@ -14,7 +14,15 @@ import { slackCards } from './slack-cards';
 
 const SLACK_FIELDS = ['text', 'blocks', 'attachments'];
 /** The fields that hold a message's text, in display order. `content` and `embeds` are Discord's, and `alerts` is Alertmanager's. */
-export const TEXT_FIELDS: readonly string[] = ['title', 'message', ...SLACK_FIELDS, 'content', 'embeds', 'cards', 'alerts'];
+export const TEXT_FIELDS: readonly string[] = [
+  'title',
+  'message',
+  ...SLACK_FIELDS,
+  'content',
+  'embeds',
+  'cards',
+  'alerts',
+];
 const CARD_KEYS = ['color', 'title', 'url', 'text', 'fields', 'buttons', 'footer'];
 /** The colours for Apprise's `type`, and for the `state` of Grafana's legacy alerts. */
 const STATE_COLORS = new Map<unknown, CardColor>([
@@ -94,15 +102,17 @@ function ownCards(value: unknown): readonly Card[] {
   const cards = listOf(value);
   const isOurs = (one: unknown) =>
     typeof one === 'object' && Object.keys(fieldsOf(one)).every((key) => CARD_KEYS.includes(key));
-  return (cards.every(isOurs) ? cards : []).map(fieldsOf).map(({ color, title, url, text, fields, buttons, footer }) => ({
-    color: colorOf(color),
-    title: outline(title),
-    url: stringOf(url),
-    text: stringOf(text) || outline(text),
-    fields: namedValuesOf(fields),
-    buttons: listOf(buttons).map(buttonOf),
-    footer: outline(footer),
-  }));
+  return (cards.every(isOurs) ? cards : [])
+    .map(fieldsOf)
+    .map(({ color, title, url, text, fields, buttons, footer }) => ({
+      color: colorOf(color),
+      title: outline(title),
+      url: stringOf(url),
+      text: stringOf(text) || outline(text),
+      fields: namedValuesOf(fields),
+      buttons: listOf(buttons).map(buttonOf),
+      footer: outline(footer),
+    }));
 }
 
 function namedValuesOf(fields: unknown) {

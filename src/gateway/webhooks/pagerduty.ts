@@ -20,11 +20,13 @@ const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
 
 /** @param newKey the key for a trigger that has none @returns the message, and the key for the response @throws HttpError 400 */
 export function readEvent(event: Fields, newKey: string, textBytes: number): WebhookMessage & { readonly key: string } {
-  const state = STATES.get(event.event_action) ?? fail('bad-request', "'event_action' must be trigger, acknowledge or resolve");
+  const state =
+    STATES.get(event.event_action) ?? fail('bad-request', "'event_action' must be trigger, acknowledge or resolve");
   const payload = fieldsOf(event.payload);
   const summary = stringOf(payload.summary).replace(STATE_PREFIX, '').trim();
   if (state === 'firing' && summary === '') fail('bad-request', "'payload.summary' is missing or blank");
-  const key = stringOf(event.dedup_key) || (state === 'firing' ? newKey : fail('bad-request', "'dedup_key' is missing"));
+  const key =
+    stringOf(event.dedup_key) || (state === 'firing' ? newKey : fail('bad-request', "'dedup_key' is missing"));
   // The event's `timestamp` is no `startsAt`: senders give each repetition a new one, which would count as a new outage.
   const alert = { key: alertKeyOf(key), state, severity: severityOf(payload.severity), label: '' };
   const card = summary ? alertCard(cardOf(summary, event), textBytes) : undefined;
@@ -37,13 +39,20 @@ function cardOf(summary: string, event: Fields): Card {
   const links = [
     { text: stringOf(event.client) || 'Source', href: event.client_url },
     ...listOf(event.links),
-    ...listOf(event.images).map(fieldsOf).map(({ alt, src }) => ({ text: stringOf(alt) || 'Image', href: src })),
+    ...listOf(event.images)
+      .map(fieldsOf)
+      .map(({ alt, src }) => ({ text: stringOf(alt) || 'Image', href: src })),
   ];
-  const { value, isCut } = truncateJson({ links, about: { source, component, group, class: kind }, custom_details }, []);
+  const { value, isCut } = truncateJson(
+    { links, about: { source, component, group, class: kind }, custom_details },
+    [],
+  );
   const { links: kept, about, custom_details: details } = fieldsOf(value);
   const hasNames = typeof details === 'object' && !Array.isArray(details);
   const fields = [...Object.entries(fieldsOf(about)), ...(hasNames ? Object.entries(fieldsOf(details)) : [])];
-  const buttons = listOf(kept).map(fieldsOf).map(({ text, href }) => ({ label: lineOf(text) || 'Link', url: stringOf(href) }));
+  const buttons = listOf(kept)
+    .map(fieldsOf)
+    .map(({ text, href }) => ({ label: lineOf(text) || 'Link', url: stringOf(href) }));
   return {
     title: lineOf(summary),
     text: lines(lineOf(summary) === summary ? '' : summary, hasNames ? '' : outline(details)),

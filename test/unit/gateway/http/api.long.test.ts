@@ -50,7 +50,9 @@ function invented(number: number): string {
 
 /** A room with a bot and a webhook, both of the admin. */
 function withPrograms(
-  story: (scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void>; ask: ChatSession['query'] }) => Promise<void>,
+  story: (
+    scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void>; ask: ChatSession['query'] },
+  ) => Promise<void>,
 ) {
   return withGateway((gateway, _, room) =>
     withAdmin(async (does, session) => {

@@ -81,7 +81,9 @@ test('what differs between alerts is in their labels and in the fields of the ca
 });
 
 test("Grafana's links become buttons, and its message is shown unless it is the default", () => {
-  const alerts = [{ labels: { alertname: 'Slow' }, values: { A: 3 }, dashboardURL: url, panelURL: '', silenceURL: url }];
+  const alerts = [
+    { labels: { alertname: 'Slow' }, values: { A: 3 }, dashboardURL: url, panelURL: '', silenceURL: url },
+  ];
   const usual = { alerts, title: '[FIRING:1] Slow', message: '**Firing**\n\nValue: A=3\nLabels:' };
   expect(reportsOf(usual)[0].card).toEqual({
     title: 'Slow',
@@ -154,8 +156,16 @@ test('any alerts and any event give reports that the servers accept', () => {
   const alert = fc.record({ labels: texts, annotations: texts, fingerprint: leaf, generatorURL: leaf, ...times });
   const alerts = fc.array(alert, { minLength: 1, maxLength: 3 });
   const payload = fc.record({ alerts, groupKey: leaf, externalURL: leaf, message: leaf, truncatedAlerts: leaf });
-  const details = fc.record({ summary: words.map((one) => `${one}.`), source: leaf, custom_details: fc.oneof(texts, leaf) });
-  const event = fc.record({ payload: details, dedup_key: leaf, links: fc.array(fc.record({ href: leaf, text: leaf })) });
+  const details = fc.record({
+    summary: words.map((one) => `${one}.`),
+    source: leaf,
+    custom_details: fc.oneof(texts, leaf),
+  });
+  const event = fc.record({
+    payload: details,
+    dedup_key: leaf,
+    links: fc.array(fc.record({ href: leaf, text: leaf })),
+  });
   const property = fc.property(payload, event, fc.constantFrom(64, 4096, TEXT_BYTES), (sent, other, textBytes) => {
     expectValid(read(sent, textBytes), textBytes);
     expectValid(readEvent({ ...other, event_action: 'trigger' }, 'new', textBytes), textBytes);

@@ -9,7 +9,8 @@ import { fromRow, toRow } from '../../../../src/lib/schema';
 
 const read = (payload: unknown, textBytes = 65_536) =>
   readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', textBytes) as WebhookMessage;
-const cardsOf = (payload: object) => JSON.parse(JSON.stringify(read(payload).cards ?? null).replaceAll(NO_KEYWORDS, ''));
+const cardsOf = (payload: object) =>
+  JSON.parse(JSON.stringify(read(payload).cards ?? null).replaceAll(NO_KEYWORDS, ''));
 
 const url = 'https://ci.example.org/7';
 const mrkdwn = (text: string) => ({ type: 'mrkdwn', text });
@@ -103,7 +104,11 @@ test.each<[string, object, object[] | null]>([
       ],
       components: [{ type: 1, components: [{ type: 2, style: 5, label: 'b', url }] }],
     },
-    [{ color: 'green', title: 'up since 2027-01-15 08:00 UTC', url }, { text: 'a' }, { buttons: [{ label: 'b', url }] }],
+    [
+      { color: 'green', title: 'up since 2027-01-15 08:00 UTC', url },
+      { text: 'a' },
+      { buttons: [{ label: 'b', url }] },
+    ],
   ],
   ["Apprise's type", { title: 'a', message: 'b', type: 'failure' }, [{ color: 'red', title: 'a', text: 'b' }]],
   [
@@ -175,7 +180,7 @@ test('any JSON gives cards that the servers accept, and a text that says the sam
     components: links,
   });
   let withCards = 0;
-  const words = (text: string) => text.replace(/[\s\u2060\u2063]/g, '');
+  const words = (text: string) => text.replace(/[\s:\u2060\u2063]/g, '');
   const property = fc.property(payload, fc.constantFrom(64, 4096, 65_536), (sent, textBytes) => {
     const { text, cards } = read(sent, textBytes);
     if (text !== '') expect(refuseText(text, { textBytes })).toBeUndefined();

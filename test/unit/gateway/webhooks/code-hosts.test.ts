@@ -104,7 +104,9 @@ const POSTED: readonly (readonly [string, Request, string?])[] = [
 test.each(POSTED.map(([text, request, link = url]) => ({ text, request, link })))(
   "a code host's webhook event, sent as JSON or as a form, is posted as the message $text",
   ({ text, request, link }) => {
-    expect(read(request)).toBe(text.replace(/^([✗⚠✓] )?(.*)/, (_, sign = '', title) => `${sign}[acme/shop] ${title} (${link})`));
+    expect(read(request)).toBe(
+      text.replace(/^([✗⚠✓] )?(.*)/, (_, sign = '', title) => `${sign}[acme/shop] ${title} (${link})`),
+    );
     const form = Buffer.from(String(new URLSearchParams({ payload: JSON.stringify(request.body) })));
     expect(readWebhook(form, 'application/x-www-form-urlencoded', 65_536, hostEventOf(request.headers))?.text).toBe(
       read(request),
@@ -195,9 +197,7 @@ test("text in a code host's webhook event cannot inject mentions, links or forma
       expect(refuseText(cut, { textBytes })).toBeUndefined();
       expect(text.split('\n').length).toBeLessThanOrEqual(4);
       const spans = blocksOf(text).flatMap(spansOf);
-      expect(
-        spans.filter((one) => one.href || one.italic || one.strike || one.bold),
-      ).toEqual([]);
+      expect(spans.filter((one) => one.href || one.italic || one.strike || one.bold)).toEqual([]);
       expect(spans.flatMap((one) => (one.code ? [] : linksIn(one.text)))).toEqual([expect.stringContaining(HOME)]);
     }),
     { numRuns: 500 },
@@ -222,6 +222,6 @@ test("a code host's event with fields of the wrong type gives a valid message or
 
 test('an event over 1 MiB is refused if it has too many values to be parsed quickly', () => {
   const pushOf = (files: number) => github('push', { ...push, commits, added: Array(files).fill('a.txt') });
-  expect(read(pushOf(190_000))).toContain(PUSHED);
+  expect(read(pushOf(190_000))).toContain('pushed 300 commits');
   expect(() => read(pushOf(200_001))).toThrow('more than 200000 values');
 });

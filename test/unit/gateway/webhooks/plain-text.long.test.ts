@@ -68,7 +68,15 @@ test.each<[object, string]>([
   [{ blocks: [{ type: 'usergroup', usergroup_id: 'bob' }] }, ''],
   [{ embeds: [{ title: '```', description: '``` @all ```' }] }, ''],
   [{ embeds: [{ fields: [{ name: 'a', value: '> @all' }] }] }, ''],
-  [{ embeds: [{ title: 'a', url: 'https://a.org/"@all' }, { title: 'a', url: 'see @all' }] }, ''],
+  [
+    {
+      embeds: [
+        { title: 'a', url: 'https://a.org/"@all' },
+        { title: 'a', url: 'see @all' },
+      ],
+    },
+    '',
+  ],
   [{ content: 'a', components: [{ components: [{ label: '@all', url: 'https://a.org' }] }] }, ''],
   [{ cards: [{ title: '@bob', fields: [{ name: 'a', value: '@here' }] }] }, '@bob,@here'],
 ])('the payload %j mentions "%s"', (payload, expected) => {
