@@ -189,6 +189,6 @@ test('any JSON gives cards that the servers accept, and a text that says the sam
     expect(refuseCards(fromRow(Cards, toRow(Cards, cards), 'cards'), { textBytes })).toBeUndefined();
     if (textBytes > 64) expect(words(textOfCards(cards))).toBe(words(text));
   });
-  fc.assert(property, { numRuns: 500, seed: 1 });
+  fc.assert(property, { numRuns: 500 });
   expect(withCards).toBeGreaterThan(100);
 });
