@@ -188,7 +188,7 @@ test('no plain text notifies anybody, however it is spread over the parts of car
     const stored = read({ attachments: [{ color: 'danger', blocks }] }, maxBytes);
     expect([...mentionsIn(stored), ...keywords.ownersIn(stored)]).toEqual([]);
   });
-  fc.assert(property, { numRuns: 1000, seed: 1 });
+  fc.assert(property, { numRuns: 1000 });
 });
 
 test('a reader of cards gets plain text as it was sent', () => {
