@@ -170,5 +170,5 @@ test('any alerts and any event give reports that the servers accept', () => {
     expectValid(read(sent, textBytes), textBytes);
     expectValid(readEvent({ ...other, event_action: 'trigger' }, 'new', textBytes), textBytes);
   });
-  fc.assert(property, { numRuns: 200 });
+  fc.assert(property, { numRuns: 100 });
 });

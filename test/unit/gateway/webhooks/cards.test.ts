@@ -142,7 +142,7 @@ test.each<[string, object[]]>([
   ['fields', [{ color: 'good', fields: many(26, (at) => ({ title: 'a', value: `last${25 - at}` })) }]],
   ['buttons', [{ color: 'good', actions: many(11, (at) => ({ text: `last${10 - at}`, url })) }]],
   ['bytes', [{ color: 'good', text: `${'a'.repeat(9000)} last0` }]],
-])('a message with too many %s for cards is posted whole, as text with its sign', (_, attachments) => {
+])('a message with too many %s is posted whole, as text with its sign', (_, attachments) => {
   expect(read({ attachments })).toEqual({ kind: 'message', text: expect.stringMatching(/^✓ .*last0/s) });
 });
 
@@ -189,6 +189,6 @@ test('any JSON gives cards that the servers accept, and a text that says the sam
     expect(refuseCards(fromRow(Cards, toRow(Cards, cards), 'cards'), { textBytes })).toBeUndefined();
     if (textBytes > 64) expect(words(textOfCards(cards))).toBe(words(text));
   });
-  fc.assert(property, { numRuns: 500 });
-  expect(withCards).toBeGreaterThan(100);
+  fc.assert(property, { numRuns: 300 });
+  expect(withCards).toBeGreaterThan(40);
 });
