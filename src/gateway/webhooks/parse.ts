@@ -36,6 +36,7 @@ const TEXT_TYPES = /^(?:$|text\/(?:plain|markdown)|application\/(?:x-www-form-ur
 
 const BAD_JSON =
   'The body begins like JSON, but is not valid JSON. Check its quotes and line breaks, or send bare text.';
+const MISDIRECTED_EVENT = "This is an event of PagerDuty's Events API. Send it to /v2/enqueue.";
 const BAD_TYPE = 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.';
 
 export interface WebhookMessage {
@@ -130,6 +131,8 @@ function unescaped(value: string, contentType: string): string {
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): WebhookMessage {
   const fields = fieldsOf(content);
   const kind = isUrgent(fields) ? 'urgent' : 'message';
+  // Posted as text, such an event would show its secret to the room.
+  if ('routing_key' in fields && 'event_action' in fields) fail('bad-request', MISDIRECTED_EVENT);
   if (hasAlerts(fields)) {
     const { reports, text } = readAlerts(fields, maxBytes);
     return { text: truncateText(text, maxBytes), kind, reports };

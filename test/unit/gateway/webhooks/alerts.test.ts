@@ -172,3 +172,7 @@ test('any alerts and any event give reports that the servers accept', () => {
   });
   fc.assert(property, { numRuns: 100 });
 });
+
+test("an event that is sent to a webhook's own URL is refused, so that its routing key is not posted", () => {
+  expect(() => read({ routing_key: 'secret', event_action: 'trigger' })).toThrow('/v2/enqueue');
+});
