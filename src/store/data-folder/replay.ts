@@ -21,6 +21,8 @@ import {
 } from '../../chat/api/commands';
 import type { ChatMachine } from '../../chat/machine';
 import { roomOrConversation } from '../../chat/rules/preconditions';
+import { textOfReport } from '../../chat/values/alerts';
+import { textOfCards } from '../../chat/values/cards';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
 import { hasLogId } from '../../chat/values/log-id';
 import { isConversation } from '../../chat/values/names';
@@ -190,6 +192,8 @@ class Replay {
     return carriedBy(command).flatMap((one) => {
       if (one.type === 'messages') return one.texts.toStrings().map((text) => saved(one.room, text));
       if (one.type === 'share') return saved(one.room, `${one.text} (the file ${one.name} is lost)`);
+      if (one.type === 'post-cards') return saved(one.room, textOfCards(one.cards));
+      if (one.type === 'alert' && one.card) return saved(one.room, textOfReport(one));
       return one.type === 'say' ? saved(one.room, one.text) : [];
     });
   }
