@@ -28,7 +28,14 @@ const UNUSED = {
 };
 /** Nor do they use these of its rules. In its lists, each name comes before its function. */
 const UNUSED_RULES =
-  /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|image|autolink|html_inline|entity)",\s*)[\w$.]+/g;
+  /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|image|autolink|html_inline|entity|newline|escape|inline|strip_references|text_join)",\s*)[\w$.]+/g;
+/** Its presets other than `zero`, and the methods that messages replace or never call. */
+const UNUSED_MEMBERS =
+  /^\t(?:(?:default|commonmark):|(?:validateLink|normalizeLink\w*|use|render\w*|parseInline|attr(?:Push|Set|Join))\(.*\)) \{\n[\s\S]*?^\t\},?/gm;
+/** The helpers that it offers to plugins. */
+const PLUGIN_HELPERS = /(?<="utils",\s*)utils_exports/;
+/** Its compiler's emulation of class fields, for which an assignment is enough here. */
+const FIELD_DEFINITION = /(?<=^function _defineProperty\(e, r, t\) \{)[\s\S]*?(?=^\})/m;
 /** The parser's HTML renderer. The web app draws the tokens itself. */
 const RENDERER = /\/\/#region src\/renderer\.ts.*?\/\/#endregion/s;
 /** The patterns by which the parser would recognize HTML. A bundler cannot tell that making them has no side effects. */
@@ -45,6 +52,9 @@ const withoutUnused = {
       contents: readFileSync(file, 'utf8')
         .replace(UNUSED_RULES, '$1undefined')
         .replace(RENDERER, 'class Renderer {}')
+        .replace(UNUSED_MEMBERS, '')
+        .replace(PLUGIN_HELPERS, 'undefined')
+        .replace(FIELD_DEFINITION, 'e[r] = t;')
         .replace(HTML_PATTERNS, ''),
     }));
     build.onLoad({ filter: /msgpackr\/unpack\.js$/ }, ({ path: file }) => ({

@@ -486,7 +486,7 @@ testPage('Markdown and long messages are rendered; notification levels, the inbo
   expect(await page.getByRole('cell', { name: 'a.org (b.org)' }).getByRole('link').allTextContents()).toEqual([
     'b.org',
   ]);
-  expect(await page.getByRole('checkbox', { name: 'Done' }).isChecked()).toBe(true);
+  await page.getByRole('img', { name: 'Done' }).waitFor();
   await inspect(page, 'markdown');
   await press(page, 'Show 41 more lines');
   await sees(page, 'frame49');

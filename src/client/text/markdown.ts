@@ -53,7 +53,7 @@ type Parser = InstanceType<typeof MarkdownIt>;
 
 /** The parser drops content nested deeper than this, so such a text is parsed again without quotations and lists. */
 const MAX_DEPTH = 12;
-/** Bounds parsing time: a text over this many UTF-16 units gets no blocks but code, and inline formatting stops there. */
+/** Bounds parsing time: a text over this many UTF-16 units gets no quotations, lists or headings, and other formatting stops there. */
 const MAX_RICH_UNITS = 16_384;
 /** A quick test that lets most messages, which contain no Markdown, skip the parser. */
 const MAY_BE_MARKED = /[*_`[|]|~~|^[ \t]*(?:[>#-]|\d+[.)])/m;
@@ -74,7 +74,7 @@ const PASTED = new RegExp(`^[ \\t]*(?:${PASTED_LINES.map(({ source }) => source)
 /** Matches a text that ends inside the path of an address without a scheme. */
 const IN_WWW_PATH = /\bwww\.[\w.-]+\/\S*$/i;
 /** Matches marks that stay text: one after a backslash, a shell's backticks after `=` or `"`, and the first of `two' `quotations'. */
-const LITERAL = /\\[*`_]|(?<=[="])`[^`]*`|`[^`\s]+'[^`]*\s(?=`[\w-])/y;
+const LITERAL = /\\[*`_]|(?<=[="])`[^`]*`|`[^`\s']+'[^`]*\s(?=`[\w-])/y;
 /** Captures the address in `label (https://…)`, as the links of Slack and Discord are stored. */
 const ADDRESS_AFTER_LABEL = / \((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\)/g;
 
@@ -89,7 +89,8 @@ function parsers() {
 function newParser(more: readonly string[]): Parser {
   const parser = new MarkdownIt('zero', { maxNesting: MAX_DEPTH });
   const [fence] = parser.enable('fence').block.ruler.getRules('');
-  parser.enable(['backticks', 'emphasis', 'strikethrough', 'link', ...more]).disable('inline');
+  parser.enable(['backticks', 'emphasis', 'strikethrough', 'link', ...more]);
+  parser.disable(['inline', 'strip_references', 'text_join']);
   // Accept only backtick fences, not `~~~`, because pasted compiler output underlines errors with tildes.
   parser.block.ruler.at(
     'fence',

@@ -10,6 +10,8 @@ const STATEMENT = /^[\w.]+ ?=|^(?:\t| {4})\s*[\w.]+(?:\(| = )|[{(]$/;
 const OF_DOCUMENT = /^[-*] \[[ xX]\] |^#{2,6} [^\p{Ll}]/u;
 /** Matches the line below a table's header, such as `| --- | ---: |`. */
 const TABLE_RULE = /^(?=.*\|)\|?(?: *:?-+:? *(?:\||$)){2,}$/;
+/** Bounds the name of a column, because a narrow terminal repeats it for each row. */
+const MAX_NAME_UNITS = 100;
 
 /** Some lines of a paragraph. `heading`: its level, from 1. */
 export type Section =
@@ -45,7 +47,7 @@ export function sectionsOf(paragraph: string, withHeadings: boolean): readonly S
     if (marks) {
       endText();
       sections.push({ text: words, heading: marks.length });
-    } else if (rules?.length === cellsOf(line).length) {
+    } else if (rules?.length === cellsOf(line).length && cellsOf(line).every(({ length }) => length <= MAX_NAME_UNITS)) {
       endText();
       const rows = [cellsOf(line)];
       for (at += 1; cellsOf(lines[at + 1] ?? '').length === rules.length; at += 1)

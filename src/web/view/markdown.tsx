@@ -46,7 +46,11 @@ export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChild
       items.push(
         <li>
           {/^[*-]$/.test(item.mark) ? !isTask && <span>•</span> : <span>{item.mark}</span>}
-          {isTask && <input type="checkbox" aria-label="Done" checked={item.isDone} disabled />}
+          {isTask && (
+            <span role="img" aria-label={item.isDone ? 'Done' : 'To do'}>
+              {item.isDone ? '✓' : '☐'}
+            </span>
+          )}
           <div>
             <Blocks blocks={item.blocks} />
           </div>

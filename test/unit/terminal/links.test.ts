@@ -2,7 +2,7 @@ import { shownText } from '../../../src/client/text/events';
 import { linksIn, markLinks } from '../../../src/client/text/links';
 import { sanitizeLine } from '../../../src/client/text/sanitize';
 import { view } from '../../../src/terminal/screen';
-import { CODES, withLinks } from '../../../src/terminal/view/links';
+import { CODES, markLabel, withLinks } from '../../../src/terminal/view/links';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { message, roomEvent } from '../client/events';
 import { Story } from './window-model';
@@ -91,4 +91,11 @@ test.each(['\ufeff', '\u2028'])('an invisible %j cannot leak the download token 
   const file = { id: 'f', name: 'a', bytes: 1, type: '', url: `${plain}?ticket=1.x` };
   const line = sanitizeLine(shownText({ text: `https://evil.example/?${gap}${plain}`, file }));
   expect(linksIn(line).filter((link) => link.includes('ticket'))).toEqual([file.url]);
+});
+
+test('invisible characters in a message cannot give a link another target', () => {
+  const [, hidden] = /x(.*)/su.exec(markLabel('x', 'https://evil.example').slice(0, -1)) ?? [];
+  const story = Story.online().hear(message({ index: 2, text: `https://a.org${hidden} [b${hidden}](https://b.org)` }));
+  const rows = view(story.state, UNICODE_GLYPHS).conversation.join('\n');
+  expect(rows.match(/(?<=id=synod;)[!-~]+/g)).toEqual(['https://a.org', 'https://b.org']);
 });

@@ -92,6 +92,7 @@ test.each([
   '## Ports\n\nPort 1\n# The old one\nPort 2',
   '## This file is generated\n## Do not edit',
   '#!/bin/sh\n\n## Build\nmake',
+  `${'a'.repeat(101)}|b\n-|-`,
   'ps | grep a\nls | wc',
   ' id | name\n----+-----\n  1 | ann',
   '# no heading\n---\n<b>no HTML</b> &amp;',
