@@ -481,7 +481,7 @@ testPage('Markdown and long messages are rendered; notification levels, the inbo
   await sees(page, '"<i>&amp;"', '.hljs-string');
   expect(await shown(page, '.message pre:has(.language) code')).toBe('if (a <b> c) return "<i>&amp;";');
   await say(page, '## Plan\n| Step | Log |\n|---|---|\n| one | [a.org](https://a.org@b.org/1) |\n- [x] tell');
-  await page.getByRole('heading', { name: 'Plan', level: 4 }).waitFor();
+  await page.getByRole('heading', { name: 'Plan', level: 3 }).waitFor();
   expect(await page.getByRole('columnheader').allTextContents()).toEqual(['Step', 'Log']);
   expect(await page.getByRole('cell', { name: 'a.org (b.org)' }).getByRole('link').allTextContents()).toEqual([
     'b.org',

@@ -47,7 +47,10 @@ export function sectionsOf(paragraph: string, withHeadings: boolean): readonly S
     if (marks) {
       endText();
       sections.push({ text: words, heading: marks.length });
-    } else if (rules?.length === cellsOf(line).length && cellsOf(line).every(({ length }) => length <= MAX_NAME_UNITS)) {
+    } else if (
+      rules?.length === cellsOf(line).length &&
+      cellsOf(line).every(({ length }) => length <= MAX_NAME_UNITS)
+    ) {
       endText();
       const rows = [cellsOf(line)];
       for (at += 1; cellsOf(lines[at + 1] ?? '').length === rules.length; at += 1)

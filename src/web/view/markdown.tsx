@@ -24,10 +24,10 @@ export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChild
     if (block.type === 'code') return <Code text={sanitizeWithTabs(block.text)} language={block.language} />;
     if (block.type === 'table') return <TableView {...block} />;
     if (block.type === 'text') {
-      // The room's name and the days are the headings of levels 1 and 2.
-      const Tag = block.heading ? (`h${Math.min(block.heading + 2, 6)}` as 'h3') : 'p';
+      // Days are the headings of level 2. All of a message's come next, so that screen readers find no skipped level.
+      const Tag = block.heading ? 'h3' : 'p';
       return (
-        <Tag class={style}>
+        <Tag class={style} data-level={block.heading}>
           <bdi>{block.spans.map(spanOf)}</bdi>
         </Tag>
       );
