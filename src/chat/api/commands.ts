@@ -23,8 +23,8 @@ import {
 import { Rescue } from '../features/accounts/people';
 import { UploadedChunk } from '../features/files/uploads';
 import { isBatchable, type Messages, Say } from '../features/messages/messages';
-import { Announce, BackedUp, ReportBackup } from '../features/notifications/health-notices';
-import { ReportIncident } from '../features/notifications/incidents';
+import { Announce, BackedUp, ReportBackup } from '../features/alerts/health-notices';
+import { ReportIncident } from '../features/alerts/incidents';
 import { Active } from '../features/notifications/push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
 import { Expire } from '../features/programs/locks';

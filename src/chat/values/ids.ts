@@ -45,7 +45,7 @@ export function isSynthetic(key: PersonKey): boolean {
 /** The key of the host admin, the account that an operator uses by presenting a server's key (host-admin.ts). */
 export const HOST_ADMIN: PersonKey = syntheticKey('host', NO_SESSION, 0, 0);
 
-/** The other participant of the conversation in which an admin gets health notices (chat/features/notifications/health-notices.ts). It has no account. */
+/** The other participant of the conversation in which an admin gets health notices (chat/features/alerts/health-notices.ts). It has no account. */
 export const NOTICE_SENDER: PersonKey = syntheticKey('host', NO_SESSION, 0, 1);
 
 /** Whether this is the placeholder key of a read-only session, which has no person (`Visit` in commands.ts). */

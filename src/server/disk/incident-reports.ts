@@ -1,7 +1,7 @@
 /** Finds the words for what has happened to this server's data, and proposes them until the log has them (ADR 72). */
 
 import type { Entry, Open } from '../../chat/api/commands';
-import { Incidents, openIncidents, REPAIR_SHOWN_MS } from '../../chat/features/notifications/incidents';
+import { Incidents, openIncidents, REPAIR_SHOWN_MS } from '../../chat/features/alerts/incidents';
 import type { Applied } from '../../chat/state/applied';
 import { VERSION_0_5 } from '../../chat/values/cluster';
 import { Digest } from '../../chat/values/digest';

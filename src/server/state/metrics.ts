@@ -1,6 +1,6 @@
 /** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
 
-import type { HealthNotice } from '../../chat/features/notifications/health-notices';
+import type { HealthNotice } from '../../chat/features/alerts/health-notices';
 import type { BackupHealth } from '../../chat/values/backup-report';
 import type { Incident } from '../../chat/values/incidents';
 import { Durations } from '../../lib/durations';

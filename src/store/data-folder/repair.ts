@@ -7,7 +7,7 @@
  */
 
 import type { Batch, Entry } from '../../chat/api/commands';
-import { LastBackup } from '../../chat/features/notifications/health-notices';
+import { LastBackup } from '../../chat/features/alerts/health-notices';
 import { ChatMachine } from '../../chat/machine';
 import { areSameLog } from '../../chat/values/log-id';
 import type { StoredState } from '../../paxos/effects';

@@ -7,7 +7,7 @@
  */
 
 import { Terminals } from '../../chat/features/credentials/terminals';
-import { recordBackup } from '../../chat/features/notifications/health-notices';
+import { recordBackup } from '../../chat/features/alerts/health-notices';
 import { Locks } from '../../chat/features/programs/locks';
 import { IdentityProvider, signInRules } from '../../chat/rules/identity-state';
 import { Credentials } from '../../chat/state/credentials';

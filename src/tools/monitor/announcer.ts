@@ -2,7 +2,7 @@
  * Decides when the admins are told that checks fail, and when that is over (ADR 63). Each host has one health notice, and so have the disks,
  * the certificates and the backup. Every server counts results, so that a new leader need not start again.
  */
-import { type Announce, type HealthNotice, MAX_ANNOUNCED } from '../../chat/features/notifications/health-notices';
+import { type Announce, type HealthNotice, MAX_ANNOUNCED } from '../../chat/features/alerts/health-notices';
 import { formatDuration } from '../../lib/format';
 import type { Check } from './checks';
 import { fails } from './findings';

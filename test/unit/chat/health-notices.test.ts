@@ -4,7 +4,7 @@ import {
   FORGET_MS,
   HealthNotices,
   LastBackup,
-} from '../../../src/chat/features/notifications/health-notices';
+} from '../../../src/chat/features/alerts/health-notices';
 import { listOwnRooms } from '../../../src/chat/features/notifications/read-markers';
 import { mayRead } from '../../../src/chat/rules/visibility';
 import { asPerson } from '../../../src/chat/values/actor';

@@ -1,4 +1,4 @@
-import { HealthNotices } from '../../../../src/chat/features/notifications/health-notices';
+import { HealthNotices } from '../../../../src/chat/features/alerts/health-notices';
 import { randomInt, seededRandom } from '../../../../src/lib/prng';
 import { Announcer, CHECK_MS } from '../../../../src/tools/monitor/announcer';
 import type { ClusterReport } from '../../../../src/tools/monitor/checks';
