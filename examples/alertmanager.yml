@@ -1,14 +1,30 @@
-# Alertmanager posts into a room, as it would into Slack. `synod webhook add ops --name alerts` prints the address.
+# Alertmanager sends its alerts and a heartbeat to Synod. docs/how-to/alerts.md leads through this file.
+# Replace the three hosts, and ALERTS_SECRET and WATCHDOG_SECRET with the ends of your two webhooks' URLs.
 route:
   receiver: synod
+  # The alerts of a group share a card.
   group_by: [alertname]
+  group_wait: 30s
+  group_interval: 1m
+  repeat_interval: 1h
+  routes:
+    # watchdog.rules.yml has this alert. Requests go out only at multiples of group_interval, so repeat_interval is shorter.
+    - matchers: [alertname = Watchdog]
+      receiver: synod-watchdog
+      group_wait: 0s
+      group_interval: 1m
+      repeat_interval: 50s
 
+# Each host has an entry, because Alertmanager takes minutes to try another address of one name. Synod shows the copies once.
 receivers:
   - name: synod
-    slack_configs:
-      - api_url: https://chat.example.org/hooks/SECRET
-        send_resolved: true
-        # Without this it sends only the title, which has the labels and nothing of what an alert says.
-        text: |-
-          {{ range .Alerts }}{{ .Status }}: {{ .Annotations.summary }}
-          {{ end }}
+    webhook_configs:
+      - url: https://a.example.org/hooks/ALERTS_SECRET
+      - url: https://b.example.org/hooks/ALERTS_SECRET
+      - url: https://c.example.org/hooks/ALERTS_SECRET
+
+  - name: synod-watchdog
+    webhook_configs:
+      - url: https://a.example.org/hooks/WATCHDOG_SECRET
+      - url: https://b.example.org/hooks/WATCHDOG_SECRET
+      - url: https://c.example.org/hooks/WATCHDOG_SECRET

@@ -107,6 +107,7 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'rescue':
       return applyRescue(application, entry.rescue, entry.audited);
     case 'announce':
+    case 'announce-alerts':
       return applyAnnounce(application, entry);
     case 'backed-up':
       return recordBackup(state, entry.round);

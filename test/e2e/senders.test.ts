@@ -1,7 +1,7 @@
 /** Real programs of other people at the gateway for HTTP, and the examples that are written for them. All share one cluster. */
-import { type ChildProcess, type ExecFileOptions, execFile, spawn } from 'node:child_process';
+import { type ExecFileOptions, execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { copyFileSync, realpathSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import { pipeline } from 'node:stream';
@@ -10,7 +10,7 @@ import { findProgram } from '../support/harness/browser';
 import { Cluster, synod } from '../support/harness/cluster';
 import type { JsonClient } from '../support/harness/json-client';
 import { freePorts } from '../support/harness/ports';
-import { closeAll, closedLater, testWith } from '../support/harness/programs';
+import { closeAll, closedLater, killProgram, startProgram, testWith } from '../support/harness/programs';
 import { until } from '../support/harness/until';
 
 const EXAMPLES = path.resolve(__dirname, '../../examples');
@@ -67,7 +67,7 @@ testWith(
   async () => {
     const env = { ...process.env, SYNOD_TOKEN: await alice.add('bot', 'pinger') };
     const startBot = async () => {
-      const bot = start('python3', [path.join(EXAMPLES, 'bot.py'), url], env);
+      const bot = startProgram('python3', [path.join(EXAMPLES, 'bot.py'), url], env);
       await until('the bot reads', () => bot.output().includes('reads on'));
       return bot.child;
     };
@@ -84,7 +84,7 @@ testWith(
     await ping('first');
     await untilAnswered(1);
 
-    await kill(first);
+    await killProgram(first);
     await ping('while it is dead');
     await Promise.all([startBot(), startBot()]);
     await ping('to both');
@@ -101,69 +101,25 @@ testWith(
   },
 );
 
-testWith(
-  ['alertmanager', 'apprise'],
-  'Alertmanager and apprise post through a killed leader, each alert once',
-  async () => {
-    const [gate, alertsPort] = [await openGate(), await freePorts(1)];
-    const config = path.join(cluster.folder, 'alertmanager.yml');
-    const example = readFileSync(path.join(EXAMPLES, 'alertmanager.yml'), 'utf8');
-    writeFileSync(config, example.replace(/https:\S+SECRET/, `http://${gate.host}${await addWebhook('alerts')}`));
-    start('alertmanager', [
-      `--config.file=${config}`,
-      `--storage.path=${path.join(cluster.folder, 'alerts')}`,
-      `--web.listen-address=127.0.0.1:${alertsPort}`,
-      '--cluster.listen-address=',
-    ]);
-    const sendRequest = (what: string, request?: RequestInit) =>
-      fetch(`http://127.0.0.1:${alertsPort}/${what}`, request).then(
-        (response) => response.text(),
-        () => '',
-      );
-    await until('Alertmanager is ready', async () => (await sendRequest('-/ready')) === 'OK');
+testWith(['apprise'], 'apprise posts once through a killed leader', async () => {
+  const gate = await openGate();
+  const { leader } = await cluster.untilServing();
+  // On a busy machine, the sender's default timeout of 4 s may be too short.
+  const address = `mmost://${gate.host}${(await addWebhook('backup')).replace('/hooks', '')}?rto=60`;
+  const apprise = run('apprise', ['--title', 'Backup failed', '--body', '2 <warnings> & 1 error', address]);
+  await Promise.race([apprise, until('apprise sends', () => gate.waiting.length > 0)]);
 
-    // An alert that is older than `group_wait` is sent at once.
-    const startsAt = new Date(Date.now() - 60_000);
-    const summaries = ['db1', 'db2', 'db3'].map((host) => `${host} has 3% left & falling`);
-    const alerts = summaries.map((summary, at) => ({
-      labels: { alertname: `Disk${at}` },
-      annotations: { summary },
-      startsAt,
-    }));
-    await sendRequest('api/v2/alerts', {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(alerts),
-    });
-    await until('Alertmanager sends', () => gate.waiting.length === alerts.length);
-    const { leader } = await cluster.untilServing();
-    // On a busy machine, the sender's default timeout of 4 s may be too short.
-    const address = `mmost://${gate.host}${(await addWebhook('backup')).replace('/hooks', '')}?rto=60`;
-    const apprise = run('apprise', ['--title', 'Backup failed', '--body', '2 <warnings> & 1 error', address]);
-    await Promise.race([apprise, until('apprise sends', () => gate.waiting.length > alerts.length)]);
-
-    await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), gate.open(), apprise]);
-    const metric = async (name: string) =>
-      Number(
-        new RegExp(`^alertmanager_${name}{integration="slack"} (\\d+)`, 'm').exec(await sendRequest('metrics'))?.[1],
-      );
-    await until('Alertmanager is done', async () => (await metric('notification_requests_total')) >= alerts.length);
-
-    expect(await metric('notification_requests_failed_total')).toBe(0);
-    expect((await textsOf('alerts')).sort()).toEqual(
-      summaries.map((summary) => expect.stringContaining(`firing: ${summary}`)),
-    );
-    expect(await textsOf('backup')).toEqual(['Backup failed\n2 <warnings> & 1 error']);
-    cluster.startServer(leader);
-  },
-);
+  await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), gate.open(), apprise]);
+  expect(await textsOf('backup')).toEqual(['Backup failed\n2 <warnings> & 1 error']);
+  cluster.startServer(leader);
+});
 
 testWith(
   ['schemathesis', 'curl'],
   'httpx-sse reads the events, among them a file that curl posts to a webhook',
   async () => {
     const webhook = url + (await addWebhook('builds'));
-    const reader = start(python(), [path.join(__dirname, 'read-events.py'), url, await alice.add('bot', 'reader')]);
+    const reader = startProgram(python(), [path.join(__dirname, 'read-events.py'), url, await alice.add('bot', 'reader')]);
     const printed = (count: number) => until('an event', () => reader.output().split('\n').length > count);
     await printed(1);
     await run('curl', ['-sf', '-F', 'payload_json={"content":"failed"}', '-F', `files[0]=@${__filename}`, webhook]);
@@ -201,7 +157,7 @@ testWith(
       until(`${count} messages of each`, () => Math.min(by('py').length, by('js').length) >= count);
     mention('before the first start');
     await alice.allAcked();
-    for (const nick of ['py', 'js'] as const) start(bots[nick], [path.join(EXAMPLES, `slack-bot.${nick}`)], envs[nick]);
+    for (const nick of ['py', 'js'] as const) startProgram(bots[nick], [path.join(EXAMPLES, `slack-bot.${nick}`)], envs[nick]);
     await untilPosted(2);
 
     const { leader } = await cluster.untilServing();
@@ -273,21 +229,4 @@ async function run(program: string, words: readonly string[], options: ExecFileO
     throw new Error(`${error.message}${error.stdout}`);
   });
   return stdout.trim();
-}
-
-/** Starts a program that runs until the test ends. */
-function start(program: string, words: readonly string[], env = process.env) {
-  const child = spawn(program, words, { env, stdio: ['ignore', 'pipe', 'pipe'] });
-  closedLater({ close: () => kill(child) });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (bytes) => {
-      output += bytes;
-    });
-  }
-  return { child, output: () => output };
-}
-
-async function kill(child: ChildProcess): Promise<void> {
-  if (child.kill('SIGKILL')) await once(child, 'exit');
 }

@@ -202,7 +202,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'protocol/wire': ['client', 'frames'],
     'config/keys': ['holders', 'public-keys'],
     client: ['text/cluster'],
-    chat: ['values/log-id', 'values/incidents', 'values/backup-report', 'features/alerts/health-notices'],
+    chat: ['values/', 'features/alerts/health-notices'],
     config: ['schema'],
     'protocol/transport': ['lookup', 'names', 'security', 'transport'],
     server: 'types',

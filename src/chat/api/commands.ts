@@ -23,7 +23,7 @@ import {
 import { Rescue } from '../features/accounts/people';
 import { UploadedChunk } from '../features/files/uploads';
 import { isBatchable, type Messages, Say } from '../features/messages/messages';
-import { Announce, BackedUp, ReportBackup } from '../features/alerts/health-notices';
+import { Announce, AnnounceAlerts, BackedUp, ReportBackup } from '../features/alerts/health-notices';
 import { ReportIncident } from '../features/alerts/incidents';
 import { Active } from '../features/notifications/push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
@@ -306,6 +306,7 @@ export const Entry = union(
   /** After this round, every server writes a snapshot. A server proposes it if nobody can replace its damaged one. */
   typed('checkpoint', {}),
   ReportBackup,
+  AnnounceAlerts,
 );
 export type Entry = Of<typeof Entry>;
 

@@ -1,6 +1,7 @@
 /** What the servers write to people about their accounts. */
 
 import { conversationKey } from '../state/rooms';
+import type { ChatState } from '../state/state';
 import { HOST_ADMIN, NOTICE_SENDER, type PersonKey, withoutCommand } from '../values/ids';
 import { NOTICE_SENDER_NICK } from '../values/names';
 import type { StoredDetails } from '../values/notified';
@@ -24,12 +25,14 @@ export function tell(
   });
 }
 
-/** Sends each admin a direct message, which they can read while they are one. */
-export function tellAdmins(application: Application, text: string): void {
+/** The keys of the admins' conversations with `_synod`, which they can read while they are admins. */
+export function adminConversations({ admins }: ChatState): readonly string[] {
+  return [...admins].sort().map((admin) => conversationKey(admin, NOTICE_SENDER));
+}
+
+export function tellAdmins(application: Application, text: string, rooms = adminConversations(application.state)) {
   const { state } = application;
   const message = { kind: 'message', text: shorten(text, state.limits.textBytes), bot: true } as const;
-  for (const admin of [...state.admins].sort()) {
-    const room = conversationKey(admin, NOTICE_SENDER);
+  for (const room of rooms)
     application.addEvent(roomOfKey(state, room, room), withoutCommand(NOTICE_SENDER_NICK), message);
-  }
 }

@@ -74,6 +74,7 @@ function entryOf(entry: Entry): string {
     case 'expire':
       return `expire ${entry.lock}`;
     case 'announce':
+    case 'announce-alerts':
       return `announce ${entry.key}`;
     case 'incident':
       return `incident ${entry.id}`;

@@ -1,4 +1,5 @@
 /** Runs the list of checks in each server, on the same report as `synod status`. The leader tells the admins what fails. */
+import { VERSION_0_5 } from '../../chat/values/cluster';
 import { healthFacts } from '../../client/text/cluster';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
@@ -56,7 +57,7 @@ export class ClusterWatch {
     // Health notices wait for the first admin.
     for (const entry of admins > 0 ? due : []) {
       this.log.warn(`telling the admins: ${entry.text}`);
-      server.propose(entry);
+      server.propose(status.version >= VERSION_0_5 ? entry : { ...entry, type: 'announce' });
     }
   }
 }

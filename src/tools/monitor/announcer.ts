@@ -2,7 +2,9 @@
  * Decides when the admins are told that checks fail, and when that is over (ADR 63). Each host has one health notice, and so have the disks,
  * the certificates and the backup. Every server counts results, so that a new leader need not start again.
  */
-import { type Announce, type HealthNotice, MAX_ANNOUNCED } from '../../chat/features/alerts/health-notices';
+import { type AnnounceAlerts, type HealthNotice, MAX_ANNOUNCED } from '../../chat/features/alerts/health-notices';
+import { type AlertEvent, MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS } from '../../chat/values/alerts';
+import { clipped } from '../../chat/values/text';
 import { formatDuration } from '../../lib/format';
 import type { Check } from './checks';
 import { fails } from './findings';
@@ -30,7 +32,7 @@ export class Announcer {
    * @param health says how many servers may still fail
    * @returns the messages that are due. They are returned again until `notices` has them
    */
-  onChecks(checks: readonly Check[], notices: readonly HealthNotice[], health: string): readonly Announce[] {
+  onChecks(checks: readonly Check[], notices: readonly HealthNotice[], health: string): readonly AnnounceAlerts[] {
     const failing = checks.filter(fails);
     this.recent = [...this.recent, new Set(failing.map(({ name }) => name))].slice(-WINDOW_MS / CHECK_MS);
     const open = notices.filter(({ announced }) => announced.length > 0);
@@ -86,15 +88,14 @@ function announceFailure(
   failing: readonly Check[],
   notice: HealthNotice | undefined,
   health: string,
-): Announce {
+): AnnounceAlerts {
   const { announced: before = [], incidents = 0, changedAt: after = 0 } = notice ?? {};
   const added = failing
     .filter((check) => isNews(check, notice))
     .map(({ name, level }) => ({ name, isProblem: level === 'problem' }));
-  const { subject, advice = 'run synod doctor to see why' } = failing[0] as Check;
+  const { subject, text: first, advice = 'run synod doctor to see why' } = failing[0] as Check;
   const delay = formatDuration(recoveryMsOf(incidents + 1));
   const sentences = [
-    `Health notice: ${failing.map(({ text }) => text).join('; ')}`,
     ...(subject === 'servers' ? [`Now ${health}`] : []),
     `What to do: ${advice}`,
     ...(incidents > 0 && before.length === 0
@@ -102,12 +103,24 @@ function announceFailure(
       : []),
   ];
   const announced = [...before, ...added].slice(-MAX_ANNOUNCED);
-  return { type: 'announce', key, after, announced, text: `${sentences.join('. ')}.` };
+  const card = { title: clipped(first, MAX_ALERT_LABEL_UNITS), text: `${sentences.join('. ')}.` };
+  const text = `Health notice: ${failing.map((check) => check.text).join('; ')}. ${card.text}`;
+  return { ...reportOf(key, failing), after, announced, text, card };
 }
 
-function announceRecovery({ key, announced, changedAt }: HealthNotice, checks: readonly Check[]): Announce {
+function announceRecovery({ key, announced, changedAt }: HealthNotice, checks: readonly Check[]): AnnounceAlerts {
   const names = new Set(announced.map(({ name }) => name));
   const textOf = (name: string) => checks.find((check) => check.name === name)?.text ?? `${name} is no longer in use`;
-  const text = `Resolved: ${Array.from(names, textOf).join('; ')}.`;
-  return { type: 'announce', key, after: changedAt, announced: [], text };
+  const passed = Array.from(names, (name) => ({ name, level: 'ok', text: textOf(name) }) as const);
+  const text = `Resolved: ${passed.map((check) => check.text).join('; ')}.`;
+  return { ...reportOf(key, passed), after: changedAt, announced: [], text };
+}
+
+/** A health notice is one card, and each of its checks one alert. */
+function reportOf(key: string, checks: readonly Pick<Check, 'name' | 'level' | 'text'>[]) {
+  const alerts = checks.map(({ name, level, text }): AlertEvent => {
+    const [state, severity] = [level === 'ok' ? 'resolved' : 'firing', level === 'problem' ? 'critical' : 'warning'] as const;
+    return { key: clipped(name, MAX_ALERT_KEY_UNITS), state, severity, label: clipped(text, MAX_ALERT_LABEL_UNITS) };
+  });
+  return { type: 'announce-alerts', key, cardKey: clipped(key, MAX_ALERT_KEY_UNITS), alerts, urgent: false } as const;
 }

@@ -10,6 +10,7 @@ import { ChatMachine } from '../../../src/chat/machine';
 import type { ChatImage } from '../../../src/chat/snapshot';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { type ChatEvent, eventsOf } from '../../../src/chat/values/events';
+import type { ChatState } from '../../../src/chat/state/state';
 import { NOTICE_SENDER, type PersonKey } from '../../../src/chat/values/ids';
 import type { Incident } from '../../../src/chat/values/incidents';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
@@ -193,6 +194,11 @@ export class Checks {
   /** The position of the last event. */
   get position(): number {
     return this.reference.position;
+  }
+
+  /** The state after the last round that was chosen. */
+  get chat(): ChatState {
+    return this.reference;
   }
 
   hasNick(nick: string): boolean {

@@ -541,6 +541,21 @@ export const mutants: readonly Mutant[] = [
     from: "if (row.state !== 'acknowledged') recordAcknowledgement",
     to: 'recordAcknowledgement',
   }),
+  mutant('an-old-report-reopens-an-alert', {
+    path: 'src/chat/features/alerts/reports.ts',
+    from: "if (newer !== undefined && newer < 0) return 'ignore';",
+    to: '',
+  }),
+  mutant('a-summary-card-stays-behind', {
+    path: 'src/chat/features/alerts/reports.ts',
+    from: 'cards.put({ ...card, isBehind: true });',
+    to: 'cards.put(card);',
+  }),
+  mutant('an-outage-counts-against-a-heartbeat', {
+    path: 'src/chat/features/alerts/heartbeats.ts',
+    from: 'const row = afterLook(before, application);',
+    to: 'const row = before;',
+  }),
   mutant('a-dead-sender-keeps-its-role', {
     path: 'src/server/core.ts',
     from: 'this.senderWatch.tick(this.nowMs());',

@@ -51,7 +51,7 @@ const RECOVERED_MS = 60_000;
 /** A skip ends this long before a step, so that an early one can be seen. */
 const LEAD_MS = 1500;
 
-type Until = (condition: () => boolean, atMs: number) => Promise<void>;
+export type Until = (condition: () => boolean, atMs: number) => Promise<void>;
 
 /** A gateway's sender of pushes, and the message and subscription of its latest push to each person. */
 interface Sender {
@@ -346,7 +346,7 @@ export class OnCall {
   }
 }
 
-function connect(
+export function connect(
   cluster: VirtualCluster,
   machine: VirtualProcess,
   number: number,

@@ -76,6 +76,7 @@ export const CONDITIONS = [
   'gateways',
   'old-answers',
   'urgent',
+  'alerts',
   ...ROT,
 ] as const;
 
@@ -145,6 +146,8 @@ export interface Plan {
   readonly restores: boolean;
   /** Afterwards the same faults hit a second cluster, in which a team sends urgent messages (on-call.ts). */
   readonly hasUrgent: boolean;
+  /** And another one, to which monitors report alerts and heartbeats (monitors.ts). */
+  readonly hasAlerts: boolean;
 }
 
 export interface PlanOptions {
@@ -178,6 +181,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   gateways: 0.5,
   'old-answers': 0.15,
   urgent: 0.1,
+  alerts: 0.08,
   'rotten-journal': 0.2,
   'rotten-snapshot': 0.1,
   'lost-directory': 0.08,
@@ -195,6 +199,7 @@ const OWN_STREAMS: Partial<Record<Condition, number>> = {
   'lost-chunk': 90,
   'lost-directory': 92,
   urgent: 96,
+  alerts: 98,
 };
 
 /** How many rounds a leader has under way. */
@@ -261,6 +266,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     mixesVersions: wanted.has('versions') && !restores,
     hasGreedy: wanted.has('greedy'),
     hasUrgent: wanted.has('urgent'),
+    hasAlerts: wanted.has('alerts'),
     lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
     rot: wanted.has('memory') ? [] : ROT.filter((one) => wanted.has(one) && (one !== 'lost-chunk' || !hasSecondLog)),
   };

@@ -83,6 +83,8 @@ export const RARE_PATHS = [
   'an urgent message repeated after the clocks were set back',
   'an acknowledgement that came second',
   'a push under way when its urgent message ended',
+  'an alert back on its card',
+  'a storm of alerts counted on one card',
 ] as const;
 
 export type RarePath = (typeof RARE_PATHS)[number];

@@ -10,6 +10,7 @@ import { Greedy } from './greedy';
 import { checkHistory, roomFor } from './history';
 import { unrepairedOn } from './kept-files';
 import type { Member } from './member';
+import { Monitors } from './monitors';
 import { OnCall } from './on-call';
 import { Operator } from './operator';
 import { type FaultKind, type Lasting, type Plan, type Rot, streamOf } from './plan';
@@ -61,16 +62,16 @@ export interface RunResult {
 
 export async function simulate(plan: Plan, keepsTrace = false): Promise<RunResult> {
   const trace = new Trace(keepsTrace);
-  const first = await new Run(plan, trace).perform('all');
-  if (first.violation || !plan.hasUrgent) return first;
-  const { hash, events, violation, rarePaths } = await simulateUrgent(plan, trace);
-  return { ...first, hash, events, violation, rarePaths: [...first.rarePaths, ...rarePaths] };
-}
-
-/** Urgent messages get a cluster of their own, so that their skips of time change nothing else of a seed's run. */
-export function simulateUrgent(plan: Plan, trace: Trace): Promise<RunResult> {
-  trace.line(0, 'all', 'begin anew, for urgent messages');
-  return new Run({ ...plan, clients: 1, gateways: 2, balancers: 2 }, trace).perform('urgent');
+  let result = await new Run(plan, trace).perform('all');
+  // These get clusters of their own, so that their skips of time and outages change nothing else of a seed's run.
+  for (const scenario of [plan.hasUrgent && 'urgent', plan.hasAlerts && 'alerts'] as const) {
+    if (result.violation || !scenario) continue;
+    trace.line(0, 'all', `begin anew, for the scenario "${scenario}"`);
+    const own = { ...plan, clients: 1, gateways: scenario === 'urgent' ? 2 : 0, balancers: 2 };
+    const { hash, events, violation, rarePaths } = await new Run(own, trace).perform(scenario);
+    result = { ...result, hash, events, violation, rarePaths: [...result.rarePaths, ...rarePaths] };
+  }
+  return result;
 }
 
 class Run {
@@ -91,13 +92,13 @@ class Run {
     this.random = streamOf(plan.seed, 5);
   }
 
-  async perform(scenario: 'all' | 'urgent'): Promise<RunResult> {
+  async perform(scenario: 'all' | 'urgent' | 'alerts'): Promise<RunResult> {
     const { cluster } = this;
     const onRejection = (error: unknown) => cluster.fail('somebody', error);
     process.on('unhandledRejection', onRejection);
     try {
       cluster.start();
-      await (scenario === 'all' ? this.all() : this.urgent().catch((error) => cluster.fail('the team', error)));
+      await (scenario === 'all' ? this.all() : this.withTeam(scenario).catch((error) => cluster.fail('the team', error)));
       // Lets Node report the unhandled rejections of the last events while this run still listens for them.
       await new Promise(setImmediate);
       for (const index of cluster.indexes.values()) index.close();
@@ -153,12 +154,13 @@ class Run {
     }
   }
 
-  private async urgent(): Promise<void> {
+  private async withTeam(scenario: 'urgent' | 'alerts'): Promise<void> {
     const { cluster, plan, injector } = this;
-    const team = new OnCall(cluster, plan.seed, (condition, atMs) => this.until(condition, atMs));
+    const Team = scenario === 'urgent' ? OnCall : Monitors;
+    const team = new Team(cluster, plan.seed, (condition, atMs) => this.until(condition, atMs));
     await team.setUp();
     for (const fault of plan.faults) injector.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
-    this.disturbGateways(streamOf(plan.seed, 72));
+    if (plan.gateways > 0) this.disturbGateways(streamOf(plan.seed, 72));
     const stopOperators = this.startOperators();
     team.talk(injector, plan.durationMs);
     await this.until(() => false, cluster.nowMs + plan.durationMs);

@@ -1,5 +1,6 @@
 /** Programs of other people that tests drive: IRC clients, a browser and senders of webhooks. A test is skipped, and says why, if one is not installed. */
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { spawn as spawnInTerminal } from '@lydell/node-pty';
@@ -52,6 +53,23 @@ export function closedLater<One extends { close(): unknown }>(one: One): One {
 
 export async function closeAll(): Promise<void> {
   for (const one of open.splice(0).reverse()) await one.close();
+}
+
+/** Starts a program that runs until the test ends. */
+export function startProgram(program: string, words: readonly string[], env = process.env) {
+  const child = spawn(program, words, { env, stdio: ['ignore', 'pipe', 'pipe'] });
+  closedLater({ close: () => killProgram(child) });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on('data', (bytes) => {
+      output += bytes;
+    });
+  }
+  return { child, output: () => output };
+}
+
+export async function killProgram(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGKILL')) await once(child, 'exit');
 }
 
 /** Somebody in #lobby. */

@@ -1,5 +1,5 @@
 import {
-  type Announce,
+  type AnnounceAlerts,
   backupHealthOf,
   FORGET_MS,
   HealthNotices,
@@ -7,19 +7,20 @@ import {
 } from '../../../src/chat/features/alerts/health-notices';
 import { listOwnRooms } from '../../../src/chat/features/notifications/read-markers';
 import { mayRead } from '../../../src/chat/rules/visibility';
+import { Alerts } from '../../../src/chat/state/alerts';
 import { asPerson } from '../../../src/chat/values/actor';
 import { MAX_BACKUP_SUBJECTS } from '../../../src/chat/values/backup-report';
 import { keyFor } from '../../support/people';
-import { ALICE, BOB, id, restored, World } from './world';
+import { ALICE, BOB, type Done, id, restored, World } from './world';
 
 const CAROL = id(0xc);
-const ALARM: Announce = {
+const ALARM = {
   type: 'announce',
   key: 'disks',
   after: 0,
   announced: [{ name: 'disk 1', isProblem: false }],
   text: 'nearly full',
-};
+} as const;
 
 /** Alice and Bob are admins, and Carol is not. */
 function chat(): World {
@@ -72,6 +73,87 @@ test('a health notice that was resolved long ago is deleted, and an unresolved o
   world.timeMs += FORGET_MS + 10;
   world.apply({ ...ALARM, key: 'backup' });
   expect(table.rows().map(({ key }) => key)).toEqual(['tls', 'backup']);
+});
+
+describe('a health notice as an alert', () => {
+  const announce = (world: World, state: 'firing' | 'resolved', keys = ['disk 1'], key = 'disks') => {
+    const entry: AnnounceAlerts = {
+      type: 'announce-alerts',
+      key,
+      after: world.state.table(HealthNotices).get(key)?.changedAt ?? 0,
+      announced: state === 'firing' ? keys.map((name) => ({ name, isProblem: false })) : [],
+      text: `plainly ${state}`,
+      alerts: keys.map((one) => ({ key: one, state, severity: 'warning', label: one })),
+      card: state === 'firing' ? { title: 'full' } : undefined,
+      cardKey: key,
+      urgent: false,
+    };
+    return world.apply(entry, entry);
+  };
+  /** The first lines of somebody's new messages. */
+  const toldTo = ({ events }: Done, session: string) =>
+    events.flatMap(({ kind, room, text }) =>
+      kind === 'message' && room.includes(keyFor(session)) ? text.replace(/\n.*/s, '') : [],
+    );
+  const firing = (world: World) =>
+    world.state
+      .table(Alerts)
+      .rows()
+      .filter(({ state }) => state === 'firing');
+
+  test('is one card for each admin, with an unread message for its beginning, its news and its end', () => {
+    const world = chat();
+    const steps = [announce(world, 'firing'), announce(world, 'firing', ['disk 1', 'disk 2'])];
+    expect(firing(world)).toHaveLength(4);
+    expect(restored(world.state).digest()).toBe(world.state.digest());
+    world.timeMs += 5000;
+    steps.push(announce(world, 'resolved', ['disk 1', 'disk 2']));
+    for (const admin of [ALICE, BOB]) {
+      expect(steps.map((done) => toldTo(done, admin))).toEqual([
+        ['[FIRING, warning] full'],
+        ['[FIRING 2 of 2, warning] full'],
+        ['[RESOLVED after 5 s] full'],
+      ]);
+      expect(unreadOf(world, admin)).toMatchObject([{ name: '@_synod', messages: 3, read: 0 }]);
+    }
+    expect(steps.flatMap((done) => toldTo(done, CAROL))).toEqual([]);
+  });
+
+  test("is told to a new admin when it ends, and a former admin's card ends too", () => {
+    const world = chat();
+    announce(world, 'firing');
+    world.does(ALICE, { type: 'role', who: 'carol', role: 'admin' }, { type: 'role', who: 'bob', role: 'member' });
+    expect(toldTo(announce(world, 'resolved'), CAROL)).toEqual(['plainly resolved']);
+    expect(firing(world)).toEqual([]);
+  });
+
+  test('that an admin has resolved by hand stays open for the others, and its real end is still told', () => {
+    const world = chat();
+    announce(world, 'firing');
+    world.does(ALICE, { type: 'resolve-alert', room: '@_synod', index: 1 });
+    expect(firing(world)).toHaveLength(1);
+    expect(toldTo(announce(world, 'resolved'), ALICE)).toEqual(['plainly resolved']);
+  });
+
+  test('is told as a plain message if the admin has got too many cards', () => {
+    const world = chat();
+    for (let at = 0; at <= 50; at += 1) announce(world, 'firing', [`server ${at}`], `host ${at}`);
+    expect(toldTo(announce(world, 'firing'), ALICE)).toEqual(['plainly firing']);
+  });
+
+  test('tells of a loss until it is acknowledged, while a repair is only a message', () => {
+    const world = chat();
+    const reported = world.apply(
+      { type: 'incident', id: '1', kind: 'loss', text: '3 messages are lost' },
+      { type: 'incident', id: '2', kind: 'repair', text: 'repaired' },
+    );
+    expect(toldTo(reported, BOB)).toEqual([
+      '[FIRING, critical] Data were lost',
+      expect.stringMatching(/^Health notice: repaired/),
+    ]);
+    const done = world.does(ALICE, { type: 'acknowledge-incidents' }, { type: 'acknowledge-incidents' });
+    expect(toldTo(done, BOB)).toEqual([expect.stringMatching(/^\[RESOLVED.* Data were lost$/)]);
+  });
 });
 
 test('a snapshot keeps the time of the last backup, and a duplicate backup report does not update it', () => {

@@ -1,5 +1,5 @@
 /**
- * Health notices: direct messages to all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
+ * Health notices: alerts for all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
  * what to say (tools/monitor/announcer.ts). The log records it, so that no later leader says it again.
  */
 
@@ -10,10 +10,12 @@ import { tellAdmins } from '../../rules/notices';
 import { onlyAdminsMay } from '../../rules/preconditions';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
+import { ALERT_REPORT } from '../../values/alerts';
 import { type BackupHealth, type BackupReport, MAX_BACKUP_SUBJECTS, REPORT_FIELDS } from '../../values/backup-report';
 import { VERSION_0_5 } from '../../values/cluster';
 import { INCIDENT_PREFIX } from '../../values/incidents';
 import { shorten } from '../../values/text';
+import { alertAdmins } from './admin-alerts';
 import { openIncidents } from './incidents';
 
 /** A health notice that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
@@ -28,9 +30,12 @@ const Announced = listOf(record({ name: Label, isProblem: flag }), MAX_ANNOUNCED
 const HealthNotice = record({ key: Label, announced: Announced, incidents: count, changedAt: count, text });
 export type HealthNotice = Of<typeof HealthNotice>;
 
-/** Sends `text` to all admins. It is ignored unless `after` is the health notice's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
-export const Announce = typed('announce', { key: Label, after: count, announced: Announced, text });
-export type Announce = Of<typeof Announce>;
+/** An entry is ignored unless `after` is the health notice's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
+const CHANGE = { key: Label, after: count, announced: Announced, text };
+/** Sends `text` to all admins. It stands in for `AnnounceAlerts` while a server of 0.4.0 runs. */
+export const Announce = typed('announce', CHANGE);
+export const AnnounceAlerts = typed('announce-alerts', { ...CHANGE, ...ALERT_REPORT });
+export type AnnounceAlerts = Of<typeof AnnounceAlerts>;
 
 /** A backup has all rounds below `round`. With 0 there is none, and the entry starts the grace period for the first. */
 export const BackedUp = typed('backed-up', { round: count });
@@ -81,7 +86,7 @@ export function backupHealthOf(state: ChatState, now: number): readonly BackupHe
   });
 }
 
-export function applyAnnounce(application: Application, entry: Announce): void {
+export function applyAnnounce(application: Application, entry: Of<typeof Announce> | AnnounceAlerts): void {
   const { state, monotonicTime: now } = application;
   const { key, after, announced, text } = entry;
   const table = state.table(HealthNotices);
@@ -96,7 +101,8 @@ export function applyAnnounce(application: Application, entry: Announce): void {
     incidents: incidents + begun,
     changedAt: Math.max(now, changedAt + 1),
   });
-  tellAdmins(application, text);
+  if (entry.type === 'announce') tellAdmins(application, text);
+  else alertAdmins(application, entry, text);
 }
 
 const health = query('health', {

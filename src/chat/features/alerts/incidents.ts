@@ -13,6 +13,7 @@ import { VERSION_0_5 } from '../../values/cluster';
 import { adviceOn, INCIDENT_FIELDS, type Incident } from '../../values/incidents';
 import { shorten } from '../../values/text';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
+import { alertAdmins } from './admin-alerts';
 
 /** For how long a repair is a warning, unless an admin acknowledges it sooner. */
 export const REPAIR_SHOWN_MS = 24 * 3_600_000;
@@ -37,7 +38,16 @@ export function applyIncident(application: Application, { id, kind, text }: Inci
   const oldest = all.find((one) => one.kind === 'repair') ?? all.find((one) => one.isAcknowledged) ?? all[0];
   if (oldest && all.length >= MAX_INCIDENTS) incidents.delete(oldest.id);
   incidents.put({ id, kind, text: shorten(text, state.limits.textBytes), at, isAcknowledged: false });
-  tellAdmins(application, `Health notice: ${text}. What to do: ${adviceOn(kind)}.`);
+  tellOf(application, { id, kind, text }, 'firing');
+}
+
+/** A loss or revert is an alert until it is acknowledged. A repair is over when it is reported, so it is only a message. */
+function tellOf(application: Application, { id, kind, text }: Incident, state: 'firing' | 'resolved'): void {
+  const card = { title: kind === 'loss' ? 'Data were lost' : 'A disk was reverted', text: `${text}. What to do: ${adviceOn(kind)}.` };
+  const alerts = [{ key: id, state, severity: 'critical', label: '' }] as const;
+  const message = state === 'firing' ? `Health notice: ${card.text}` : `Acknowledged: ${text}.`;
+  if (kind !== 'repair') alertAdmins(application, { alerts, card, cardKey: id, urgent: false }, message);
+  else if (state === 'firing') tellAdmins(application, message);
 }
 
 /** @param now the log's monotonic clock */
@@ -50,9 +60,12 @@ export function openIncidents(state: ChatState, now: number): readonly Incident[
 }
 
 const acknowledge = {
-  ...adminCommand('acknowledge-incidents', {}, ({ state }): AdminResult => {
+  ...adminCommand('acknowledge-incidents', {}, ({ application, state }): AdminResult => {
     const incidents = state.table(Incidents);
-    for (const row of incidents.rows()) if (!row.isAcknowledged) incidents.put({ ...row, isAcknowledged: true });
+    for (const row of incidents.rows().filter(({ isAcknowledged }) => !isAcknowledged)) {
+      incidents.put({ ...row, isAcknowledged: true });
+      tellOf(application, row, 'resolved');
+    }
     return 'acknowledged the incidents of the disks';
   }).publish('take the losses, reverts and repairs of disks off the health notices; for admins'),
   since: VERSION_0_5,

@@ -1,5 +1,6 @@
 import type { Entry } from '../../../../src/chat/api/commands';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
+import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
 import { ClusterWatch } from '../../../../src/cli/run/watch-cluster';
 import type { Logger } from '../../../../src/lib/log';
 import type { Transport } from '../../../../src/protocol/transport/transport';
@@ -11,15 +12,18 @@ import { CONFIG } from '../../tools/monitor/reports';
 
 afterEach(() => jest.useRealTimers());
 
-test("the leader's monitor starts the backup-age clock, and tells the first admin once of a dead balancer", async () => {
+test.each([
+  [VERSION_0_5, 'announce-alerts'],
+  [VERSION_0_5 - 1, 'announce'],
+])("the leader starts the backup's clock, and tells the first admin once of a dead balancer, in version %i with %s", async (version, type) => {
   jest.useFakeTimers();
   const harness = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
   const proposed: string[] = [];
   const server = {
     hasEnded: () => false,
-    figures: () => harness.core.figures(),
+    figures: () => ({ ...harness.core.figures(), status: { ...harness.core.status(), version } }),
     propose: (entry: Entry) => {
-      proposed.push(entry.type === 'announce' ? entry.text : entry.type);
+      proposed.push('announced' in entry ? `${entry.type} ${entry.text}` : entry.type);
       harness.perform(harness.core.proposeEntry(entry));
     },
   } as RunningServer;
@@ -38,6 +42,6 @@ test("the leader's monitor starts the backup-age clock, and tells the first admi
   await run(12);
   expect(proposed).toEqual([
     'backed-up',
-    expect.stringMatching(/^Health notice: the balancer on node1 does not answer/),
+    expect.stringMatching(`^${type} Health notice: the balancer on node1 does not answer`),
   ]);
 });

@@ -1,4 +1,5 @@
 import { HealthNotices } from '../../../../src/chat/features/alerts/health-notices';
+import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
 import { randomInt, seededRandom } from '../../../../src/lib/prng';
 import { Announcer, CHECK_MS } from '../../../../src/tools/monitor/announcer';
 import type { ClusterReport } from '../../../../src/tools/monitor/checks';
@@ -22,22 +23,29 @@ const withFree = (gib: number) => withThird({ disk: { freeBytes: gib * GIB, size
 
 /** A leader's announcer, and the chat that applies what it says. */
 class Watch {
-  readonly world = new World({ textBytes: 1000 }).governedBy(ALICE);
+  readonly world: World;
   announcer = new Announcer();
 
-  constructor() {
+  constructor(version?: number) {
+    this.world = new World({ textBytes: 1000 }, version).governedBy(ALICE);
     this.world.open(ALICE, 'alice');
+  }
+
+  /** The texts of the messages that the admin has got. */
+  get messages(): readonly string[] {
+    return this.world.history.flatMap(({ kind, nick, text }) => (kind === 'message' && nick === '_synod' ? text : []));
   }
 
   /** @returns the messages that the admin gets while the cluster is like this */
   during(ms: number, found: ClusterReport): readonly string[] {
     const { world } = this;
-    const [checks, before] = [checked(found), world.history.length];
+    const [checks, before] = [checked(found), this.messages.length];
     for (const end = world.timeMs + ms; world.timeMs < end; world.timeMs += CHECK_MS) {
       const due = this.announcer.onChecks(checks, world.state.table(HealthNotices).rows(), '2 of 3 servers are up');
-      if (due.length > 0) world.apply(...due);
+      const entries = due.map((one) => (world.state.isEnabled(VERSION_0_5) ? one : ({ ...one, type: 'announce' } as const)));
+      if (due.length > 0) world.apply(...entries);
     }
-    return world.history.slice(before).map(({ text }) => text);
+    return this.messages.slice(before);
   }
 }
 
@@ -46,14 +54,37 @@ test('a dead host causes one health notice for all its processes within two minu
   const servers = [server(1), server(2), { id: 3, state: 'unreachable' } as const];
   expect(watch.during(20_000, report({ servers }))).toEqual([]);
   expect(watch.during(100_000, WITHOUT_NODE_3)).toEqual([
-    'Health notice: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
+    [
+      '[FIRING 3 of 3, critical] server 3 on node3 does not answer',
+      'Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
+      '✗ balancer 3 on node3 does not answer',
+      '✗ server 3 on node3 does not answer',
+      '✗ https://node3/ does not answer (timeout)',
+    ].join('\n'),
   ]);
   expect(watch.during(60 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([]);
   expect(watch.during(30_000, WITHOUT_GATEWAY_3)).toEqual([]);
   expect(watch.during(MINUTE_MS, WELL)).toEqual([
-    'Resolved: server 3 on node3 is up; balancer 3 on node3 is up; https://node3/ is ready.',
+    [
+      '[RESOLVED after 62 min] server 3 on node3 does not answer',
+      '✓ balancer 3 on node3 is up',
+      '✓ server 3 on node3 is up',
+      '✓ https://node3/ is ready',
+    ].join('\n'),
   ]);
   expect(watch.during(60 * MINUTE_MS, WELL)).toEqual([]);
+});
+
+test('a health notice that began beside a server of 0.4.0 is a plain message, and so is its end after the upgrade', () => {
+  const watch = new Watch(VERSION_0_5 - 1);
+  expect(watch.during(2 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([
+    'Health notice: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
+  ]);
+  watch.world.apply({ type: 'version', version: VERSION_0_5 });
+  expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([]);
+  expect(watch.during(2 * MINUTE_MS, WELL)).toEqual([
+    'Resolved: server 3 on node3 is up; balancer 3 on node3 is up; https://node3/ is ready.',
+  ]);
 });
 
 test.each<[string, ClusterReport]>([
@@ -62,10 +93,10 @@ test.each<[string, ClusterReport]>([
   ['server 1 on node1 has only 5 GB', withAll({ disk: { freeBytes: 5 * GIB, sizeBytes: 100 * GIB } })],
   ['Renewal can fail while a dead host is still in DNS', withAll({}, () => ({ certificate: expiringIn(9) }))],
   ['the last backup is 3 days old', withAll({ backup: { round: 1, ageMs: 3 * DAY_MS } })],
-])('the problem "%s" causes one alert, and one "Resolved" message when it ends', (text, found) => {
+])('the problem "%s" causes one alert, and one "RESOLVED" message when it ends', (text, found) => {
   const watch = new Watch();
   expect(watch.during(10 * MINUTE_MS, found)).toEqual([expect.stringContaining(text)]);
-  expect(watch.during(10 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('Resolved')]);
+  expect(watch.during(10 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('RESOLVED')]);
 });
 
 test('a one-minute restart, or a server that is joining, causes no health notice', () => {
@@ -78,7 +109,7 @@ test('a one-minute restart, or a server that is joining, causes no health notice
 test('a host that keeps crashing causes a health notice, although it is never down for long', () => {
   const watch = new Watch();
   const crash = () => [...watch.during(20_000, WITHOUT_NODE_3), ...watch.during(20_000, WELL)];
-  expect(Array.from({ length: 100 }, crash).flat()).toEqual([expect.stringContaining('Health notice: server 3')]);
+  expect(Array.from({ length: 100 }, crash).flat()).toEqual([expect.stringContaining('] server 3')]);
 });
 
 test('a new leader does not repeat an open health notice, and can resolve it', () => {
@@ -87,7 +118,7 @@ test('a new leader does not repeat an open health notice, and can resolve it', (
   watch.announcer = new Announcer();
   expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([]);
   watch.announcer = new Announcer();
-  expect(watch.during(2 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('Resolved')]);
+  expect(watch.during(2 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('RESOLVED')]);
 });
 
 test.each([
@@ -102,9 +133,9 @@ test.each([
 test('a full-disk health notice stays open when its server dies, and is resolved when the server is removed', () => {
   const watch = new Watch();
   watch.during(2 * MINUTE_MS, withFree(5));
-  expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([expect.stringContaining('Health notice: server 3')]);
+  expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([expect.stringContaining('] server 3')]);
   const shrunk = report({ members: [1], servers: [server(1)] });
-  expect(watch.during(2 * MINUTE_MS, shrunk)).toContain('Resolved: disk 3 is no longer in use.');
+  expect(watch.during(2 * MINUTE_MS, shrunk)).toContainEqual(expect.stringContaining('✓ disk 3 is no longer in use'));
 });
 
 test.each([1, 2, 5, 30, 200])(

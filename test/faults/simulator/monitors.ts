@@ -1,0 +1,255 @@
+/**
+ * Two monitors that report the same alerts to one webhook during the faults, and a job with a heartbeat (ADR 84 and 85). Each has
+ * its own session, so the copies of a report arrive through different servers, late and in any order. A run is shorter than an
+ * hour on the log's monotonic clock, so an alert must keep its card however often it flaps.
+ */
+
+import type { Command } from '../../../src/chat/api/commands';
+import type { ClientEvent } from '../../../src/client/session/events';
+import { Alerts } from '../../../src/chat/state/alerts';
+import type { AlertStatus, CardDetails } from '../../../src/chat/values/alerts';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import type { ChatEvent } from '../../../src/chat/values/events';
+import { type Random, randomInt } from '../../../src/lib/prng';
+import { hashOfCode } from '../../../src/protocol/wire/proof';
+import type { VirtualCluster } from './cluster';
+import { FIRST_ADMIN } from './config';
+import { type FaultContext, pick } from './fault-context';
+import { connect, type Until } from './on-call';
+import { streamOf } from './plan';
+import { Host } from './process';
+import { Violation } from './trace';
+
+const ROOM = 'alerts';
+const WEBHOOKS = { monitor: 9400, job: 9401 };
+/** The keys of the alerts that flap, by the title of their card. */
+const FLAPPING = { cpu: ['cpu'], queue: ['queue'], disks: ['disk 1', 'disk 2', 'disk 3'] };
+/** How many cards an author may post at once, and how many a storm asks for. */
+const [BURST, STORM] = [50, 60];
+const [SUMMARY, HEARTBEAT] = ['Further alerts', 'No heartbeat from job'];
+
+/** About this many things are done during the faults. */
+const ACTS = 40;
+/** An outage of less than 45 s does not move a deadline, so the interval during the faults must outlast one. */
+const SECONDS = { duringFaults: 60, afterwards: 15 };
+const BEAT_MS = 3000;
+const OUTAGE_MS = 60_000;
+const ON_TIME_MS = 5000;
+/** The deadline after faults. It includes the half minute for which a summary card may lag. */
+const RECOVERED_MS = 60_000;
+
+/** A card as the log's events show it. */
+interface Shown {
+  readonly index: number;
+  status: AlertStatus;
+  changes: number;
+}
+
+class Sender {
+  /** How many commands have no outcome yet. */
+  pending = 0;
+  readonly post: (command: Command) => void;
+
+  constructor(cluster: VirtualCluster, host: string, number: number, login: { nick: string; code?: string }) {
+    const process = cluster.process(new Host(host));
+    const onEvent = (event: ClientEvent) => {
+      if (event.type === 'error') throw new Violation('no errors', `${host} was told: ${event.message}`);
+      if (event.type === 'ack' && event.id !== '') this.pending -= 1;
+    };
+    const client = connect(cluster, process, number, { ...login, device: 'program', history: 0, onEvent });
+    let posts = 0;
+    this.post = (command) => {
+      this.pending += 1;
+      posts += 1;
+      process.guard(() => client.post(command, String(posts)))();
+    };
+  }
+}
+
+export class Monitors {
+  private readonly random: Random;
+  private readonly admin: Sender;
+  private monitors: readonly Sender[] = [];
+  private job: Sender | undefined;
+  /** How often each alert has begun or ended, so it fires while that is odd. */
+  private readonly changes = new Map<string, number>();
+  private readonly reports: Command[] = [];
+  /** By title. */
+  private readonly cards = new Map<string, Shown>();
+  private isBeating = false;
+  /** From when on the heartbeat's alert is no false alarm. */
+  private overdueMs = Number.POSITIVE_INFINITY;
+
+  constructor(
+    private readonly cluster: VirtualCluster,
+    seed: number,
+    private readonly until: Until,
+  ) {
+    this.random = streamOf(seed, 99);
+    this.admin = new Sender(cluster, FIRST_ADMIN.nick, FIRST_ADMIN.number, { nick: FIRST_ADMIN.nick });
+    cluster.checks.onRound = (events) => {
+      for (const event of events) if (event.room === ROOM) this.onEvent(event);
+    };
+  }
+
+  /** Before the faults, the admin adds the webhooks. @throws Violation */
+  async setUp(): Promise<void> {
+    const { cluster, admin } = this;
+    const codeOf = (nick: string) => nick.padEnd(32, 'x');
+    await this.settle('the start', RECOVERED_MS, () => cluster.checks.version >= VERSION_0_5);
+    admin.post({ type: 'join', room: ROOM });
+    for (const nick of Object.keys(WEBHOOKS))
+      admin.post({ type: 'add-webhook', nick, room: ROOM, renew: false, code: hashOfCode(codeOf(nick)) });
+    admin.post({ type: 'set-heartbeat', nick: 'job', seconds: SECONDS.duringFaults });
+    await this.settle('the start', RECOVERED_MS);
+    const senderOf = (nick: keyof typeof WEBHOOKS, host: string) =>
+      new Sender(cluster, host, WEBHOOKS[nick], { nick: '', code: codeOf(nick) });
+    this.monitors = ['monitor-1', 'monitor-2'].map((host) => senderOf('monitor', host));
+    this.job = senderOf('job', 'job');
+    this.isBeating = true;
+    const beatOften = () => {
+      if (this.isBeating) this.beat();
+      cluster.scheduler.after(BEAT_MS, beatOften);
+    };
+    beatOften();
+  }
+
+  /** Acts at random times, until the faults are repaired. */
+  talk(faults: FaultContext, durationMs: number): void {
+    faults.later((2 * this.random.next() * durationMs) / ACTS, () => {
+      this.act();
+      this.talk(faults, durationMs);
+    });
+  }
+
+  /** After the faults: an outage that swallows heartbeats, a job that stops and returns, and the cards' last state. @throws Violation */
+  async finish(isEqual: () => boolean): Promise<void> {
+    const { cluster, admin } = this;
+    const intervalMs = 1000 * SECONDS.afterwards;
+    for (const { host } of cluster.slots) host.setRight(cluster.nowMs);
+    const isAwake = () => [...cluster.servers, ...cluster.balancers].every(({ process }) => !process?.isPaused);
+    await this.settle('the faults', RECOVERED_MS, () => isEqual() && isAwake());
+    admin.post({ type: 'set-heartbeat', nick: 'job', seconds: SECONDS.afterwards });
+    this.isBeating = false;
+    await this.settle('a new interval', ON_TIME_MS);
+
+    await this.stopService();
+    // The job does not retry, so the first sweep comes before its next request.
+    const rounds = cluster.checks.chosen.length;
+    await this.settle('an outage', RECOVERED_MS, () => cluster.checks.chosen.length > rounds);
+    await this.wait(ON_TIME_MS);
+    this.beat();
+    this.overdueMs = cluster.nowMs + intervalMs;
+    await this.settle('an outage', RECOVERED_MS, isEqual);
+
+    const isOverdue = () => this.cards.get(HEARTBEAT)?.status.state === 'firing';
+    await this.settle('the last heartbeat', intervalMs + ON_TIME_MS, isOverdue);
+    this.beat();
+    await this.settle('a heartbeat', ON_TIME_MS, () => !isOverdue());
+    this.isBeating = true;
+    await this.until(() => this.differences().length === 0, cluster.nowMs + RECOVERED_MS);
+    const [difference] = this.differences();
+    if (difference) fail(difference);
+  }
+
+  private beat(): void {
+    this.job?.post({ type: 'heartbeat' });
+  }
+
+  /** All servers freeze, or all or most of them die. The log's monotonic clock stands still only if all die. */
+  private async stopService(): Promise<void> {
+    const { cluster, random } = this;
+    const { servers, f } = cluster;
+    const dead = cluster.config.storage === 'memory' ? 0 : (pick([0, f + 1, servers.length], random.next()) as number);
+    cluster.note('outage', dead > 0 ? `${dead} servers die` : 'all servers freeze');
+    if (dead === 0) for (const { process } of servers) process?.pause(OUTAGE_MS);
+    for (const slot of servers.slice(0, dead)) cluster.killServer(slot);
+    await this.wait(OUTAGE_MS);
+    for (const slot of servers) cluster.startServer(slot);
+  }
+
+  private act(): void {
+    const { random, monitors } = this;
+    const dice = random.next();
+    const [title, keys] = pick(Object.entries(FLAPPING), random.next()) as [string, string[]];
+    const old = pick(this.reports, random.next());
+    if (dice < 0.03) for (let at = 0; at < STORM; at += 1) this.change(`storm ${at}`, [`storm ${at}`], 0);
+    else if (dice < 0.4 && old) pick(monitors, random.next())?.post(old);
+    else this.change(title, keys, randomInt(random, 0, keys.length));
+  }
+
+  /** Lets one alert of a card begin or end. Both monitors then report all of its alerts that have ever fired. */
+  private change(title: string, keys: readonly string[], which: number): void {
+    const changed = keys[which] as string;
+    this.changes.set(changed, (this.changes.get(changed) ?? 0) + 1);
+    const alerts = keys.flatMap((key) => {
+      const changes = this.changes.get(key);
+      if (!changes) return [];
+      const state = changes % 2 === 1 ? 'firing' : 'resolved';
+      return { key, state, severity: 'error', label: key, startsAt: Math.ceil(changes / 2) } as const;
+    });
+    const report: Command = { type: 'alert', room: ROOM, alerts, card: { title }, cardKey: title, urgent: false };
+    this.reports.push(report);
+    for (const monitor of this.monitors) monitor.post(report);
+  }
+
+  private onEvent({ kind, index, target, details = '{}' }: ChatEvent): void {
+    const { cluster, cards } = this;
+    const { alert: status, cards: [{ title = '' } = {}] = [] }: CardDetails = JSON.parse(details);
+    if (kind === 'message' && !status && !target) fail(`message ${index} is neither a card nor a reply`);
+    if (!status) return;
+    if (kind === 'message' && cards.has(title)) fail(`${title} gets a second card`);
+    const card = cards.get(title) ?? { index, status, changes: 0 };
+    cards.set(title, Object.assign(card, { status, changes: card.changes + 1 }));
+    if (title === HEARTBEAT) {
+      if (cluster.nowMs < this.overdueMs) fail('the heartbeat raises a false alarm');
+    } else if (title === SUMMARY) cluster.checks.paths.take('a storm of alerts counted on one card');
+    else {
+      const changes = keysOf(title).reduce((sum, key) => sum + (this.changes.get(key) ?? 0), 0);
+      if (card.changes > changes) fail(`the card of ${title} changes more often than its alerts`);
+      if (kind === 'edit' && status.state === 'firing') cluster.checks.paths.take('an alert back on its card');
+    }
+    if ([...cards.keys()].filter((one) => one !== HEARTBEAT && one !== SUMMARY).length > BURST)
+      fail('a storm floods the room');
+  }
+
+  /** Compares the monitors' alerts with the rows, and the rows with the last edit of each card. */
+  private differences(): readonly string[] {
+    const firing = this.cluster.checks.chat
+      .table(Alerts)
+      .rows()
+      .filter(({ state }) => state === 'firing');
+    const wrongRows = [...this.changes].flatMap(([key, changes]) =>
+      firing.some((row) => row.key === key) === (changes % 2 === 1) ? [] : `the row of ${key} differs from its monitor`,
+    );
+    const wrongCards = [...this.cards].flatMap(([title, { index, status }]) => {
+      const count = firing.filter((row) => row.index === index).length;
+      const isRight = status.firing === count && (status.state === 'firing') === count > 0;
+      return isRight ? [] : `the card of ${title} shows ${status.firing} firing alerts instead of ${count}`;
+    });
+    const indexes = [...this.cards.values()].map(({ index }) => index);
+    const unseen = firing.flatMap(({ key, index }) => (indexes.includes(index) ? [] : `${key} is on no card`));
+    return [...wrongRows, ...wrongCards, ...unseen];
+  }
+
+  /** Waits until every command has its outcome. */
+  private async settle(after: string, withinMs: number, isReady = () => true): Promise<void> {
+    const { cluster } = this;
+    const isAnswered = () => [this.admin, this.job, ...this.monitors].every((one) => !one?.pending);
+    await this.until(() => isAnswered() && isReady(), cluster.nowMs + withinMs);
+    if (cluster.violation || !isAnswered() || !isReady())
+      fail(`${withinMs} ms after ${after}, ${isAnswered() ? 'what must follow' : 'an answer'} is missing`);
+  }
+
+  private wait(ms: number): Promise<void> {
+    return this.until(() => false, this.cluster.nowMs + ms);
+  }
+}
+
+function keysOf(title: string): readonly string[] {
+  return FLAPPING[title as keyof typeof FLAPPING] ?? [title];
+}
+
+function fail(what: string): never {
+  throw new Violation('alerts', what);
+}
