@@ -516,12 +516,13 @@ export class ServerCore {
   }
 
   figures(): ServerFigures {
-    const { nicks, admins, roomsByKey, position } = this.context.chat;
+    const { nicks, admins, roomsByKey, position, cluster } = this.context.chat;
     return {
       status: this.status(),
       counters: this.counters,
       isServing: this.housekeeping.serving(),
       servers: serverSummaries(this.context),
+      version: cluster.version,
       people: nicks.size,
       admins: admins.size,
       healthNotices: this.context.chat.table(HealthNotices).rows(),

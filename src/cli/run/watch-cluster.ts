@@ -43,7 +43,7 @@ export class ClusterWatch {
 
   private async run(config: ClusterConfig, server: RunningServer, transport: Connecting): Promise<void> {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
-    const { healthNotices, admins, status, incidents, backups } = server.figures();
+    const { healthNotices, admins, status, incidents, backups, version } = server.figures();
     this.checks = checksOf({ ...report, incidents, backups }, config, systemClock.wallMs());
     // Without a leader nothing can be said, and this server may be the one that is cut off.
     if (report.leader === 0) return;
@@ -57,7 +57,7 @@ export class ClusterWatch {
     // Health notices wait for the first admin.
     for (const entry of admins > 0 ? due : []) {
       this.log.warn(`telling the admins: ${entry.text}`);
-      server.propose(status.version >= VERSION_0_5 ? entry : { ...entry, type: 'announce' });
+      server.propose(version >= VERSION_0_5 ? entry : { ...entry, type: 'announce' });
     }
   }
 }

@@ -21,7 +21,7 @@ test.each([
   const proposed: string[] = [];
   const server = {
     hasEnded: () => false,
-    figures: () => ({ ...harness.core.figures(), status: { ...harness.core.status(), version } }),
+    figures: () => ({ ...harness.core.figures(), version }),
     propose: (entry: Entry) => {
       proposed.push('announced' in entry ? `${entry.type} ${entry.text}` : entry.type);
       harness.perform(harness.core.proposeEntry(entry));
