@@ -218,7 +218,7 @@ export class Monitors {
     const firing = this.cluster.checks.chat
       .table(Alerts)
       .rows()
-      .filter(({ state }) => state === 'firing');
+      .filter(({ room, state }) => room === ROOM && state === 'firing');
     const wrongRows = [...this.changes].flatMap(([key, changes]) =>
       firing.some((row) => row.key === key) === (changes % 2 === 1) ? [] : `the row of ${key} differs from its monitor`,
     );
