@@ -47,7 +47,7 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one call, and a
   await Promise.all(HOSTS.map((host) => cluster.untilLogged(`gateway ${host}`, /gateway is ready/)));
   await Promise.all([bob, carol].map((one) => sink.confirm(one, `${one.nick}@example.org`)));
   const secretOf = async (nick: string) =>
-    ((await ann.invite({ type: 'add-webhook', nick, room: 'lobby', renew: false })) as InvitedEvent).code;
+    path.basename(((await ann.invite({ type: 'add-webhook', nick, room: 'lobby', renew: false })) as InvitedEvent).link ?? '');
   const [alerts, watchdog] = [await secretOf('alerts'), await secretOf('watchdog')];
   for (const command of [
     { type: 'set-group', group: 'oncall', nicks: ['bob'] },

@@ -163,8 +163,9 @@ export class Monitors {
     const dead = cluster.config.storage === 'memory' ? 0 : (pick([0, f + 1, servers.length], random.next()) as number);
     cluster.note('outage', dead > 0 ? `${dead} servers die` : 'all servers freeze');
     if (dead === 0) for (const { process } of servers) process?.pause(OUTAGE_MS);
-    for (const slot of servers.slice(0, dead)) cluster.killServer(slot);
-    await this.wait(OUTAGE_MS);
+    // A restart that an earlier fault has scheduled must not end the outage.
+    for (const endMs = cluster.nowMs + OUTAGE_MS; cluster.nowMs < endMs && !cluster.violation; await this.wait(1000))
+      for (const slot of servers.slice(0, dead)) cluster.killServer(slot);
     for (const slot of servers) cluster.startServer(slot);
   }
 
