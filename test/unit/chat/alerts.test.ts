@@ -61,6 +61,17 @@ describe('an alert', () => {
     ]);
   });
 
+  test('whose end is repeated for days is not shown again', () => {
+    const world = monitored();
+    const event = { key: 'disk', startsAt: START_MS };
+    report(world, event);
+    report(world, { ...event, ...RESOLVED });
+    for (let repeats = 0; repeats < 4; repeats += 1) {
+      pass(world, REMEMBERED_MS / 2);
+      expect(report(world, { ...event, ...RESOLVED }).events).toEqual([]);
+    }
+  });
+
   test('shares its card with those that the same request brings, and the card counts those that still fire', () => {
     const world = monitored();
     const [one, two] = [

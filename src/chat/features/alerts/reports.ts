@@ -131,6 +131,9 @@ class ReportReader {
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
     const [alerts, known] = [state.table(Alerts), this.known(event)];
     const change = changeBy(event, known);
+    // While one of its addresses is dead, Alertmanager repeats an end to the others. Once forgotten, that would be a new outage.
+    if (change === 'ignore' && known?.state === 'resolved' && event.startsAt !== undefined)
+      return alerts.put({ ...known, forgetAt: monotonicTime + REMEMBERED_MS });
     if (change === 'ignore') return;
     if (known && change === 'acknowledge') return void this.acknowledged.add(known.index);
     if (known && change === 'confirm-end') return alerts.put({ ...known, state: 'resolved' });
