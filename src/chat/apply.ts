@@ -19,11 +19,11 @@ import {
 } from './api/commands';
 import { applySignInRules } from './features/accounts/identities';
 import { applyRescue } from './features/accounts/people';
+import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
 import { takeHeartbeat } from './features/alerts/heartbeats';
+import { applyIncident } from './features/alerts/incidents';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
-import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
-import { applyIncident } from './features/alerts/incidents';
 import { applyActive } from './features/notifications/push';
 import { onPosted } from './features/notifications/urgent';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';

@@ -10,8 +10,8 @@
 
 import type { Entry } from '../chat/api/commands';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/accounts/people';
-import { Files } from '../chat/features/files/uploads';
 import { backupHealthOf, HealthNotices, LastBackup } from '../chat/features/alerts/health-notices';
+import { Files } from '../chat/features/files/uploads';
 import { ChatMachine } from '../chat/machine';
 import { isExempt, payerOf } from '../chat/rules/budgets';
 import { isGatewaySession } from '../chat/rules/feature';

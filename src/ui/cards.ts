@@ -50,7 +50,10 @@ export function isTextOnly({ text, ...parts }: Card): boolean {
 }
 
 /** A part of a card that is Markdown, as a text with those of the message's mentions that lie in it. */
-export function partOf(message: DisplayedMessage, part: string): Pick<DisplayedMessage, 'text' | 'mentions' | 'groups'> {
+export function partOf(
+  message: DisplayedMessage,
+  part: string,
+): Pick<DisplayedMessage, 'text' | 'mentions' | 'groups'> {
   const text = part.replaceAll(NO_KEYWORDS, '');
   const start = message.text.indexOf(text);
   const inPart = <Range extends { readonly from: number; readonly to: number }>(ranges: readonly Range[] = []) =>

@@ -98,7 +98,9 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'pins':
       return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });
     case 'alert-cards':
-      return requestedRoom(model, event.args.room)?.key === model.current.key ? { ...model, openAlerts: event.rows } : model;
+      return requestedRoom(model, event.args.room)?.key === model.current.key
+        ? { ...model, openAlerts: event.rows }
+        : model;
     case 'revisions':
       return onRevisions(model, event);
     case 'branding': {

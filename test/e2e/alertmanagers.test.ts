@@ -31,7 +31,11 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one call, and a
   const ports = await freePorts(8);
   const originOf = (host: number) => `http://127.0.0.1:${ports + host - 1}`;
   cluster.configure((config) =>
-    Object.assign(config, { url: originOf(1), mail: sink.config, people: { ...config.people, firstAdmin: personKey(1) } }),
+    Object.assign(config, {
+      url: originOf(1),
+      mail: sink.config,
+      people: { ...config.people, firstAdmin: personKey(1) },
+    }),
   );
   cluster.startAll();
   await cluster.untilServing();
@@ -47,7 +51,9 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one call, and a
   await Promise.all(HOSTS.map((host) => cluster.untilLogged(`gateway ${host}`, /gateway is ready/)));
   await Promise.all([bob, carol].map((one) => sink.confirm(one, `${one.nick}@example.org`)));
   const secretOf = async (nick: string) =>
-    path.basename(((await ann.invite({ type: 'add-webhook', nick, room: 'lobby', renew: false })) as InvitedEvent).link ?? '');
+    path.basename(
+      ((await ann.invite({ type: 'add-webhook', nick, room: 'lobby', renew: false })) as InvitedEvent).link ?? '',
+    );
   const [alerts, watchdog] = [await secretOf('alerts'), await secretOf('watchdog')];
   for (const command of [
     { type: 'set-group', group: 'oncall', nicks: ['bob'] },

@@ -119,7 +119,11 @@ testWith(
   'httpx-sse reads the events, among them a file that curl posts to a webhook',
   async () => {
     const webhook = url + (await addWebhook('builds'));
-    const reader = startProgram(python(), [path.join(__dirname, 'read-events.py'), url, await alice.add('bot', 'reader')]);
+    const reader = startProgram(python(), [
+      path.join(__dirname, 'read-events.py'),
+      url,
+      await alice.add('bot', 'reader'),
+    ]);
     const printed = (count: number) => until('an event', () => reader.output().split('\n').length > count);
     await printed(1);
     await run('curl', ['-sf', '-F', 'payload_json={"content":"failed"}', '-F', `files[0]=@${__filename}`, webhook]);
@@ -157,7 +161,8 @@ testWith(
       until(`${count} messages of each`, () => Math.min(by('py').length, by('js').length) >= count);
     mention('before the first start');
     await alice.allAcked();
-    for (const nick of ['py', 'js'] as const) startProgram(bots[nick], [path.join(EXAMPLES, `slack-bot.${nick}`)], envs[nick]);
+    for (const nick of ['py', 'js'] as const)
+      startProgram(bots[nick], [path.join(EXAMPLES, `slack-bot.${nick}`)], envs[nick]);
     await untilPosted(2);
 
     const { leader } = await cluster.untilServing();

@@ -21,10 +21,10 @@ import {
   union,
 } from '../../lib/schema';
 import { Rescue } from '../features/accounts/people';
-import { UploadedChunk } from '../features/files/uploads';
-import { isBatchable, type Messages, Say } from '../features/messages/messages';
 import { Announce, AnnounceAlerts, BackedUp, ReportBackup } from '../features/alerts/health-notices';
 import { ReportIncident } from '../features/alerts/incidents';
+import { UploadedChunk } from '../features/files/uploads';
+import { isBatchable, type Messages, Say } from '../features/messages/messages';
 import { Active } from '../features/notifications/push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
 import { Expire } from '../features/programs/locks';

@@ -91,7 +91,10 @@ export function nextHint(step: number, situation: Situation): { readonly step: n
   const down = [...faults.keys()].filter((name) => name.startsWith('server'));
   // An acknowledgement needs a majority too.
   if (situation.isCalled && down.length === 1)
-    return { step, hint: [`An alert calls you. Press Ctrl-O to acknowledge it. Its card turns green when ${down[0]} is back.`] };
+    return {
+      step,
+      hint: [`An alert calls you. Press Ctrl-O to acknowledge it. Its card turns green when ${down[0]} is back.`],
+    };
   const hint = step < STEPS.length ? STEPS[step]?.(situation, down) : LAST;
   return hint ? { step, hint } : nextHint(step + 1, situation);
 }

@@ -28,8 +28,14 @@ export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
     help: 'list who holds which lock, and who waits',
     action: (name) => queryRows('locks', { name }),
   },
-  botCommand('webhook', 'list your webhooks; add gives an address that posts into this room; also alerts NAME [GROUP|off] [SEVERITY], heartbeat NAME [5m|off]'),
-  botCommand('bot', 'list your bots; add gives the token of a new one, which starts in this room; also alerts NAME [GROUP|off] [SEVERITY]'),
+  botCommand(
+    'webhook',
+    'list your webhooks; add gives an address that posts into this room; also alerts NAME [GROUP|off] [SEVERITY], heartbeat NAME [5m|off]',
+  ),
+  botCommand(
+    'bot',
+    'list your bots; add gives the token of a new one, which starts in this room; also alerts NAME [GROUP|off] [SEVERITY]',
+  ),
 ];
 
 export const BOTS_JSON: readonly JsonForm[] = (['add-bot', 'add-webhook'] as const).map((type) =>
@@ -49,7 +55,10 @@ function setHeartbeat(nick: string, typed: string): Action {
   const seconds = (Number(amount) * (UNIT_MS[unit] ?? 1000)) / 1000;
   return isValid && seconds <= MAX_HEARTBEAT_SECONDS
     ? post({ type: 'set-heartbeat', nick, seconds })
-    : needs('webhook heartbeat NAME', `an interval such as 5m or 25h, up to ${MAX_HEARTBEAT_SECONDS / 86_400}d, or off`);
+    : needs(
+        'webhook heartbeat NAME',
+        `an interval such as 5m or 25h, up to ${MAX_HEARTBEAT_SECONDS / 86_400}d, or off`,
+      );
 }
 
 function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {

@@ -56,7 +56,11 @@ export function cardRows(message: DisplayedMessage, cards: readonly Card[], fram
 /** The title after the card's sign. The sign of a card without a title is on a row of its own. */
 function titleRows({ color, title = '', url }: Card, sheet: Sheet): Part {
   const sign = color && signOf(color, sheet.glyphs);
-  const heading = plain([sign, title].filter(Boolean).join(' '), sheet, SGR.bold + (color ? CARD_STYLES[color].text : ''));
+  const heading = plain(
+    [sign, title].filter(Boolean).join(' '),
+    sheet,
+    SGR.bold + (color ? CARD_STYLES[color].text : ''),
+  );
   return packed([heading, linkPart(url, sheet)], sheet.width, ' ');
 }
 

@@ -361,7 +361,9 @@ function threadRows(room: RoomModel, { index, thread, alert, author }: MessageEv
   const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, names.join(', ')]
     .filter(Boolean)
     .join(' · ');
-  const margin = alert ? `${' '.repeat(timestampWidth(pane) || 1)}${pane.glyphs.thread} ` : marginOf(pane, pane.glyphs.thread);
+  const margin = alert
+    ? `${' '.repeat(timestampWidth(pane) || 1)}${pane.glyphs.thread} `
+    : marginOf(pane, pane.glyphs.thread);
   return row(margin + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
 }
 
@@ -406,7 +408,12 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const { alert, cards } = message;
   if (alert) {
     const sender = nameOf(profiles, message) + guestMark(profiles, message);
-    return alertRows(message, alert, pane, { lead: before.slice(0, -1) + mark, sender, isMention: nickStyle !== '', isUnfolded });
+    return alertRows(message, alert, pane, {
+      lead: before.slice(0, -1) + mark,
+      sender,
+      isMention: nickStyle !== '',
+      isUnfolded,
+    });
   }
   const nick = shownNick(message);
   const [start, end] = aroundNick(message);

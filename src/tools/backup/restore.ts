@@ -6,8 +6,8 @@
  * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
  */
 
-import { Terminals } from '../../chat/features/credentials/terminals';
 import { recordBackup } from '../../chat/features/alerts/health-notices';
+import { Terminals } from '../../chat/features/credentials/terminals';
 import { Locks } from '../../chat/features/programs/locks';
 import { IdentityProvider, signInRules } from '../../chat/rules/identity-state';
 import { Credentials } from '../../chat/state/credentials';

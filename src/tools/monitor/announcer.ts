@@ -119,7 +119,10 @@ function announceRecovery({ key, announced, changedAt }: HealthNotice, checks: r
 /** A health notice is one card, and each of its checks one alert. */
 function reportOf(key: string, checks: readonly Pick<Check, 'name' | 'level' | 'text'>[]) {
   const alerts = checks.map(({ name, level, text }): AlertEvent => {
-    const [state, severity] = [level === 'ok' ? 'resolved' : 'firing', level === 'problem' ? 'critical' : 'warning'] as const;
+    const [state, severity] = [
+      level === 'ok' ? 'resolved' : 'firing',
+      level === 'problem' ? 'critical' : 'warning',
+    ] as const;
     return { key: clipped(name, MAX_ALERT_KEY_UNITS), state, severity, label: clipped(text, MAX_ALERT_LABEL_UNITS) };
   });
   return { type: 'announce-alerts', key, cardKey: clipped(key, MAX_ALERT_KEY_UNITS), alerts, urgent: false } as const;

@@ -5,11 +5,11 @@
  */
 
 import type { Command } from '../../../src/chat/api/commands';
-import type { ClientEvent } from '../../../src/client/session/events';
 import { Alerts } from '../../../src/chat/state/alerts';
 import type { AlertStatus, CardDetails } from '../../../src/chat/values/alerts';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import type { ChatEvent } from '../../../src/chat/values/events';
+import type { ClientEvent } from '../../../src/client/session/events';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { hashOfCode } from '../../../src/protocol/wire/proof';
 import type { VirtualCluster } from './cluster';

@@ -98,7 +98,9 @@ class Run {
     process.on('unhandledRejection', onRejection);
     try {
       cluster.start();
-      await (scenario === 'all' ? this.all() : this.withTeam(scenario).catch((error) => cluster.fail('the team', error)));
+      await (scenario === 'all'
+        ? this.all()
+        : this.withTeam(scenario).catch((error) => cluster.fail('the team', error)));
       // Lets Node report the unhandled rejections of the last events while this run still listens for them.
       await new Promise(setImmediate);
       for (const index of cluster.indexes.values()) index.close();

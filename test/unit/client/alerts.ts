@@ -24,7 +24,18 @@ export function alertMessage(index: number, alert = FIRING, card: Card = { title
 
 export function openAlert(fields: Partial<OpenAlert> = {}): OpenAlert {
   const { severity, since, reports, firing } = FIRING;
-  return { index: 2, title: 'DiskFull', severity, since, lastAt: TIME, reports, firing, stale: false, calling: false, ...fields };
+  return {
+    index: 2,
+    title: 'DiskFull',
+    severity,
+    since,
+    lastAt: TIME,
+    reports,
+    firing,
+    stale: false,
+    calling: false,
+    ...fields,
+  };
 }
 
 /** What the server sends when the lobby's open alerts have changed. */

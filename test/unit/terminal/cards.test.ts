@@ -81,7 +81,10 @@ describe('an alert', () => {
 
   test('stays in view when it is unfolded at the top of the screen', () => {
     const later = Array.from({ length: 40 }, (_, at) => message({ index: 3 + at }));
-    const story = Story.online().hear(alertMessage(2, FIRING, DISK), ...later).enter('/goto #2').press('M-m');
+    const story = Story.online()
+      .hear(alertMessage(2, FIRING, DISK), ...later)
+      .enter('/goto #2')
+      .press('M-m');
     expect(view(story.state, UNICODE_GLYPHS).conversation.map(bare)[0]).toContain('▸✗ FIRING');
   });
 
@@ -135,17 +138,31 @@ describe('a message of cards', () => {
   });
 });
 
-test.each([20, 80])('hostile text in any part of a card stays inside a pane of %i columns, without control characters', (columns) => {
-  for (let at = 0; at < HOSTILE.length; at += 40) {
-    const text = HOSTILE.slice(at, at + 40).join(' ');
-    const url = `https://a.example/${text.slice(0, 50)}`;
-    const card = { title: text, url, text, fields: [{ name: text, value: text }], buttons: [{ label: text, url }], footer: text };
-    const alert = { ...RESOLVED, by: text, listed: [{ label: text, isFiring: true }] };
-    for (const posted of [cardMessage(card), alertMessage(2, alert, card), alertMessage(2, { ...alert, ...FIRING }, card)]) {
-      const story = Story.online({ columns, rows: 500 }).hear(posted);
-      const rows = [...rowsOf(story), ...rowsOf(story.press('M-m'))];
-      const { conversation: width } = view(story.state, UNICODE_GLYPHS).layout;
-      expect(rows.filter((row) => /[\p{Cc}\p{Cf}]/u.test(row) || cellsOf(row) > width)).toEqual([]);
+test.each([20, 80])(
+  'hostile text in any part of a card stays inside a pane of %i columns, without control characters',
+  (columns) => {
+    for (let at = 0; at < HOSTILE.length; at += 40) {
+      const text = HOSTILE.slice(at, at + 40).join(' ');
+      const url = `https://a.example/${text.slice(0, 50)}`;
+      const card = {
+        title: text,
+        url,
+        text,
+        fields: [{ name: text, value: text }],
+        buttons: [{ label: text, url }],
+        footer: text,
+      };
+      const alert = { ...RESOLVED, by: text, listed: [{ label: text, isFiring: true }] };
+      for (const posted of [
+        cardMessage(card),
+        alertMessage(2, alert, card),
+        alertMessage(2, { ...alert, ...FIRING }, card),
+      ]) {
+        const story = Story.online({ columns, rows: 500 }).hear(posted);
+        const rows = [...rowsOf(story), ...rowsOf(story.press('M-m'))];
+        const { conversation: width } = view(story.state, UNICODE_GLYPHS).layout;
+        expect(rows.filter((row) => /[\p{Cc}\p{Cf}]/u.test(row) || cellsOf(row) > width)).toEqual([]);
+      }
     }
-  }
-});
+  },
+);

@@ -38,7 +38,12 @@ describe("a room's open alerts", () => {
 test.each([
   ['has no row', FIRING, undefined, ['critical', '12 min']],
   ['was repeated', { ...FIRING, firing: 2, total: 3 }, { reports: 7 }, ['critical', '2 of 3', '12 min', '7 times']],
-  ['is stale', FIRING, { stale: true, lastAt: TIME - 1500 * MINUTE }, ['stale: no report for 25 h', 'critical', '12 min']],
+  [
+    'is stale',
+    FIRING,
+    { stale: true, lastAt: TIME - 1500 * MINUTE },
+    ['stale: no report for 25 h', 'critical', '12 min'],
+  ],
   ['is resolved while its row remains', { ...RESOLVED, by: 'bob' }, { reports: 7 }, ['after 10 min', 'by bob']],
 ])('the notes of an alert that %s', (_, alert, row, notes) => {
   expect(alertView(alert, row && openAlert(row), TIME).notes).toEqual(notes);

@@ -43,7 +43,10 @@ export function applyIncident(application: Application, { id, kind, text }: Inci
 
 /** A loss or revert is an alert until it is acknowledged. A repair is over when it is reported, so it is only a message. */
 function tellOf(application: Application, { id, kind, text }: Incident, state: 'firing' | 'resolved'): void {
-  const card = { title: kind === 'loss' ? 'Data were lost' : 'A disk was reverted', text: `${text}. What to do: ${adviceOn(kind)}.` };
+  const card = {
+    title: kind === 'loss' ? 'Data were lost' : 'A disk was reverted',
+    text: `${text}. What to do: ${adviceOn(kind)}.`,
+  };
   const alerts = [{ key: id, state, severity: 'critical', label: '' }] as const;
   const message = state === 'firing' ? `Health notice: ${card.text}` : `Acknowledged: ${text}.`;
   if (kind !== 'repair') alertAdmins(application, { alerts, card, cardKey: id, urgent: false }, message);

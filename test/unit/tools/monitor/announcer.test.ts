@@ -42,7 +42,9 @@ class Watch {
     const [checks, before] = [checked(found), this.messages.length];
     for (const end = world.timeMs + ms; world.timeMs < end; world.timeMs += CHECK_MS) {
       const due = this.announcer.onChecks(checks, world.state.table(HealthNotices).rows(), '2 of 3 servers are up');
-      const entries = due.map((one) => (world.state.isEnabled(VERSION_0_5) ? one : ({ ...one, type: 'announce' } as const)));
+      const entries = due.map((one) =>
+        world.state.isEnabled(VERSION_0_5) ? one : ({ ...one, type: 'announce' } as const),
+      );
       if (due.length > 0) world.apply(...entries);
     }
     return this.messages.slice(before);
