@@ -10,8 +10,8 @@
 
 import type { Entry } from '../chat/api/commands';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/accounts/people';
+import { backupHealthOf, HealthNotices, LastBackup } from '../chat/features/alerts/health-notices';
 import { Files } from '../chat/features/files/uploads';
-import { backupHealthOf, HealthNotices, LastBackup } from '../chat/features/notifications/health-notices';
 import { ChatMachine } from '../chat/machine';
 import { isExempt, payerOf } from '../chat/rules/budgets';
 import { isGatewaySession } from '../chat/rules/feature';
@@ -516,12 +516,13 @@ export class ServerCore {
   }
 
   figures(): ServerFigures {
-    const { nicks, admins, roomsByKey, position } = this.context.chat;
+    const { nicks, admins, roomsByKey, position, cluster } = this.context.chat;
     return {
       status: this.status(),
       counters: this.counters,
       isServing: this.housekeeping.serving(),
       servers: serverSummaries(this.context),
+      version: cluster.version,
       people: nicks.size,
       admins: admins.size,
       healthNotices: this.context.chat.table(HealthNotices).rows(),
