@@ -9,7 +9,7 @@ import { roomLabel } from '../chat/values/names';
 import { isOpen } from '../chat/values/urgency';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../client/session/events';
 import { nameOf, withMentionNames } from '../client/text/names';
-import { noteOf } from '../client/text/notifications';
+import { type Note, noteOf } from '../client/text/notifications';
 import { isCalledBy } from '../client/text/relevance';
 import { sanitizeLine } from '../client/text/sanitize';
 import { type Effect, noEffects, type PurposeOf, queryFor, type Updated } from './effects';
@@ -93,13 +93,33 @@ export function onCallMessage(before: ChatModel, which: PurposeOf<'call'>, event
   const page = event.type === 'history' ? event.messages : [];
   const message = page.find((one): one is MessageEvent => one.type === 'message' && one.index === which.index);
   const model = changeCall(before, which, { fetch: undefined, ...(message && { message }) });
-  if (!call || !message?.urgency || message.deleted || message.urgency.time === call.rungAt) return noEffects(model);
-  const isSilenced = findRoom(model, call.room)?.level === 'muted' || isPaused(model.settings, model.time);
-  if (!isCalledBy(message.urgency, model.person) || (isSilenced && !model.allowsUrgent)) return noEffects(model);
+  const isSilenced = findRoom(model, which.room)?.level === 'muted' || isPaused(model.settings, model.time);
+  if (call?.state !== 'waiting' || (isSilenced && !model.allowsUrgent)) return noEffects(model);
+  if (event.type === 'error') return { model, effects: [ring(model, noteWithoutText(call, model.time))] };
+  if (!message?.urgency || message.deleted || message.urgency.time === call.rungAt) return noEffects(model);
+  if (!isCalledBy(message.urgency, model.person)) return noEffects(model);
   // With the step's time, the note has the same tag as its push.
   const note = noteOfCall(model, { ...message, time: message.urgency.time });
-  // The sender was told that this person can be reached, so a call also rings where other notifications are off.
-  const how = model.preferences.notify === 'off' ? 'bell' : model.preferences.notify;
-  const ring: Effect = { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note, isCall: true };
-  return { model: changeCall(model, which, { rungAt: message.urgency.time }), effects: [ring] };
+  return { model: changeCall(model, which, { rungAt: message.urgency.time }), effects: [ring(model, note)] };
+}
+
+/** For a call whose message cannot be fetched. It rings all the same, because another attempt may fail too. */
+function noteWithoutText({ room, index }: Call, time: number): Note {
+  const title = `Urgent: ${roomLabel(room)}`;
+  return {
+    tag: `${index} ${room}-${time}`,
+    title,
+    body: 'You are called',
+    time,
+    room,
+    index,
+    link: '',
+    isUrgent: true,
+  };
+}
+
+/** The sender was told that this person can be reached, so a call also rings where other notifications are off. */
+function ring({ preferences: { notify } }: ChatModel, note: Note): Effect {
+  const how = notify === 'off' ? 'bell' : notify;
+  return { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note, isCall: true };
 }

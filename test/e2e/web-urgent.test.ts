@@ -11,6 +11,8 @@ const LISTEN = `
   const show = registration.showNotification.bind(registration);
   registration.showNotification = (title, how) => show(title, how).then(() => (self.shown = how.body));
 `;
+const COUNT_BEEPS =
+  'self.beeps = 0; OscillatorNode.prototype.start = new Proxy(OscillatorNode.prototype.start, { apply: (...all) => (Reflect.apply(...all), self.beeps++) }); 0';
 /** A simulated press may not open a window, so the test opens it. */
 const PRESS_ACKNOWLEDGE = `registration.getNotifications().then(([notification]) => {
   clients.openWindow = (url) => (self.opened = url);
@@ -34,12 +36,14 @@ testPage(
     await press(bob.locator('.on-call'), 'Turn on notifications');
     await sees(bob, 'Notifications are on', '.toasts');
 
+    await bob.evaluate(COUNT_BEEPS);
     await press(ann, 'Write an urgent message');
     await ann.getByRole('button', { name: 'Urgent', pressed: true }).waitFor();
     await say(ann, '@oncall the disk is full');
     await sees(ann, /waiting for bob/);
     await ann.getByRole('button', { name: 'Urgent', pressed: false }).waitFor();
     await sees(bob, 'the disk is full', '.call [role=alert]');
+    await until('the tab rings', async () => (await bob.evaluate('self.beeps')) === 3);
     await inspect(bob, 'urgent-call');
     await bob.keyboard.press('F2');
     await sees(ann, /acknowledged by bob/);

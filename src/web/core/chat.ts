@@ -460,7 +460,7 @@ export class Chat {
       case 'set-preference':
         return void this.prefer(effect.key, effect.text);
       case 'notify': {
-        // A call rings even if notifications are off. Its banner is all that a browser can do then.
+        if (effect.isCall) withPush((push) => push.ring());
         if (this.model.preferences.notify === 'off') return;
         const { profiles, nick } = this.model;
         const note =

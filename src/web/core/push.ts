@@ -22,6 +22,8 @@ const SUBSCRIBE_MS = 15_000;
 const POLL_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
+/** How long the speaker is kept for a call. Some take a second or two to wake up. */
+const RING_MS = 5000;
 const ONLY_OPEN = 'notifications work only while this tab is open';
 
 export let pushState: PushState = 'off';
@@ -132,6 +134,18 @@ export async function showNote(note: Note): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (pushState === 'on' && isSafariEndpoint(endpoint)) return;
   (await navigator.serviceWorker.ready).active?.postMessage(note);
+}
+
+/** Beeps three times, because a notification may be off or silent. A browser allows that once the user has touched the page. */
+export function ring(): void {
+  const audio = new AudioContext();
+  for (const atSeconds of [0, 0.4, 0.8]) {
+    const tone = new OscillatorNode(audio, { frequency: 880 });
+    tone.connect(new GainNode(audio, { gain: 0.3 })).connect(audio.destination);
+    tone.start(atSeconds);
+    tone.stop(atSeconds + 0.25);
+  }
+  setTimeout(() => void audio.close(), RING_MS);
 }
 
 /** Closes the notification of a deleted or acknowledged message. After a bulk deletion, which names no single message, closes all notifications. */

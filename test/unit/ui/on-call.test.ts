@@ -60,6 +60,12 @@ describe('a call', () => {
     expect([rings(client), client.hear(news('urgent-messages', [])).chat.calls]).toEqual([[], []]);
   });
 
+  test('whose message cannot be fetched rings without its text, unless the user has opted out', () => {
+    const fails = (client: TestClient) => rings(client.hear(listed()).answer('call', REFUSED));
+    expect(fails(TestClient.online())).toMatchObject([{ isCall: true, title: 'Urgent: #lobby' }]);
+    expect(fails(paused().hear(news('urgent-setting', [{ on: false }])))).toEqual([]);
+  });
+
   test('that began before the client started is shown, and rings', () => {
     const client = TestClient.online().hear(listed());
     expect([currentCall(client.chat)?.index, rings(client.answer('call', fetched())).length]).toEqual([2, 1]);
