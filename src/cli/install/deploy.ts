@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { readMailPassword } from '../../config/keys/gateway-secret';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
@@ -78,6 +79,8 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   const hosts = logins.length > 0 ? [...new Set(logins.map((login) => withoutUser(login).toLowerCase()))] : all;
   const unknown = hosts.find((host) => !all.includes(host));
   if (unknown) throw usageError(`${unknown}: no host of ${config.file}; allowed: ${all.join(', ')}`);
+  // A password file that is missing, or that others can read, would otherwise fail on every host.
+  readMailPassword(config);
   const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
   rememberUsers(config.file, logins);

@@ -1,13 +1,16 @@
 /** What `synod run` does with a host's folder before it starts anything. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { targetOf } from '../../../../src/cli/chat/target';
 import { configOf } from '../../../../src/cli/common/context';
+import { fillHostFolder } from '../../../../src/cli/hosts/host-folders';
 import { refuseWrongHost } from '../../../../src/cli/hosts/host-names';
+import { deploy } from '../../../../src/cli/install/deploy';
 import { init } from '../../../../src/cli/install/init';
 import { GatewayUser } from '../../../../src/cli/run/gateway-user';
 import { homeOf } from '../../../../src/cli/run/host-parts';
+import { readMailPassword } from '../../../../src/config/keys/gateway-secret';
 
 // This host is a. The name c does not resolve.
 jest.mock('node:dns/promises', () => ({
@@ -57,4 +60,18 @@ test("the gateway's user gets private copies of its files, no key of a server or
   writeFileSync(at('a/host.pem'), 'renewed');
   user.refresh();
   expect(readFileSync(flags.tlsCert ?? '', 'utf8')).toBe('renewed');
+});
+
+test('deploy refuses a mail password that is missing or that others can read, and a host gets a private one', async () => {
+  await init({ hosts: 'x,y,z', admin: 'A'.repeat(43), basePort: 7400, out: at('mail') });
+  const [config, file] = [at('mail/cluster.json'), at('mail/keys/mail.password')];
+  const mail = { url: 'smtps://chat@mail.example.org', from: 'chat@example.org' };
+  writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(config, 'utf8')), mail }));
+  await expect(deploy([], { config })).rejects.toThrow('put the password for the mail server into it');
+  writeFileSync(file, 'secret\n');
+  chmodSync(file, 0o644);
+  await expect(deploy([], { config })).rejects.toThrow('chmod 600');
+  chmodSync(file, 0o600);
+  await fillHostFolder(configIn('mail'), 'y');
+  expect(readMailPassword(configIn('mail/y'))).toBe('secret');
 });
