@@ -1,7 +1,7 @@
 /** Finds out whom a draft would not reach, and which groups it can mention. The servers get only the mentioned names. Pure. */
 
 import { queryOf } from '../chat/api/queries';
-import { findMentions, leadingName } from '../chat/values/mentions';
+import { findMentions, leadingName, mentionedName } from '../chat/values/mentions';
 import { fold, isConversation } from '../chat/values/names';
 import type { Action } from '../client/commands/actions';
 import { parseInput } from '../client/commands/input';
@@ -38,7 +38,7 @@ export function addresseesOf(model: ChatModel, action: Action): Reach['args'] {
   const isMember = findRoom(model, room)?.people.some(({ name }) => fold(name) === fold(leading ?? ''));
   const names = findMentions(text, () => 1)
     .mentions.filter(({ person, from }) => person > 0 && (from > 0 || !leading || isMember))
-    .map(({ from, to }) => text.slice(from, to).replace(/^[@＠]|[._-]+$/g, ''))
+    .map((one) => mentionedName(text, one).replace(/[._-]+$/, ''))
     .filter((name) => isSendableName(name) && fold(name) !== fold(model.nick));
   return { room, nicks: [...new Set(names)].sort(), urgent: kind === 'urgent' };
 }

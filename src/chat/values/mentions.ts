@@ -91,6 +91,11 @@ export function leadingName(text: string): string | undefined {
   return text.matchAll(CANDIDATE).next().value?.[2];
 }
 
+/** The name in a mention as it was typed, without its `@`. */
+export function mentionedName(text: string, { from, to }: Pick<Mention, 'from' | 'to'>): string {
+  return text.slice(from, to).replace(/^[@＠]/, '');
+}
+
 /** A fast test on UTF-8 that most texts fail: it looks for `@`, `:` and the first byte of their wide forms. */
 export function mayMention(bytes: Uint8Array): boolean {
   return bytes.includes(0x40) || bytes.includes(0x3a) || bytes.includes(0xef);

@@ -1,9 +1,9 @@
 /** What `synod post --urgent` does once its message is posted: it says whom that has reached, and can wait for an acknowledgement. */
 
 import type { RowsOf } from '../../chat/api/queries';
+import { mentionedName } from '../../chat/values/mentions';
 import type { WhichRoom } from '../../chat/values/room-address';
 import { formatUrgency, type Urgency } from '../../chat/values/urgency';
-import type { MessageEvent } from '../../client/session/events';
 import { answerLines } from '../../client/text/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { deferred } from '../../lib/deferred';
@@ -38,19 +38,20 @@ export async function followUrgent(
   });
   const { index } = await user.done(user.session.sendQuery({ type: 'place', room, time: 0, position }));
   const fetch = async (where: WhichRoom) => {
-    const page = await user.session.sendQuery({ type: 'history', room: where, before: index + 1, limit: 1 });
-    if (page.type === 'error') throw new ExitError(EXIT.failure, `posted, but its state is unknown: ${page.message}`);
-    return page.messages.find(
-      (one): one is MessageEvent => one.type === 'message' && one.position === position && !one.deleted,
-    );
+    const found = await user.session.messageAt(where, index);
+    if (found?.type === 'error')
+      throw new ExitError(EXIT.failure, `posted, but its state is unknown: ${found.message}`);
+    return found?.position === position && !found.deleted ? found : undefined;
   };
   let message = await user.inTime(fetch(room));
   const { text = '', mentions = [], groups = [], roomId = room } = message ?? {};
-  const nicks = [...mentions, ...groups].map(({ from, to }) => text.slice(from, to).replace(/^[@＠]/, ''));
+  const nicks = [...mentions, ...groups].map((one) => mentionedName(text, one));
   const unreachable = await user.query('unreachable', { room, nicks, urgent: true });
   answerLines(unreachable).forEach(tell);
   let told = '';
-  while (waits && message?.urgency?.called?.length) {
+  // If nobody is called at first, the script should try another way now, and not in an hour.
+  const hasCalled = Boolean(message?.urgency?.called?.length);
+  while (waits && hasCalled && message?.urgency?.state === 'waiting') {
     const state = formatUrgency(message.urgency);
     if (state !== told) tell(state);
     told = state;

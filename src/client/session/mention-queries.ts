@@ -3,7 +3,7 @@
 import { decodeDetails } from '../../chat/api/event-kinds';
 import { type ArgsOf, queryOf, type RowsOf } from '../../chat/api/queries';
 import { MAX_MENTIONS } from '../../chat/values/limits';
-import { findMentions } from '../../chat/values/mentions';
+import { findMentions, mentionedName } from '../../chat/values/mentions';
 import { fold, isConversation } from '../../chat/values/names';
 import { isSendableName } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
@@ -63,7 +63,7 @@ export class Mentions {
     };
     // A name that has mentioned nobody is reported every time.
     for (const { from, to } of [...mentions.filter(({ person }) => person > 0), ...groups]) {
-      const name = text.slice(from, to).replace(/^[@＠]/, '');
+      const name = mentionedName(text, { from, to });
       if (isDue(`${room} ${fold(name)}`)) phrases.set(from, phrases.get(from) ?? name);
       else phrases.delete(from);
     }

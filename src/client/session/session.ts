@@ -81,6 +81,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly withoutSession?: boolean;
   /** Send the first posts with the login. They then count as sent even if that is refused, so it is not for a user who waits. */
   readonly postsWithLogin?: boolean;
+  /** Do not ask who is absent or unreachable after a post. */
+  readonly skipsMentionChecks?: boolean;
   /** Replay the events after this log position. By default only new events are delivered. */
   readonly after?: number | undefined;
   /** For a gateway that sends push notifications: called when it should fetch the due notifications again. */
@@ -809,7 +811,7 @@ export class ClientSession {
     this.rooms.onEvent(event, isOwn);
     if (event.kind === 'room-deleted' || (isOwn && (event.kind === 'kick' || event.kind === 'leave')))
       this.posts.onRoomLost((room) => room === event.roomId || this.rooms.isOutside(nameIn(room)));
-    if (event.session === identity.session && MAY_MENTION.has(event.kind))
+    if (event.session === identity.session && MAY_MENTION.has(event.kind) && !this.options.skipsMentionChecks)
       this.mentions.onOwnMessage(event, this.nowMs);
   }
 

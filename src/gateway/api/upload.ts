@@ -93,7 +93,6 @@ async function discard({ bytes, read }: FileContent, request: PendingRequest): P
 async function fileAt(position: number, room: string, { session }: Caller) {
   const place = await session.sendQuery({ type: 'place', room, time: 0, position });
   if (place.type === 'error') return undefined;
-  const page = await session.sendQuery({ type: 'history', room, before: place.index + 1, limit: 1 });
-  const found = page.type === 'history' ? page.messages.find((one) => one.position === position) : undefined;
-  return found?.type === 'message' ? found.file : undefined;
+  const found = await session.messageAt(room, place.index);
+  return found?.type === 'message' && found.position === position ? found.file : undefined;
 }

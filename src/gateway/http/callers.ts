@@ -173,8 +173,9 @@ export class Caller {
 
   /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
-    const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
-    return new ChatSession((callbacks) => new Client({ ...this.connection, ...identity, ...callbacks }), hooks);
+    const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP' };
+    const options = { ...identity, history: 0, skipsMentionChecks: true };
+    return new ChatSession((callbacks) => new Client({ ...this.connection, ...options, ...callbacks }), hooks);
   }
 
   /** The ticket with which the gateway downloads files for this caller. */

@@ -1,5 +1,5 @@
 /** Writes texts and emoji as Slack sends them to a bot. webhooks/slack-message.ts converts in the other direction. Pure. */
-import { mapProse, NO_KEYWORDS, NO_MENTION, splitAtCode } from '../../chat/values/mentions';
+import { mapProse, mentionedName, NO_KEYWORDS, NO_MENTION, splitAtCode } from '../../chat/values/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import { emojiNamed, emojiOf } from '../../client/text/emoji';
 import { MARKED, markLinks, withScheme } from '../../client/text/links';
@@ -23,7 +23,7 @@ type Text = Pick<MessageEvent, 'text' | 'mentions' | 'groups'>;
 function withMentions({ text, mentions = [], groups = [] }: Text): string {
   const all = [...mentions, ...groups].sort((a, b) => a.from - b.from);
   const marked = all.reduceRight((rest, one) => {
-    const name = text.slice(one.from, one.to).replace(/^[@＠]/, '');
+    const name = mentionedName(text, one);
     const everyone = /here/i.test(name) ? '!here' : '!channel';
     const reference =
       'group' in one ? `!subteam^${groupId(one.group)}|@${name}` : one.person ? `@${userId(one.person)}` : everyone;

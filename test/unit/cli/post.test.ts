@@ -1,5 +1,7 @@
 import { Readable } from 'node:stream';
 import { type PostFlags, post, readInput, urgentMessageOf } from '../../../src/cli/chat/post';
+import { followUrgent } from '../../../src/cli/chat/urgent';
+import type { UserSession } from '../../../src/cli/chat/user-session';
 
 const inputOf = (...chunks: string[]) => Readable.from(chunks.map((hex) => Buffer.from(hex, 'hex')));
 
@@ -24,4 +26,24 @@ test('the first line of an urgent input keeps its mention, although the rest is 
 
 test('an argument that was not UTF-8 is refused with status 65', async () => {
   await expect(post(['caf\ufffd'], {} as PostFlags)).rejects.toMatchObject({ status: 65 });
+});
+
+test.each([
+  ['goes on after a later step has called nobody', [[2], []], 'acknowledged'],
+  ['ends at once if the first step calls nobody', [[]], 'waiting'],
+])('--wait %s', async (_, steps, outcome) => {
+  const states = [...steps.map((called) => ({ state: 'waiting', called })), { state: 'acknowledged' }];
+  let onEvent = (_event: object) => {};
+  const messageAt = async () => {
+    setImmediate(() => onEvent({ type: 'room-event', event: 'urgency' }));
+    return { type: 'message', position: 7, urgency: states.shift() };
+  };
+  const user = {
+    session: { sendQuery: async () => ({ index: 1 }), messageAt },
+    listen: (listener: typeof onEvent) => (onEvent = listener),
+    inTime: (answer: unknown) => answer,
+    done: (answer: unknown) => answer,
+    query: async () => ({ type: 'answer', what: 'unreachable', args: {}, rows: [] }),
+  };
+  expect((await followUrgent(user as unknown as UserSession, 'ops', 7, true)).urgency?.state).toBe(outcome);
 });

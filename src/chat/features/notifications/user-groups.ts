@@ -15,6 +15,7 @@ import {
 import type { Request } from '../../rules/application';
 import { command, feature, listed, query, type Result } from '../../rules/feature';
 import { findPresent, refuseNick } from '../../rules/nicks';
+import { requireAdmin } from '../../rules/preconditions';
 import { maySeeGroups } from '../../rules/visibility';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -53,8 +54,8 @@ function findGroup(state: ChatState, name: string): UserGroup | Refusal {
 }
 
 function newGroup({ state, actor }: Request, name: string): Omit<UserGroup, 'number'> | Refusal {
-  if (!state.actsAsAdmin(actor))
-    return state.isAdmin(actor.person) ? refuse('chat-scope') : refuse('only-admins', 'create-groups');
+  const refusal = requireAdmin(state, actor, 'create-groups');
+  if (refusal) return refusal;
   if (state.table(UserGroups).size >= MAX_USER_GROUPS) return refuse('too-many-groups', MAX_USER_GROUPS);
   if (WHOLE_ROOM_NAME.test(name)) return refuse('name-for-whole-room', name);
   const shown = nickName(name, state.limits) as string;

@@ -8,6 +8,7 @@ import { EventSource } from 'eventsource';
 import type { Command } from '../../../../src/chat/api/commands';
 import { ChatSession } from '../../../../src/client/session/chat-session';
 import type { Invitation } from '../../../../src/client/session/invitations';
+import { Mentions } from '../../../../src/client/session/mention-queries';
 import { COMMENT_MS } from '../../../../src/gateway/api/events';
 import { OPERATIONS } from '../../../../src/gateway/api/operations';
 import { DETAILS_MS } from '../../../../src/gateway/api/post-details';
@@ -840,6 +841,7 @@ describe('with a group that a bot manages,', () => {
 
   test('ordinary mentions and direct messages list the unreachable, and other posts send no query', () =>
     withGroup(async ({ call, room }, group, nick) => {
+      const checks = jest.spyOn(Mentions.prototype, 'onOwnMessage');
       for (const post of [
         { room, text: `hi @${group}` },
         { room, text: `${group}: hi` },
@@ -849,7 +851,7 @@ describe('with a group that a bot manages,', () => {
       const queries = jest.spyOn(ChatSession.prototype, 'sendQuery');
       const { position, index, ...rest } = await call('post', { room, text: 'error: mail a@b.org at 10:30, `@code`' });
       expect(rest).toEqual({ unreachable: [], status: 200 });
-      expect(queries).not.toHaveBeenCalled();
+      expect([queries.mock.calls, checks.mock.calls]).toEqual([[], []]);
     }));
 
   test('a committed post succeeds, marked as incomplete, if its queries fail or get no answer', () =>
