@@ -85,8 +85,9 @@ export class Mailer {
 
   private async mail(session: ChatSession, mail: DueMail): Promise<void> {
     const { id, ended } = mail;
+    const time = mail.kind === 'call' ? mail.time : undefined;
     this.busy.add(id);
-    await session.post({ type: 'mailed', id, ended, ...(await this.send(session, mail)) });
+    await session.post({ type: 'mailed', id, ended, time, ...(await this.send(session, mail)) });
     this.busy.delete(id);
     this.pollSoon();
   }

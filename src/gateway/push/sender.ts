@@ -5,6 +5,7 @@
  *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ deliver ──▶ record the result in the log ──▶ poll …
  */
 
+import { storedDetails } from '../../chat/values/notified';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
@@ -172,7 +173,9 @@ export class PushSender {
     const position = message[0]?.position ?? 0;
     const topic = position || Math.max(...ended);
     const result = payload === '' ? 'taken' : await this.deliver(push, payload, topic);
-    await session.post({ type: 'pushed', subscription, ...outcomeOf(result, position, ended) });
+    const report = { subscription, ...outcomeOf(result, position, ended) };
+    const call = message.find((run) => storedDetails(run).urgent);
+    await session.post(call ? { type: 'pushed-call', ...report, time: call.time } : { type: 'pushed', ...report });
     this.inFlight.delete(subscription);
     this.querySoon();
   }

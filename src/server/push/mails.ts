@@ -19,13 +19,16 @@ export function kindOf(chat: ChatState, person: PersonKey, notification: PushNot
   return callIn(chat, person, notification) ? 'call' : 'unread';
 }
 
-/** The notifications that go into one mail with `first`: all other unread ones, unless it is a call or a test. */
+/** The notifications for the next mail, given the first that is due. Unread messages share a mail; a call or a test has its own. */
 export function mailedWith(chat: ChatState, person: PersonKey, mailbox: Subscription, first: PushNotification) {
   const isUnread = (one: PushNotification) => kindOf(chat, person, one) === 'unread';
   return isUnread(first) ? mailbox.notifications.filter(isUnread) : [first];
 }
 
-/** A mail that the gateway does not send. Its report takes the notifications at these positions out of the queue. */
+/**
+ * A mail without messages, which the gateway reports as skipped. Only a report can change the mailbox's queue, so this is how obsolete
+ * notifications are removed. @param ended their positions
+ */
 export function emptyMail(
   chat: ChatState,
   person: PersonKey,
@@ -44,7 +47,7 @@ export function mailOf(
   messageOf: (notification: PushNotification) => EventRun | undefined,
 ): DueMail {
   const { withTexts } = chat.table(MailService).of();
-  // The reader may have lost a room during the disk read.
+  // The person may have lost access to a room while its messages were read from disk.
   const readable = notifications.filter((one) => !isLost(chat, { person, device: mailbox.device }, one));
   const messages = readable
     .flatMap((one) => messageOf(one) ?? [])

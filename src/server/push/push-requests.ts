@@ -144,7 +144,7 @@ export class PushRequests {
   }
 
   *read(client: AssignedClient, request: PushesRequest | MailsRequest): Work<PushWork> {
-    const { chat, history, options } = this.context;
+    const { chat, history, logClock, options } = this.context;
     const { after, busy } = request;
     const { people, mailPeople } = this.gateways.get(client) ?? {};
     if (people) this.recheckPaused(people, mailPeople);
@@ -157,7 +157,8 @@ export class PushRequests {
       mailPeople ?? new Set(),
       request.type === 'mails' ? request.mailing : [],
     );
-    const againMs = Math.min(pushMs, mailMs);
+    const nextMinuteMs = Math.ceil(MINUTE_MS - (logClock.now.time % MINUTE_MS));
+    const againMs = Math.min(pushMs, mailMs, this.paused.size > 0 ? nextMinuteMs : Number.POSITIVE_INFINITY);
     const { pageEvents: events, pageBytes: bytes } = options.limits.server;
     const missed = yield* readMissed(history, ranges, from, { events, bytes });
     const messages = new Map<number, EventRun | undefined>();
@@ -269,7 +270,6 @@ export class PushRequests {
       if (isIdle || isChosen) people.delete(person);
       if (isChosen) people.add(person);
     }
-    if (this.paused.size > 0) againMs = Math.min(againMs, Math.ceil(MINUTE_MS - (time % MINUTE_MS)));
     return { chosen: chosen.slice(0, max), againMs: chosen.length > max ? 0 : againMs };
   }
 
@@ -291,7 +291,6 @@ export class PushRequests {
         (mayWait ? others : first).push({ subscriber, subscription, due });
       }
     }
-    if (this.paused.size > 0) mailMs = Math.min(mailMs, Math.ceil(MINUTE_MS - (time % MINUTE_MS)));
     return { mails: [...first, ...others].slice(0, MAX_MAILS_IN_FLIGHT - busy.length), mailMs };
   }
 

@@ -1,6 +1,6 @@
 /**
- * Marks the session of a silent sender of notifications as offline, so that another gateway takes over (ADR 46). Other sessions are
- * given half a minute or more to return, which is too long for an urgent message. A mistake costs at most duplicate notifications.
+ * One gateway sends all notifications (ADR 46). If it falls silent, this marks its session as offline, so that another one takes over.
+ * The usual timeout of a session, half a minute or more, is too long for an urgent message. A false alarm only duplicates notifications.
  */
 
 import { presentSender } from '../../chat/features/notifications/push';
@@ -9,10 +9,10 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { ServerContext } from '../state/context';
 
 export class SenderWatch {
-  /** When the sender was last known to be alive, or this server last had no way to tell. */
+  /** When the sender's silence began. Time in which this server cannot observe the sender does not count. */
   private aliveMs: number;
 
-  /** @param isServing false while this server's state may be out of date, and so name a former server of the sender */
+  /** @param isServing false while this server lags, because the sender may then have moved to another server unnoticed */
   constructor(
     private readonly context: ServerContext,
     private readonly isServing: () => boolean,
@@ -29,7 +29,10 @@ export class SenderWatch {
     propose([encodeEntry({ type: 'unassign', session: sender.id, assignment: sender.assignment })]);
   }
 
-  /** The sender's server watches its gateway, and the leader watches that server. Both use heartbeats that are sent anyway. */
+  /**
+   * The time of the sender's last sign of life. The server that has its session goes by the gateway's heartbeats, and the leader by that
+   * server's. Other servers cannot tell, and answer `nowMs`.
+   */
   private heardMs({ id }: Session, nowMs: number): number {
     const { chat, clients, options, view } = this.context;
     const server = serverOf(chat.sessions, id);

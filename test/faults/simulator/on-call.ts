@@ -53,10 +53,9 @@ const LEAD_MS = 1500;
 
 type Until = (condition: () => boolean, atMs: number) => Promise<void>;
 
-/** A gateway's sender of pushes, and the message and subscription of its latest push to each person. */
+/** The private part of a gateway's `PushSender` that the simulator reads. */
 interface Sender {
-  readonly internals: { readonly isSending: boolean; readonly inFlight: ReadonlyMap<number, unknown> };
-  readonly latest: Map<string, { readonly index: number; readonly subscription: number }>;
+  readonly isSending: boolean;
 }
 
 class Teammate {
@@ -128,13 +127,8 @@ export class OnCall {
   ) {
     this.random = streamOf(seed, 94);
     this.delays = CHAIN.slice(1).map(() => this.one([1, 3, 7, 12]));
-    const isUnderWay = (index: number, nick: string) =>
-      [...this.senders.values()].some(({ internals, latest }) => {
-        const push = latest.get(nick);
-        return push?.index === index && internals.inFlight.has(push.subscription);
-      });
     const delaysMs = this.delays.map((minutes) => minutes * MINUTE_MS);
-    this.model = new UrgentModel(delaysMs, cluster.checks.paths, isUnderWay);
+    this.model = new UrgentModel(delaysMs, cluster.checks.paths);
     cluster.checks.onRound = (events) => this.model.onRound(events);
     const onConfirmed = this.onConfirmed.bind(this);
     this.admin = new Teammate(cluster, FIRST_ADMIN.nick, FIRST_ADMIN.number, onConfirmed);
@@ -213,7 +207,7 @@ export class OnCall {
   }
 
   private get sending(): VirtualGateway | undefined {
-    const [one, another] = this.cluster.gateways.filter((gateway) => this.senders.get(gateway)?.internals.isSending);
+    const [one, another] = this.cluster.gateways.filter((gateway) => this.senders.get(gateway)?.isSending);
     return another ? undefined : one;
   }
 
@@ -315,12 +309,10 @@ export class OnCall {
     const { cluster, model, random } = this;
     for (const gateway of cluster.gateways.filter((one) => !this.senders.has(one))) {
       const { process: machine, multiplexer: sharedConnection } = gateway;
-      const latest: Sender['latest'] = new Map();
-      const deliver: Deliver = ({ nick, subscription }, payload) =>
+      const deliver: Deliver = ({ nick }, payload) =>
         new Promise((resolve) => {
           const { room, index, time } = JSON.parse(payload);
           let onTaken = () => {};
-          latest.set(nick, { index, subscription });
           try {
             if (room === ROOM) onTaken = model.onPush(machine.pid, nick, index, time);
           } catch (error) {
@@ -337,7 +329,7 @@ export class OnCall {
         connect: (hooks) => connect(cluster, machine, GATEWAY, { ...AS_GATEWAY, sharedConnection, ...hooks }),
         ...{ vapid: VAPID, write: webMessage, deliver, machine, log: cluster.logOf(machine.host.name) },
       });
-      this.senders.set(gateway, { internals: sender as unknown as Sender['internals'], latest });
+      this.senders.set(gateway, sender as unknown as Sender);
     }
   }
 

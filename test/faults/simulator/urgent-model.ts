@@ -50,14 +50,10 @@ export class UrgentModel {
   /** The events that must follow in this round. */
   private readonly expected: string[] = [];
 
-  /**
-   * @param delaysMs after how long each group but the last escalates
-   * @param isUnderWay whether a gateway has yet to report on a push of this message to this person
-   */
+  /** @param delaysMs after how long each group but the last escalates */
   constructor(
     private readonly delaysMs: readonly number[],
     private readonly paths: RarePaths,
-    private readonly isUnderWay: (index: number, nick: string) => boolean,
   ) {}
 
   get waiting(): readonly Urgent[] {
@@ -168,8 +164,7 @@ export class UrgentModel {
     if (since.length === CHAIN.length) this.paths.take('an urgent message escalated twice');
     for (const nick of called) message.calls.add(`${nick} ${time}`);
     message.steppedAt = time;
-    // A report names the message and not the step, so a push that is under way stands for this step too.
-    message.owed = new Set([...called].filter((nick) => nick !== OPTED_OUT && !this.isUnderWay(index, nick)));
+    message.owed = new Set([...called].filter((nick) => nick !== OPTED_OUT));
     this.expected.push(`${index} ${['waiting', ...[...called].sort()].join(' ')}`);
   }
 

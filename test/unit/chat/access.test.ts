@@ -541,6 +541,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
+    { type: 'pushed-call', subscription: 1, result: 'gone', shown: 0, ended: [], time: 1 },
     ...(['add-bot', 'add-webhook'] as const).map((type) => ({ type, nick: 'other', room, renew: false, ...hash })),
     { type: 'remove-bot', nick: 'bot' },
     { type: 'take-over-bot', nick: 'bot' },

@@ -93,6 +93,13 @@ class Story {
     return this.rows(ANN, 'channel-problems').map(({ text }) => text);
   }
 
+  /** Why Ann's urgent message would not reach @oncall. */
+  unreachable(): readonly string[] {
+    this.server.request(ANN, { ...queryOf('unreachable', { room: 'lobby', nicks: ['oncall'], urgent: true }), id: 1 });
+    const rows = this.server.toldTo(ANN, 'answer').at(-1)?.rows as RowsOf<'unreachable'>;
+    return rows.map(({ why }) => why);
+  }
+
   poll(mailing: readonly number[] = []): MailsAnswer {
     this.server.request(GATEWAY, { type: 'mails', id: 1, after: 0, busy: new Uint8Array(), mailing });
     return this.server.toldTo(GATEWAY, 'mails').at(-1) as MailsAnswer;
@@ -157,6 +164,18 @@ describe('an urgent message', () => {
     const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     const { mails, pushes } = story.poll(Array.from({ length: MAX_MAILS_IN_FLIGHT }, (_, at) => at + 1));
     expect([mails.length, pushes.length]).toEqual([0, 1]);
+  });
+
+  test('is pushed and mailed again if its next step comes while the last one is in flight', () => {
+    const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
+    const { pushes, mails } = story.poll();
+    story.passMinutes(5.5);
+    for (const { subscription, message } of pushes)
+      for (const { position: shown, time } of message)
+        story.does(GATEWAY, { type: 'pushed-call', subscription, result: 'done', shown, ended: [], time });
+    for (const { id, ended, time } of mails)
+      story.does(GATEWAY, { type: 'mailed', id, result: 'accepted', problem: '', ended, time });
+    expect([pushes.length, mails.length, story.pushes().length, story.mails().length]).toEqual([1, 1, 1, 1]);
   });
 
   test('is mailed without its text once an admin has said so', () => {
@@ -255,6 +274,17 @@ describe('an address', () => {
     expect([story.channels()?.email, told.at(-1)]).toEqual([email, expect.stringMatching(notice)]);
   });
 
+  test('that a thief has set before signing out is pointed out, and ends with the report of the removed device', () => {
+    const story = new Story().addsToBob('invite').confirms(BOBS_PHONE, 'thief@example.org');
+    const device = String(story.rows(BOBS_PHONE, 'devices').find(({ current }) => current)?.id);
+    story.does(BOBS_PHONE, { type: 'remove-device', device, stolen: false });
+    const told = story.server.toldTo(BOB, 'deliver').flatMap(({ runs }) => runs.map(({ texts }) => texts.at(0)));
+    expect(told.at(-1)).toMatch(/^Your mail still goes/);
+    story.server.request(BOB, { ...queryOf('devices', { removed: true }), id: 1 });
+    expect(story.server.toldTo(BOB, 'answer').at(-1)?.rows).toMatchObject([{ id: Number(device) }]);
+    expect(story.does(BOB, { type: 'remove-device', device, stolen: true }).channels()?.email).toBe('');
+  });
+
   test.each<Command>([
     { type: 'recover', nick: 'bob', code: hashOfCode('new') },
     { type: 'remove-person', who: 'bob', text: '' },
@@ -324,6 +354,16 @@ describe('the admins are shown', () => {
     ]);
     story.passMinutes(5.5).mails();
     expect(story.problems()).toEqual([]);
+  });
+
+  test('a group that only an open window reaches, although a sender is not warned of it', () => {
+    const story = new Story().does(ANN, { type: 'set-group', group: 'oncall', nicks: ['bob'] });
+    expect([story.problems(), story.unreachable()]).toEqual([[`${NOBODY} once they close the chat`], []]);
+  });
+
+  test('a group whose member is online only with a token, and a sender is warned of it', () => {
+    const story = onCall(new Story().addsToBob('add-token'));
+    expect([story.problems(), story.unreachable()]).toEqual([[NOBODY], ['no-device']]);
   });
 
   test('a failing push service, also after the message that failed was acknowledged', () => {

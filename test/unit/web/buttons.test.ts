@@ -98,7 +98,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ level: BELL, favourite: BELL },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(
-    ['vouch', 'claim-checks', 'report-check', 'send-mail', 'mailed', 'mail-code'].map((type) => [
+    ['vouch', 'claim-checks', 'report-check', 'send-mail', 'mailed', 'mail-code', 'pushed-call'].map((type) => [
       type,
       'only gateways send it',
     ]),

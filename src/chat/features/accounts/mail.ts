@@ -1,5 +1,6 @@
 /**
- * The commands about e-mail (ADR 82). A letter's code never enters the log:
+ * The commands about e-mail (ADR 82). A letter is a mail with a secret code, which confirms an address or is an invitation. Only the
+ * code's hash enters the log:
  *
  *   set-mailbox or invite-by-mail ──▶ the gateway derives the code ──▶ mail-code (its hash) ──▶ SMTP ──▶ mailed
  */
@@ -108,7 +109,7 @@ const inviteByMail = command(
   { nick: text, email: EmailAddress, firstRoom: optional(Name) },
   (request, { nick, email, firstRoom = '' }): Result => {
     const { state, author } = request;
-    // No code has this hash, so the link opens nothing until the gateway has replaced it.
+    // The invitation needs a hash before its code exists. No code matches this placeholder, which `mail-code` replaces.
     const hash = sha256(new TextEncoder().encode(`no code ${author.session} ${author.seq}`)).slice(0, 32);
     const refusal = refuseLetter(request, email) ?? inviteAs(request, 'member', nick, hash, ' by mail');
     if (refusal) return refusal;
@@ -122,7 +123,10 @@ const inviteByMail = command(
 
 // ---- For gateways -------------------------------------------------------------------------------------------------
 
-/** A gateway cannot tell from the outcome of a new command whether the servers know it, because they may accept its placeholder. */
+/**
+ * Tells a gateway when it may start to send mail. It cannot just try `send-mail`: during an upgrade, a server replaces a command that
+ * is too new with one that does nothing, and that may succeed.
+ */
 const enabledVersion = query('enabled-version', {
   since: VERSION_0_5,
   summary: 'the protocol version that the log has enabled',
@@ -145,6 +149,7 @@ const sendMail = gatewayCommand('send-mail', { problem: Problem }, (application,
   tellAdmins(application, `Health notice: no mail is sent: \`${problem}\`. What to do: run synod doctor.`);
 });
 
+/** Records the hash of a letter's code, before the gateway sends the letter. */
 const mailCode = gatewayCommand(
   'mail-code',
   { id: count, hash: textTo(32) },
@@ -158,11 +163,11 @@ const mailCode = gatewayCommand(
   },
 );
 
-/** `id`: a mailbox's or a letter's. `ended`: the positions of the notifications that the mail was about. */
+/** `id`: a mailbox's or a letter's. `ended`: the positions of the notifications that the mail was about. `time`: a call's step. */
 const mailed = gatewayCommand(
   'mailed',
-  { id: count, result: MailResult, problem: Problem, ended: listOf(count, MAX_NOTIFICATIONS) },
-  (application, { id, result, problem, ended }, session): Result => {
+  { id: count, result: MailResult, problem: Problem, ended: listOf(count, MAX_NOTIFICATIONS), time: optional(count) },
+  (application, { id, result, problem, ended, time }, session): Result => {
     const { state } = application;
     if (presentMailer(state) !== session) return refuse('not-push-sender');
     const wasAnswered = result !== 'skipped' && result !== 'unreachable';
@@ -176,7 +181,7 @@ const mailed = gatewayCommand(
     const isOfTest = test !== undefined && ended.includes(test.position);
     if (isOfTest) recordTest(application, person, id, result === 'skipped' ? 'its notice was deleted' : problem);
     const isRetried = !isOfTest && (result === 'deferred' || result === 'unreachable');
-    const report = { subscription: id, result: isRetried ? 'failed' : 'done', shown: 0, ended } as const;
+    const report = { subscription: id, result: isRetried ? 'failed' : 'done', shown: 0, ended, time } as const;
     recordPush(application, report, result === 'accepted');
   },
 );

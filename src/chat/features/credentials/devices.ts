@@ -123,7 +123,7 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   suspendInvitees(application, person, ended);
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
   if (given.stolen) disownIdentity(request, tree);
-  if (!ended.includes(credential)) disownMailbox(request, tree, given);
+  disownMailbox(request, tree, given);
 }).publish(
   'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
 );
@@ -240,13 +240,14 @@ export function formatDeviceUse(row: DeviceRow, dateOf: (time: number) => string
 
 const ownDevices = query('devices', {
   summary:
-    'your credentials, oldest first; `current` marks the one that asks; with `removed`, the removed ones that have made others',
+    'your credentials, oldest first; `current` marks the one that asks; with `removed`, the removed ones that have made others or set your e-mail address',
   args: { removed: optional(flag) },
   row: { ...DEVICE_ROW, current: flag },
   advice: 'ask an admin to recover your account',
   answer: ({ state, person, actor }, { removed }) => {
-    const isParent = ({ id }: Credential) => state.table(Credentials).count('parent', id) > 0;
-    const rows = removed ? state.revokedOf(person).filter(isParent) : listedOf(state, person);
+    const setBy = mailboxOf(state, person) && state.table(Mailboxes).of(person).setBy;
+    const hasLeftSomething = ({ id }: Credential) => id === setBy || state.table(Credentials).count('parent', id) > 0;
+    const rows = removed ? state.revokedOf(person).filter(hasLeftSomething) : listedOf(state, person);
     return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === actor.device }));
   },
   format: (rows, { removed }, dateOf) =>

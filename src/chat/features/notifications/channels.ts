@@ -28,7 +28,7 @@ import {
   presentMailer,
 } from './mailboxes';
 import { isMailbox, Pushes, presentSender, pushCall, type Subscription } from './push';
-import { channelProblem, obstacleTo } from './unreachable';
+import { channelProblem, hasOpenClient, obstacleTo } from './unreachable';
 
 /** How many people's failing channels are listed for admins. */
 const MAX_LISTED = 50;
@@ -109,18 +109,20 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
       return found(`${nameOf(state, one)} of ${state.nickOf(person)}: ${why}`, 'ask them to send themselves a test');
     }),
   );
-  const isOut = (number: number) => {
-    const person = state.personNumbered(number);
-    return !person || obstacleTo(state, person, true, time) !== undefined;
-  };
   const groups = state.table(UserGroups).rows();
-  const advice = 'give it a member who has turned on notifications or e-mail';
+  const unreachable = groups.flatMap(({ name, members }) => {
+    const people = members.flatMap((one) => state.personNumbered(one) ?? []);
+    if (people.some((one) => !obstacleTo(state, one, true, time))) return [];
+    const when = people.some((one) => hasOpenClient(state, one)) ? ' once they close the chat' : '';
+    return found(
+      `nobody in @${name} can be reached${when}`,
+      'give it a member who has turned on notifications or e-mail',
+    );
+  });
   return [
     ...(problem ? [found(`no mail is sent: ${problem}`, checkMail, true)] : []),
     ...(refusal && presentMailer(state) ? [found(`the latest mail was not sent: ${refusal}`, checkMail)] : []),
-    ...groups.flatMap(({ name, members }) =>
-      members.every(isOut) ? found(`nobody in @${name} can be reached`, advice) : [],
-    ),
+    ...unreachable,
     ...failing.slice(0, MAX_LISTED),
     ...(failing.length > MAX_LISTED
       ? [found(counted(failing.length - MAX_LISTED, 'more failing channel'), 'read the log of the gateway')]

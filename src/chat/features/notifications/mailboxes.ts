@@ -17,8 +17,9 @@ export const Mailboxes = table('mailboxes', {
     person: PersonKey,
     /** The address that the identity provider has verified; '' for none. */
     verified: EmailAddress,
-    /** The ID of the credential that last set or removed the address, and when, in milliseconds since the epoch; 0 if none has. */
+    /** The ID of the credential that last set or removed the address; 0 if the person has never chosen one. */
     setBy: count,
+    /** When the address last changed, in milliseconds since the epoch. */
     setAt: count,
     /** Whether unread mentions and direct messages are mailed too. */
     unread: flag,
@@ -34,7 +35,7 @@ export const Mailboxes = table('mailboxes', {
 
 /** A mail with a secret code: an invitation, or the confirmation of an address. */
 const Letter = record({
-  /** From the same sequence as the numbers of subscriptions. */
+  /** No subscription has the same number, so the `id` of a gateway's report can mean either. */
   id: count,
   by: PersonKey,
   /** When it was asked for, on the log's monotonic clock. */
@@ -110,7 +111,10 @@ export function forgetMailbox(state: ChatState, person: PersonKey): void {
   state.table(Mailboxes).delete(person);
 }
 
-/** Records the address of a sign-in. @param isOriginal whether the account began with this identity, so that it cannot be a thief's */
+/**
+ * Records the address that single sign-on has verified, and makes it the mailbox of a person who has chosen none.
+ * @param isOriginal whether the account began with this identity. One that was linked later may be a thief's, and gets no mail unasked
+ */
 export function onVerified(state: ChatState, person: PersonKey, verified: string, isOriginal: boolean): void {
   if (!state.isEnabled(VERSION_0_5) || !MAIL_ADDRESS.test(verified)) return;
   const mailboxes = state.table(Mailboxes);
@@ -127,13 +131,13 @@ export function confirmationOf(state: ChatState, person: PersonKey): Letter | un
   return letters.find(({ invitation, to }) => invitation === 0 && to !== '');
 }
 
-/** The row stays, because it counts against the limits. */
+/** Makes the code of a person's pending confirmation invalid. The letter's row stays, to count against the daily limits. */
 export function endConfirmation(state: ChatState, person: PersonKey): void {
   const letter = confirmationOf(state, person);
   if (letter) state.table(Letters).put({ ...letter, to: '', hash: '', status: 'failed' });
 }
 
-/** Whether a letter's code is still wanted. @param now the log's monotonic clock */
+/** Whether a letter's code may still be used: an invitation's while that exists, and a confirmation's for an hour. @param now the log's monotonic clock */
 export function isCurrent(state: ChatState, { by, at, invitation }: Letter, now: number): boolean {
   if (!hasAccess(state, by)) return false;
   return invitation > 0 ? state.table(Credentials).has(String(invitation)) : now < at + HOUR_MS;

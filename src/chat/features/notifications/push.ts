@@ -245,7 +245,13 @@ const REPORT = {
   shown: count,
   ended: listOf(count, MAX_NOTIFICATIONS),
 };
-const pushed = gatewayCommand('pushed', REPORT, (application, report, session): Result => {
+type Report = ValuesOf<typeof REPORT> & { readonly time?: number | undefined };
+
+const pushed = gatewayCommand('pushed', REPORT, onPushed);
+/** The report on a step of an urgent message. `time`: the step's. */
+const pushedCall = gatewayCommand('pushed-call', { ...REPORT, time: count }, onPushed);
+
+function onPushed(application: Application, report: Report, session: SessionId): Result {
   const { state } = application;
   const { subscription, result, shown, ended } = report;
   if (presentSender(state) !== session) return refuse('not-push-sender');
@@ -261,7 +267,7 @@ const pushed = gatewayCommand('pushed', REPORT, (application, report, session): 
       ...one,
       notifications: one.notifications.filter(({ position }) => position !== test),
     }));
-});
+}
 
 const TEST_PROBLEMS = {
   done: 'its push service has refused it',
@@ -270,7 +276,7 @@ const TEST_PROBLEMS = {
 };
 
 /** @param hasArrived whether a message was accepted. Otherwise `done` only ends notifications, and is no sign that the subscription works */
-export function recordPush({ state, time }: Application, report: ValuesOf<typeof REPORT>, hasArrived: boolean): void {
+export function recordPush({ state, time }: Application, report: Report, hasArrived: boolean): void {
   const { person = '' } = state.table(Pushes).first('subscription', report.subscription) ?? {};
   const isCalling = (one: PushNotification) => !one.isShown && callOf(state, person, one)?.state === 'waiting';
   const keepsFailures = report.result === 'done' && !hasArrived && state.isEnabled(VERSION_0_5);
@@ -309,7 +315,7 @@ const ownPush = query('push', {
 });
 
 export const push = feature({
-  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed],
+  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed, { ...pushedCall, since: VERSION_0_5 }],
   queries: [ownPush],
   tables: [Pushes, PushSender],
   triggers: {
@@ -379,7 +385,7 @@ function enqueued(
 
 function afterPush(
   subscription: Subscription,
-  report: ValuesOf<typeof REPORT>,
+  report: Report,
   time: number,
   maxRetryMs: number,
 ): Subscription | undefined {
@@ -390,8 +396,11 @@ function afterPush(
     const retryAt = time + Math.min(maxRetryMs, FIRST_RETRY_MS * 2 ** failures);
     return { ...subscription, failures: failures + 1, retryAt };
   }
-  const left =
-    result === 'failed' ? [] : subscription.notifications.filter(({ position }) => !ended.includes(position));
-  const notifications = left.map((one) => (one.position === shown ? { ...one, isShown: true } : one));
+  // The next step of an urgent message has the same position, and may have replaced the reported one while that was in flight.
+  const isReported = (one: PushNotification) => !report.time || one.time === report.time;
+  const isEnded = (one: PushNotification) => result === 'failed' || (ended.includes(one.position) && isReported(one));
+  const notifications = subscription.notifications
+    .filter((one) => !isEnded(one))
+    .map((one) => (one.position === shown && isReported(one) ? { ...one, isShown: true } : one));
   return { ...subscription, failures: 0, retryAt: 0, notifications };
 }

@@ -51,7 +51,14 @@ export function channelProblem(state: ChatState, person: PersonKey, subscription
   return subscription.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
 }
 
-/** Why a person would not be notified now, in whichever room; undefined if they would. @param time milliseconds since the epoch */
+/** Whether a person is online with more than a token, which is a program's and rings nowhere. */
+export function hasOpenClient(state: ChatState, { key }: Person): boolean {
+  return state
+    .sessionsOf(key)
+    .some(({ online, device }) => online && state.credentialWithKey(device)?.kind !== 'token');
+}
+
+/** Why no push or mail would reach a person now, in whichever room; undefined if one would. @param time milliseconds since the epoch */
 export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, time: number): Obstacle | undefined {
   const { key } = person;
   if (person.state === 'invited') return 'not-joined';
@@ -62,7 +69,7 @@ export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, 
   const { subscriptions = [] } = state.table(Pushes).get(key) ?? {};
   const isUsed = (one: Subscription) => isUrgent || !isMailbox(one) || state.table(Mailboxes).of(key).unread;
   const works = subscriptions.some((one) => isUsed(one) && channelProblem(state, key, one) === '');
-  return works || state.isOnline(key) ? undefined : 'no-device';
+  return works ? undefined : 'no-device';
 }
 
 /** The part of the answer that depends on the room. It must not reveal who ignores the sender. @param room a room's key */
@@ -137,7 +144,8 @@ const list = query('unreachable', {
       if (!person || person === sender || person.state === 'removed' || isBot(person)) continue;
       const why = obstacleIn(state, person, room, urgent) ?? obstacleTo(state, person, urgent, time);
       const until = why === 'paused' ? state.table(Settings).of(person.key).pausedUntil : undefined;
-      if (why) rows.push({ nick: person.nick, person: person.number, ...fullNameOf(state, person), group, why, until });
+      if (!why || (why === 'no-device' && hasOpenClient(state, person))) continue;
+      rows.push({ nick: person.nick, person: person.number, ...fullNameOf(state, person), group, why, until });
     }
     return rows;
   },
