@@ -1,16 +1,13 @@
 /** Groups and urgent messages in the web app, on two phones. */
 
+import { SHOWING_LOCK } from '../../src/client/text/notifications';
 import { synod } from '../support/harness/cluster';
 import { until } from '../support/harness/until';
 import { cluster, enter, inspect, invite, openSettings, PHONE, press, say, sees, testPage } from './browser';
 
-const TITLES =
-  'registration.getNotifications().then((all) => all.map(({ title, actions }) => [title, actions[0]?.title]))';
-/** Chromium may forget a notification if it is asked for the list while it is still showing it. So the test waits for this first. */
-const LISTEN = `
-  const show = registration.showNotification.bind(registration);
-  registration.showNotification = (title, how) => show(title, how).then(() => (self.shown = how.body));
-`;
+/** It takes the lock as a tab does. */
+const TITLES = `navigator.locks.request('${SHOWING_LOCK}', () => registration.getNotifications())
+  .then((all) => all.map(({ title, actions }) => [title, actions[0]?.title]), () => 'stolen')`;
 const COUNT_BEEPS =
   'self.beeps = 0; OscillatorNode.prototype.start = new Proxy(OscillatorNode.prototype.start, { apply: (...all) => (Reflect.apply(...all), self.beeps++) }); 0';
 /** A simulated press may not open a window, so the test opens it. */
@@ -51,14 +48,12 @@ testPage(
     const notifies = (titles: string) =>
       until(`the notifications are "${titles}"`, async () => String(await worker.evaluate(TITLES)) === titles);
     await notifies('');
-    await worker.evaluate(LISTEN);
 
     // A file cannot be urgent, so it follows the text.
     await press(ann, 'Urgent');
     await ann.setInputFiles('[type=file]', { name: 'df.txt', mimeType: 'text/plain', buffer: Buffer.from('100%') });
     await say(ann, '@oncall now the database is down');
     await sees(bob, 'df.txt');
-    await until('the call is shown', async () => /database/.test(await worker.evaluate('self.shown')));
     await notifies('Urgent: ann in #lobby,Acknowledge');
     const link = await worker.evaluate('registration.getNotifications().then(([{ data }]) => data.link)');
     const url = new URL(`#${link}`, bob.url()).href;

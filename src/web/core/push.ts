@@ -5,7 +5,7 @@
 
 import { fold } from '../../chat/values/names';
 import type { RoomEvent } from '../../client/session/events';
-import { isSafariEndpoint, type Note } from '../../client/text/notifications';
+import { isSafariEndpoint, type Note, SHOWING_LOCK } from '../../client/text/notifications';
 import { keyText } from '../../lib/signer';
 import { dueItems } from '../../ui/inbox';
 import { errorNotice, findRoom, roomsOf } from '../../ui/rooms';
@@ -158,5 +158,10 @@ export function closeTarget({ room, target }: RoomEvent): Promise<void> {
 /** Closes the notifications that match, or by default all. */
 export async function closeNotifications(matches = (_: Note) => true): Promise<void> {
   const worker = await navigator.serviceWorker?.getRegistration();
-  for (const shown of (await worker?.getNotifications?.()) ?? []) if (!shown.data || matches(shown.data)) shown.close();
+  if (!worker?.getNotifications) return;
+  const close = async () => {
+    for (const shown of await worker.getNotifications()) if (!shown.data || matches(shown.data)) shown.close();
+  };
+  // The request rejects if the worker steals the lock, but `close` still finishes.
+  await navigator.locks.request(SHOWING_LOCK, close).catch(() => {});
 }

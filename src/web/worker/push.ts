@@ -3,7 +3,7 @@
  * route it arrives. Browsers revoke the subscription of a site whose pushes show nothing. So a push with nothing new silently shows an
  * existing notification again, or else briefly shows a placeholder.
  */
-import type { Note, WebAppPush } from '../../client/text/notifications';
+import { type Note, SHOWING_LOCK, type WebAppPush } from '../../client/text/notifications';
 import { systemClock } from '../../lib/machine';
 import { saveAcknowledgement } from '../core/saved-acknowledgements';
 
@@ -71,7 +71,10 @@ async function show(note: Note, silent = false): Promise<void> {
     ...(silent && { silent }),
     ...(isUrgent && URGENT_OPTIONS),
   };
-  await self.registration.showNotification(title, options);
+  // The lock is stolen, so that a suspended tab cannot hold back a notification.
+  await self.navigator.locks.request(SHOWING_LOCK, { steal: true }, () =>
+    self.registration.showNotification(title, options),
+  );
   const earlierSteps = others.filter((one) => isUrgent && isStepOf(tag, one));
   const ordinary = others.filter(({ data }) => data?.room === room && !data.isUrgent);
   const surplus = ordinary.sort((a, b) => b.data.index - a.data.index).slice(MAX_PER_ROOM - 1);

@@ -42,15 +42,25 @@ beforeEach(() => {
     delete: (key: string) => cached.delete(key),
     keys: () => [...cached.keys()],
   };
+  let isLocked = false;
   const registration = {
     getNotifications: ({ tag = '' } = {}) => [...onScreen.values()].filter((one) => !tag || one.tag === tag),
     showNotification(title: string, options: { tag: string; silent?: boolean }) {
+      // A tab that lists the notifications at this moment would make Chromium forget this one.
+      if (!isLocked && 'data' in options) throw new Error('a message is shown without the lock');
       if (!options.silent && !onScreen.has(options.tag)) alerts.push(options.tag);
       onScreen.set(options.tag, { title, ...options, close: () => onScreen.delete(options.tag) });
     },
   };
+  const locks = {
+    async request(_name: string, _options: object, work: () => unknown) {
+      isLocked = true;
+      await work();
+      isLocked = false;
+    },
+  };
   Object.assign(globalThis, {
-    self: { registration, clients: { matchAll: () => tabs, openWindow } },
+    self: { registration, navigator: { locks }, clients: { matchAll: () => tabs, openWindow } },
     indexedDB: { open: () => pending(database, 'onsuccess') },
     caches: { has: () => true, open: () => cache },
   });
