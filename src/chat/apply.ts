@@ -19,6 +19,7 @@ import {
 } from './api/commands';
 import { applySignInRules } from './features/accounts/identities';
 import { applyRescue } from './features/accounts/people';
+import { takeHeartbeat } from './features/alerts/heartbeats';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/notifications/health-notices';
@@ -264,6 +265,8 @@ function applyNewCommand(
     if (isGateway && !session.via) forgetOverdue(application);
   } else if (session.person === HOST_ADMIN && command.type !== 'close' && !ACCOUNT_COMMANDS.has(command.type)) {
     refuseAll(refuse('not-for-server-key'));
+  } else if (takeHeartbeat(application, session.person, command.type === 'once' ? command.command : command)) {
+    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, state.position);
   } else if (command.type === 'messages') {
     const { type, room, texts, kind, tags, target, inRoom, recipients } = command;
     // Copying field by field is much faster than spreading.
@@ -318,9 +321,12 @@ function applyCommand(
     const { position } = state;
     const refusal = dispatch(one);
     const resolution = facts.resolved.find(({ part }) => carriedBy(command)[part] === one);
-    if (resolution && state.position > position) notify(application, session, resolution);
-    if ((one.type === 'say' || one.type === 'share') && state.position > position)
-      onPosted(application, session.person, one.type === 'say' && one.kind === 'urgent');
+    // A report of alerts may add several events, and notifies people by itself.
+    if (state.position === position || one.type === 'alert') return refusal;
+    if (resolution) notify(application, session, resolution);
+    if (one.type === 'say') onPosted(application, session.person, one.kind === 'urgent');
+    if (one.type === 'share' || one.type === 'post-cards')
+      onPosted(application, session.person, 'urgent' in one && one.urgent);
     return refusal;
   };
   if (command.type === 'once') return applyOnce(request, command, run);
