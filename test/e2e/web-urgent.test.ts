@@ -41,6 +41,9 @@ testPage(
     await ann.getByRole('button', { name: 'Urgent', pressed: false }).waitFor();
     await sees(bob, 'the disk is full', '.call [role=alert]');
     await until('the tab rings', async () => (await bob.evaluate('self.beeps')) === 3);
+    const edgeOf = (what: string, edge: string) =>
+      bob.evaluate<number>(`document.querySelector('${what}').getBoundingClientRect().${edge}`);
+    expect(await edgeOf('.toasts', 'top')).toBeGreaterThan(await edgeOf('.call', 'bottom'));
     await inspect(bob, 'urgent-call');
     await bob.keyboard.press('F2');
     await sees(ann, /acknowledged by bob/);

@@ -11,11 +11,11 @@ export function useChannels() {
   return useRows('notification-channels', {}).rows?.[0];
 }
 
-/** @param accepted what to say if it was accepted */
-export function DeliveryEntry({ to, status, problem, accepted }: Delivery & { accepted: string }) {
+/** @param accepted what to say if it was accepted @param isUnfinished whether the user has a step left even then */
+export function DeliveryEntry({ to, status, problem, accepted, isUnfinished }: Delivery & { accepted: string; isUnfinished?: boolean }) {
   const picture = {
     waiting: <Tile icon="clock" />,
-    accepted: <Tile icon="check" health="healthy" />,
+    accepted: isUnfinished ? <Tile icon="clock" /> : <Tile icon="check" health="healthy" />,
     failed: <Tile icon="alert" health="down" />,
   }[status];
   const detail = { waiting: 'Sending…', accepted, failed: `Not sent: ${problem}` }[status];
@@ -57,7 +57,7 @@ export function Channels() {
             />
           </Form>
         )}
-        {confirmation && <DeliveryEntry {...confirmation} accepted="Enter the code that was sent to this address" />}
+        {confirmation && <DeliveryEntry {...confirmation} isUnfinished accepted="Not confirmed yet. Enter the code that was sent to it" />}
         {confirmation && confirmation.status !== 'failed' && (
           <Form
             label="Confirm"
@@ -72,7 +72,7 @@ export function Channels() {
         title="Test"
         hint="If a test was sent but does not show up, check the device’s settings or your spam folder."
       >
-        <Entry title="Do notifications reach you?" detail="Tries your devices and your e-mail address">
+        <Entry key={email} title="Do notifications reach you?" detail="Tries your devices and your e-mail address">
           <Button label="Send me a test" action={() => requests.post({ type: 'test-notifications' })} />
         </Entry>
         <div aria-live="polite">

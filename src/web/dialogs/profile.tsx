@@ -143,7 +143,7 @@ export function Notifications() {
       <Group title="In this browser">
         <Switch
           title="Notify me"
-          detail={`About mentions, direct messages, and what you choose with a room’s bell${REACH[pushState]}`}
+          detail={`About urgent and direct messages, mentions, and what you choose with a room’s bell${REACH[pushState]}`}
           value={canNotify(model)}
           set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
         />

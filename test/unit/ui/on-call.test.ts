@@ -184,3 +184,8 @@ test.each([
 ])('/group @oncall %s sends %j', (typed, sent) => {
   expect(commands(TestClient.online().enter(`/group @oncall ${typed}`))).toEqual(sent);
 });
+
+test('/mail with a word that is no code says what the command takes', () => {
+  const client = TestClient.online().enter('/mail unread');
+  expect([commands(client), client.notices.at(-1)]).toEqual([[], expect.stringContaining('unread on|off')]);
+});

@@ -96,7 +96,7 @@ export function formatUnreachable(row: Unreachable, isUrgent: boolean, dateOf: D
     paused: `${who} has paused notifications until ${dateOf(until, true)}${evenUrgent}`,
     'quiet-hours': `${who} is in quiet hours${evenUrgent}`,
     'no-device': `${who} is offline, and has no device that can be notified`,
-    'empty-group': `@${group} has nobody${isUrgent ? ' to call' : ' else in it'}`,
+    'empty-group': `@${group} has nobody else ${isUrgent ? 'to call' : 'in it'}`,
   }[why];
 }
 
