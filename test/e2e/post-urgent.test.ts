@@ -23,7 +23,7 @@ test('a message that calls nobody is posted, and the command exits with 67', asy
   const { status, stderr } = await post('@nobody it failed', '--wait');
   expect([status, stderr]).toEqual([
     67,
-    expect.stringMatching(/@nobody notified nobody.*mentions no person or group/s),
+    expect.stringMatching(/@nobody notified nobody.*mentions nobody else in this room/s),
   ]);
 });
 

@@ -43,7 +43,7 @@ export function formatUrgency(
   if (state === 'resolved') return 'resolved before anybody acknowledged it';
   if (state === 'held') return 'called nobody: other alerts were already calling';
   if (state === 'over-allowance') return 'called nobody: too many urgent messages in this hour';
-  if (state === 'no-recipient') return 'called nobody: it mentions no person or group here, apart from its sender';
+  if (state === 'no-recipient') return 'called nobody: it mentions nobody else in this room';
   const names = (groups: readonly string[]) => groups.map((name) => `@${name}`).join(', ');
   return [
     called.length > 0 ? `waiting for ${whom}` : 'waiting, but nobody can be called',

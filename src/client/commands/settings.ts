@@ -87,7 +87,8 @@ export const SETTINGS: readonly CommandEntry[] = [
       const [, what, on] = /^(unread|texts) (on|off)$/.exec(typed) ?? [];
       if (what) return post({ type: what === 'unread' ? 'mail-unread' : 'mail-texts', on: on === 'on' });
       if (/@|^off$/.test(typed)) return post({ type: 'set-mailbox', email: typed === 'off' ? '' : typed });
-      if (/^(unread|texts|on|test)\b/.test(typed)) return needs('mail', 'an address, a code, off, unread on|off or texts on|off');
+      if (/^(unread|texts|on|test)\b/.test(typed))
+        return needs('mail', 'an address, a code, off, unread on|off or texts on|off');
       return typed ? post({ type: 'confirm-mailbox', code: typed }) : queryRows('notification-channels');
     },
   },

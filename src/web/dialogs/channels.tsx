@@ -12,7 +12,13 @@ export function useChannels() {
 }
 
 /** @param accepted what to say if it was accepted @param isUnfinished whether the user has a step left even then */
-export function DeliveryEntry({ to, status, problem, accepted, isUnfinished }: Delivery & { accepted: string; isUnfinished?: boolean }) {
+export function DeliveryEntry({
+  to,
+  status,
+  problem,
+  accepted,
+  isUnfinished,
+}: Delivery & { accepted: string; isUnfinished?: boolean }) {
   const picture = {
     waiting: <Tile icon="clock" />,
     accepted: isUnfinished ? <Tile icon="clock" /> : <Tile icon="check" health="healthy" />,
@@ -57,7 +63,13 @@ export function Channels() {
             />
           </Form>
         )}
-        {confirmation && <DeliveryEntry {...confirmation} isUnfinished accepted="Not confirmed yet. Enter the code that was sent to it" />}
+        {confirmation && (
+          <DeliveryEntry
+            {...confirmation}
+            isUnfinished
+            accepted="Not confirmed yet. Enter the code that was sent to it"
+          />
+        )}
         {confirmation && confirmation.status !== 'failed' && (
           <Form
             label="Confirm"

@@ -163,6 +163,7 @@ const COMMANDS = `
   announce-terminal   .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
+  pushed-call         .       .      .        .        .     .    .     .      .        .      .       .
   vouch               .       .      .        .        .     .    .     .      .        .      .       .
   claim-checks        .       .      .        .        .     .    .     .      .        .      .       .
   report-refusal      .       .      .        .        .     .    .     .      .        .      .       .
