@@ -276,7 +276,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   );
   if (command.type === 'add-notification')
     return { ...command, position: state.position + command.position, to: numbers };
-  if (command.type === 'pushed')
+  if (command.type === 'pushed' || command.type === 'pushed-call')
     return { ...command, subscription: numbers[command.subscription] ?? 0, shown: state.position + command.shown };
   if (command.type === 'mail-code' || command.type === 'mailed') {
     const letters = state.table(Letters).find('status', 'waiting');

@@ -52,6 +52,7 @@ export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
     isDeleted: fc.constantFrom(false, false, true),
     to: fc.constant([]),
   }),
+  fc.constant<Command>({ type: 'pushed-call', subscription: 0, result: 'done', shown: 1, ended: [], time: 1 }),
   fc.record({
     type: fc.constant('pushed' as const),
     subscription: fc.nat(1),
