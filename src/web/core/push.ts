@@ -5,7 +5,7 @@
 
 import { fold } from '../../chat/values/names';
 import type { RoomEvent } from '../../client/session/events';
-import { isSafariEndpoint, type Note } from '../../client/text/notifications';
+import { isSafariEndpoint, type Note, SHOWING_LOCK } from '../../client/text/notifications';
 import { keyText } from '../../lib/signer';
 import { dueItems } from '../../ui/inbox';
 import { errorNotice, findRoom, roomsOf } from '../../ui/rooms';
@@ -22,6 +22,8 @@ const SUBSCRIBE_MS = 15_000;
 const POLL_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
+/** How long the speaker is kept for a call. Some take a second or two to wake up. */
+const RING_MS = 5000;
 const ONLY_OPEN = 'notifications work only while this tab is open';
 
 export let pushState: PushState = 'off';
@@ -134,6 +136,18 @@ export async function showNote(note: Note): Promise<void> {
   (await navigator.serviceWorker.ready).active?.postMessage(note);
 }
 
+/** Beeps three times, because a notification may be off or silent. A browser allows that once the user has touched the page. */
+export function ring(): void {
+  const audio = new AudioContext();
+  for (const atSeconds of [0, 0.4, 0.8]) {
+    const tone = new OscillatorNode(audio, { frequency: 880 });
+    tone.connect(new GainNode(audio, { gain: 0.3 })).connect(audio.destination);
+    tone.start(atSeconds);
+    tone.stop(atSeconds + 0.25);
+  }
+  setTimeout(() => void audio.close(), RING_MS);
+}
+
 /** Closes the notification of a deleted or acknowledged message. After a bulk deletion, which names no single message, closes all notifications. */
 export function closeTarget({ room, target }: RoomEvent): Promise<void> {
   return closeNotifications(
@@ -144,5 +158,10 @@ export function closeTarget({ room, target }: RoomEvent): Promise<void> {
 /** Closes the notifications that match, or by default all. */
 export async function closeNotifications(matches = (_: Note) => true): Promise<void> {
   const worker = await navigator.serviceWorker?.getRegistration();
-  for (const shown of (await worker?.getNotifications?.()) ?? []) if (!shown.data || matches(shown.data)) shown.close();
+  if (!worker?.getNotifications) return;
+  const close = async () => {
+    for (const shown of await worker.getNotifications()) if (!shown.data || matches(shown.data)) shown.close();
+  };
+  // The request rejects if the worker steals the lock, but `close` still finishes.
+  await navigator.locks.request(SHOWING_LOCK, close).catch(() => {});
 }
