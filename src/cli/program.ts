@@ -1,6 +1,7 @@
 /** The command line: all commands with their options and help. */
 
 import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
+import { SEVERITIES } from '../chat/values/alerts';
 import { JOIN_LINKS, MAX_INVITATIONS } from '../chat/values/limits';
 import { EXIT, ExitError } from '../lib/exit';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
@@ -106,7 +107,16 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--keep-location', 'do not remove the location from a photo')
     .option('--code', 'show it as code, with its tabs and spaces')
     .option('--urgent', 'call the people and groups that it mentions; exit with 67 if that is nobody')
-    .option('--wait', 'with --urgent: exit with 0 once it is acknowledged, or with 68 after an hour')
+    .option('--wait', 'with --urgent: exit with 0 once it is acknowledged or resolved, or with 68 after an hour')
+    .option('--alert <key>', 'fire the alert with this key; the first line is its title, and a repetition posts nothing')
+    .addOption(new Option('--severity <severity>', 'of the alert (default: error)').choices(SEVERITIES))
+    .addOption(
+      new Option('--resolve', 'resolve the alert of --alert, or else of the first argument').conflicts([
+        'severity',
+        'urgent',
+        'code',
+      ]),
+    )
     .hook('preAction', prepareLookups)
     .action(async (words, flags) => (await import('./chat/post')).post(words, flags));
   userCommand(program, 'history', 'print the messages of a room, or search them')
@@ -215,6 +225,15 @@ function botCommands(program: Command): void {
     if (kind === 'bot') renew.option('--slack', slack);
     renew.option('--url <address>', URL);
     renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
+    const set = add('set <username>', 'change and show the settings for its alerts')
+      .option('--group <group>', 'the group that its alerts call')
+      .option('--no-group', 'let them call nobody')
+      .addOption(new Option('--severity <severity>', 'from which they call (at first: critical)').choices(SEVERITIES));
+    if (kind === 'webhook')
+      set
+        .option('--heartbeat <interval>', 'post no requests, but fire an alert if none comes for 90s, 5m, 25h or 8d')
+        .option('--no-heartbeat', 'post its requests again');
+    set.action(async (nick, flags) => (await load()).setAlerts(nick, flags));
     add('remove <username>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );

@@ -108,14 +108,22 @@ export function fromJson<Described extends Fields>(fields: Described, object: ob
   return Object.fromEntries(values.filter(([, value]) => value !== undefined)) as ValuesOf<Described>;
 }
 
-/** Like `fromJson`, but refuses other keys, except those of `more`, whose values are kept unchecked. @throws SchemaError */
+/** Like `fromJson`, but refuses other keys at any depth, except those of `more`, whose values are kept unchecked. @throws SchemaError */
 export function fromExactJson(fields: Fields, given: unknown, more: object = {}): Readonly<Record<string, unknown>> {
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     throw new SchemaError('the request needs a JSON object, not an array or a single value');
   const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name) && !Object.hasOwn(more, name));
+  for (const [name, schema] of Object.entries(fields)) refuseNestedKeys(schema, Reflect.get(given, name));
   if (other === undefined) return { ...given, ...fromJson(fields, given) };
   const allowed = Object.keys({ ...fields, ...more }).join(', ') || 'none';
   throw new SchemaError(`unknown field ${other.slice(0, 32).toWellFormed()}; allowed: ${allowed}`);
+}
+
+function refuseNestedKeys({ holds }: Schema<unknown>, given: unknown): void {
+  if (typeof given !== 'object' || given === null) return;
+  if (holds.kind === 'converted') refuseNestedKeys(holds.inner, given);
+  if (holds.kind === 'list') for (const item of [given].flat()) refuseNestedKeys(holds.item, item);
+  if (holds.kind === 'record') fromExactJson(holds.fields, given);
 }
 
 function jsonValue<Value>(schema: Schema<Value>, value: unknown, name: string): Value {

@@ -53,7 +53,7 @@ export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Messages
  * The commands allowed inside `advance`, which posts a bot's replies and moves its event cursor in one atomic step. Each of
  * them causes at most one message.
  */
-export const ANSWERS = ['say', 'react', 'edit', 'delete', 'topic'] as const;
+export const ANSWERS = ['say', 'post-cards', 'react', 'edit', 'edit-cards', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
 
 function withSay<One extends TypedSchema<{ readonly type: string }>>(

@@ -1,20 +1,30 @@
-/** Commands that add, list, renew and remove bots and webhooks. A new token or URL goes to standard output without other text. */
+/** Commands that manage bots and webhooks. A new token or URL goes to standard output without other text. */
+import type { Severity } from '../../chat/values/alerts';
+import { MAX_HEARTBEAT_SECONDS, MIN_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';
 import type { InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
-import { dateOf } from '../../client/text/dates';
-import { invitationLines } from '../../client/text/events';
+import { dateOf, UNIT_MS } from '../../client/text/dates';
+import { answerLines, invitationLines } from '../../client/text/events';
 import { identityOfToken, parseToken, type Token } from '../../config/keys/token';
 import { CONSUMER } from '../../gateway/slack/ids';
 import { EXIT, ExitError } from '../../lib/exit';
-import { baseUrlOf } from '../../lib/format';
+import { baseUrlOf, formatDuration } from '../../lib/format';
 import { print, printResult, tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { asAdmin, asMember, postAsAdmin } from './admin-session';
 import { roomOf, type Target, targetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
 type Kind = 'bot' | 'webhook';
 type BotFlags = SessionFlags & { readonly room?: string; readonly slack?: boolean };
+
+/** `false` is from --no-group and --no-heartbeat. */
+interface AlertFlags extends SessionFlags {
+  readonly group?: string | false;
+  readonly severity?: Severity;
+  readonly heartbeat?: string | false;
+}
 
 /** The highest numeric suffix to try when looking for a free nick for a webhook that was added without --name. */
 const MAX_NUMBER = 99;
@@ -85,6 +95,30 @@ export async function setBudget(nick: string, budget: 'own' | 'owner', flags: Se
   await postAsAdmin(flags, { type: 'set-bot-budget', nick, own: budget === 'own' });
   const text = budget === 'own' ? 'has rates and quotas of its own' : 'shares the rates and quotas of its owner';
   printResult(flags, { nick, budget }, `${nick} ${text}`);
+}
+
+/** Changes the settings that the options name, and prints all. */
+export function setAlerts(nick: string, flags: AlertFlags): Promise<void> {
+  const seconds = flags.heartbeat === undefined ? undefined : secondsOf(flags.heartbeat);
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done, query }) => {
+    const [before] = (await query('alert-settings', { nick })).rows;
+    const { group = before?.group ?? false, severity = before?.severity ?? 'critical' } = flags;
+    if (flags.severity && group === false) throw usageError('--severity needs --group');
+    if ((flags.group ?? flags.severity) !== undefined)
+      await done(session.post({ type: 'set-alert-group', nick, group: group === false ? undefined : group, severity }));
+    if (seconds !== undefined) await done(session.post({ type: 'set-heartbeat', nick, seconds }));
+    const settings = await query('alert-settings', { nick });
+    printResult(flags, { nick, ...settings.rows[0] }, `${nick}: ${answerLines(settings).join('; ')}`);
+  });
+}
+
+function secondsOf(interval: string | false): number {
+  if (interval === false) return 0;
+  const [, amount, unit = ''] = /^(\d+)([smhdw])$/.exec(interval) ?? [];
+  const seconds = (Number(amount) * (UNIT_MS[unit] ?? 1000)) / 1000;
+  if (seconds >= MIN_HEARTBEAT_SECONDS && seconds <= MAX_HEARTBEAT_SECONDS) return seconds;
+  const range = `${MIN_HEARTBEAT_SECONDS} s to ${formatDuration(1000 * MAX_HEARTBEAT_SECONDS)}`;
+  throw usageError(`--heartbeat ${interval}: allowed: from ${range}, written like 90s, 5m, 25h or 8d`);
 }
 
 /**

@@ -6,8 +6,6 @@ import { isLongerThan, utf8Length } from '../../chat/values/text';
 import { bareRoom } from '../../client/commands/actions';
 import type { AckEvent, UploadEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
-import { asCodeBlock } from '../../client/text/code';
-import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { writeError } from '../../lib/log';
@@ -15,16 +13,16 @@ import { fileAt } from '../../terminal/local-files';
 import { formatUpload } from '../../ui/uploads';
 import { print, tell } from '../common/context';
 import { usageError } from '../common/errors';
+import { type AlertFlags, keyAndWords, positionOfCall, reportOf } from './alert';
+import { messageOf } from './message-text';
 import { chatTargetOf } from './target';
 import { followUrgent, verdictOf } from './urgent';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
-export interface PostFlags extends SessionFlags {
+export interface PostFlags extends SessionFlags, AlertFlags {
   readonly room: string;
   readonly file?: string;
   readonly keepLocation?: boolean;
-  readonly code?: boolean;
-  readonly urgent?: boolean;
   readonly wait?: boolean;
 }
 
@@ -32,14 +30,14 @@ export interface PostFlags extends SessionFlags {
 const KEPT_UNITS = 1024 * 1024;
 /** An upload fails after this many seconds without progress. */
 const STALLED_S = 60;
-/** The marker that replaces the start of an input that is too long for one message. */
-const CUT = '[the start was left out]';
 const NOT_UTF8 = 'the text is not UTF-8, so nothing was posted; convert it with iconv, or send it with --file';
 
-/** @param words the text; without any, it is read from standard input */
-export async function post(words: readonly string[], flags: PostFlags): Promise<void> {
+/** @param args the text; without any, it is read from standard input */
+export async function post(args: readonly string[], flags: PostFlags): Promise<void> {
   // Node has already replaced the invalid bytes of arguments.
-  if (words.some((word) => word.includes('\ufffd'))) throw new ExitError(EXIT.data, NOT_UTF8);
+  if (args.some((word) => word.includes('\ufffd'))) throw new ExitError(EXIT.data, NOT_UTF8);
+  const { key, words } = keyAndWords(args, flags);
+  if (key && flags.file !== undefined) throw usageError('an alert cannot have a file; post it separately');
   if (flags.wait && !flags.urgent) throw usageError('--wait needs --urgent');
   if (flags.urgent && flags.file !== undefined) throw usageError('a file cannot be urgent; post it separately');
   const target = chatTargetOf(flags);
@@ -48,16 +46,20 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
     (await fileAt(flags.file, flags.keepLocation).catch(({ message }: Error) => {
       throw usageError(`--file ${message}`);
     }));
-  if (words.length === 0 && !file && process.stdin.isTTY)
+  const readsInput = words.length === 0 && !file && !flags.resolve;
+  if (readsInput && process.stdin.isTTY)
     throw usageError('there is no text to post; give it as an argument, or pipe it in');
-  const input = words.length > 0 || file ? words.join(' ') : await readInput(process.stdin);
+  const input = readsInput ? await readInput(process.stdin) : words.join(' ');
+  const { textBytes } = target.limits.client;
   const convert = flags.urgent ? urgentMessageOf : messageOf;
-  const text = input.trim() === '' ? '' : convert(input, flags.code === true, target.limits.client.textBytes);
-  if (text === '' && flags.urgent) throw new ExitError(EXIT.nobodyCalled, 'the input is empty, so nobody was called');
-  if (text === '' && !file) return tell('the input is empty, so nothing was posted');
+  const text = input.trim() === '' ? '' : convert(input, flags.code === true, textBytes);
+  const isEmpty = text === '' && !file && !key;
+  if (isEmpty && flags.urgent) throw new ExitError(EXIT.nobodyCalled, 'the input is empty, so nobody was called');
+  if (isEmpty) return tell('the input is empty, so nothing was posted');
   const room = bareRoom(flags.room);
   const commands: Command[] = isConversation(room) ? [] : [{ type: 'join', room }];
-  if (!file) commands.push({ type: 'say', room, text, kind: flags.urgent ? 'urgent' : 'message' });
+  if (key) commands.push(reportOf(room, key, input, flags, textBytes));
+  else if (!file) commands.push({ type: 'say', room, text, kind: flags.urgent ? 'urgent' : 'message' });
   const work = async (user: UserSession) => {
     const outcomes = await user.inTime(Promise.all(user.outcomes));
     // If the join has failed too, its error says why.
@@ -66,7 +68,8 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
     if (refusal) throw new ExitError(EXIT.failure, refusal.message);
     const { position, ...sent } = file ? await send(user, { ...file, room, text }) : (last as AckEvent);
     const url = file && 'id' in sent && { url: user.session.linkTo({ id: sent.id, name: file.name }) };
-    const urgent = flags.urgent && (await followUrgent(user, room, position, flags.wait === true));
+    const calling = key && flags.urgent ? await positionOfCall(user, room, key) : position;
+    const urgent = flags.urgent && (await followUrgent(user, room, calling, flags.wait === true));
     if (flags.json) print(JSON.stringify({ room, position, ...url, ...urgent }));
     const verdict = urgent && verdictOf(urgent);
     if (verdict && !flags.json) print(verdict);
@@ -125,23 +128,4 @@ export function urgentMessageOf(printed: string, isCode: boolean, maxBytes: numb
   if (!first.includes('@') || isLongerThan(first, maxBytes / 2)) return messageOf(printed, isCode, maxBytes);
   const [head, rest] = [messageOf(first, false, maxBytes), printed.slice(first.length + 1)];
   return rest.trim() === '' ? head : `${head}\n${messageOf(rest, isCode, maxBytes - utf8Length(head) - 1)}`;
-}
-
-/**
- * Converts a program's output to message text: strips colours, and keeps only the final state of a progress line that uses
- * carriage returns. Text over the byte limit is truncated at the start, because errors are usually at the end.
- */
-export function messageOf(printed: string, isCode: boolean, maxBytes: number): string {
-  const lines = printed
-    .split('\n')
-    .map((line) => sanitizeWithTabs(line.split('\r').findLast((part) => part !== '') ?? ''));
-  const whole = lines.join('\n').replace(/\n$/, '');
-  const framed = (text: string) => (isCode ? asCodeBlock(text) : text);
-  if (!isLongerThan(framed(whole), maxBytes)) return framed(whole);
-  let end = whole.slice(-maxBytes);
-  const cut = () => `${CUT}\n${framed(end.toWellFormed())}`;
-  while (end !== '' && isLongerThan(cut(), maxBytes)) end = end.slice(Math.ceil((utf8Length(cut()) - maxBytes) / 3));
-  // Start at a line boundary, unless that would drop more than a quarter of the text.
-  end = end.slice(end.slice(0, end.length / 4).indexOf('\n') + 1);
-  return cut();
 }

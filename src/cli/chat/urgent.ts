@@ -62,11 +62,11 @@ export async function followUrgent(
   return { index, urgency: message?.urgency, unreachable: unreachable.rows };
 }
 
-/** The line that reports success. @throws ExitError unless somebody is being called, or has acknowledged the message */
+/** The line that reports success. @throws ExitError unless somebody is being called, or the message is acknowledged or resolved */
 export function verdictOf({ urgency }: UrgentOutcome): string {
   if (!urgency) throw new ExitError(EXIT.unanswered, 'the urgent message was deleted');
   const state = sanitizeLine(formatUrgency(urgency));
-  if (urgency.state === 'acknowledged' || urgency.called?.length) return state;
+  if (['acknowledged', 'resolved'].includes(urgency.state) || urgency.called?.length) return state;
   if (urgency.state === 'unanswered')
     throw new ExitError(EXIT.unanswered, 'nobody has acknowledged the urgent message within an hour');
   throw new ExitError(EXIT.nobodyCalled, `posted (${state}); reach somebody in another way`);

@@ -2,11 +2,13 @@
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/api/commands';
 import { PUBLIC_QUERIES } from '../../chat/api/queries';
+import type { Card } from '../../chat/values/cards';
 import type { ByName } from '../../chat/values/room-address';
 import { clipped } from '../../chat/values/text';
 import { attempt } from '../../lib/attempt';
-import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
-import { type Action, needs, post, problem, queryRows, say, sendQuery } from './actions';
+import { count, countFrom, flag, fromExactJson, fromJson, optional, SchemaError, text, type ValuesOf } from '../../lib/schema';
+import { CONTENT, EDIT_FIELDS, editCommandOf, TEXT_OR_CARDS } from '../session/content';
+import { type Action, inRoom, needs, post, problem, queryRows, say, sendQuery } from './actions';
 import { BOTS_JSON } from './bots-and-locks';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_ADMINS, PEOPLE_JSON } from './people';
@@ -76,24 +78,30 @@ export interface JsonRequest {
 export const MAX_ID_UNITS = 256;
 const MAX_QUOTED_UNITS = 33;
 
+const HOW_TO_POST = {
+  action: optional(flag),
+  notice: optional(flag),
+  urgent: optional(flag),
+  target: optional(countFrom(1)),
+  inRoom: optional(flag),
+};
+
 export const JSON_FORMS: readonly JsonForm[] = [
   jsonForm(
     'post',
-    {
-      text,
-      room: optional(text),
-      action: optional(flag),
-      notice: optional(flag),
-      urgent: optional(flag),
-      target: optional(countFrom(1)),
-      inRoom: optional(flag),
-    },
-    ({ text, ...how }, room) => {
+    { ...CONTENT, room: optional(text), ...HOW_TO_POST },
+    ({ text, cards, ...how }, room) => {
+      if (cards && text === undefined) return postCards(room, cards, how);
+      if (cards || text === undefined) return problem(TEXT_OR_CARDS);
       if (how.urgent && (how.action || how.notice)) return problem('an urgent post cannot be an action or a notice');
       const kind = how.urgent ? 'urgent' : how.action ? 'action' : how.notice ? 'notice' : 'message';
       return say(room, text, kind, how.target, how.inRoom);
     },
   ),
+  jsonForm('edit', EDIT_FIELDS, (fields) => {
+    const command = editCommandOf(fields);
+    return command ? post(command) : problem(TEXT_OR_CARDS);
+  }),
   jsonForm('command', { text, room: optional(text) }, ({ text }, room) => parseInput(text, room, 'json')),
   ...PUBLIC_COMMANDS.map(({ type, fields }) =>
     jsonForm(type, fields, (values) => post({ type, ...values } as ByName<Command>)),
@@ -114,6 +122,12 @@ export const JSON_FORMS: readonly JsonForm[] = [
   ),
 ];
 
+function postCards(room: string, cards: readonly Card[], how: ValuesOf<typeof HOW_TO_POST>): Action {
+  const { action, notice, urgent = false, target, inRoom: alsoInRoom } = how;
+  if (action || notice) return problem('cards cannot be an action or a notice');
+  return inRoom(room, (name) => post({ type: 'post-cards', room: name, cards, urgent, target, inRoom: alsoInRoom }));
+}
+
 /** Parses a line of `--json` input: a JSON object, or else ordinary typed input. @param room the current room */
 export function parseJsonInput(line: string, room: string): JsonRequest {
   if (!line.trimStart().startsWith('{')) return { action: parseInput(line, room, 'json'), id: '' };
@@ -131,7 +145,7 @@ export function parseJsonInput(line: string, room: string): JsonRequest {
   const allowed = ['type', 'id', ...Object.keys(form.fields)];
   const other = Object.keys(fields).find((name) => !allowed.includes(name));
   try {
-    const values = fromJson(form.fields, fields);
+    const values = (other === undefined ? fromExactJson : fromJson)(form.fields, fields);
     if (other !== undefined)
       return refuse(`unknown field ${clipped(other, MAX_QUOTED_UNITS)}; allowed: ${allowed.join(', ')}`, id);
     return { action: form.action(values, typeof fields.room === 'string' ? fields.room : room), id };

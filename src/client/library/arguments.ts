@@ -1,7 +1,9 @@
 /** Validates arguments at run time, as callers may not use TypeScript, and builds commands. Throws SynodError `bad-option`. */
 import { type Command, type CommandOf, PUBLIC_COMMANDS } from '../../chat/api/commands';
-import { fromJson, SchemaError } from '../../lib/schema';
-import type { ChatCommand, PostOptions } from './chat';
+import { Cards } from '../../chat/values/cards';
+import { type Fields, fromJson, SchemaError, type ValuesOf } from '../../lib/schema';
+import { EDIT_FIELDS, editCommandOf, TEXT_OR_CARDS } from '../session/content';
+import type { ChatCommand, Content, PostOptions } from './chat';
 import { SynodError } from './error';
 
 export function badOption(name: string, allowed: string): SynodError {
@@ -21,20 +23,35 @@ export function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('signal', 'an AbortSignal');
 }
 
-export function messageCommandOf(room: string, text: string, options: PostOptions = {}): CommandOf<'say'> {
+export function messageCommandOf(room: string, content: Content, options: PostOptions = {}): CommandOf<'say' | 'post-cards'> {
   const { target, inRoom, isNotice, urgent } = options;
-  checkTexts({ room, text });
+  checkTexts({ room });
   if (target !== undefined) checkNumber('target', target, 1);
+  const where = { room, target, ...(inRoom && { inRoom: true }) };
+  if (Array.isArray(content)) {
+    if (isNotice) throw badOption('isNotice', 'false for cards');
+    return { type: 'post-cards', ...where, ...valuesOf({ cards: Cards }, { cards: content }), urgent: Boolean(urgent) };
+  }
+  if (typeof content !== 'string') throw badOption('text', 'a string');
   if (urgent && isNotice) throw badOption('isNotice', 'false for an urgent message');
   const kind = urgent ? 'urgent' : isNotice ? 'notice' : 'message';
-  return { type: 'say', room, text, kind, target, ...(inRoom && { inRoom: true }) };
+  return { type: 'say', ...where, text: content, kind };
 }
 
 export function commandOf(given: ChatCommand): Command {
+  if (given?.type === 'edit') {
+    const edit = editCommandOf(valuesOf(EDIT_FIELDS, given));
+    if (edit) return edit;
+    throw new SynodError('bad-option', TEXT_OR_CARDS);
+  }
   const described = PUBLIC_COMMANDS.find(({ type }) => type === given?.type);
   if (!described) throw badOption('type', 'the name of a command');
+  return { type: described.type, ...valuesOf(described.fields, given) } as Command;
+}
+
+function valuesOf<Described extends Fields>(fields: Described, given: object): ValuesOf<Described> {
   try {
-    return { type: described.type, ...fromJson(described.fields, given) } as Command;
+    return fromJson(fields, given);
   } catch (error) {
     throw error instanceof SchemaError ? new SynodError('bad-option', error.message) : error;
   }

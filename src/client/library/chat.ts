@@ -5,6 +5,7 @@ import type { DetailedOther, MessageMarks } from '../../chat/api/event-kinds';
 import type { ArgsParameter, QueryKind, RowOf } from '../../chat/api/queries';
 import type { Happened } from '../../chat/rules/feature';
 import type { Attachment } from '../../chat/values/attachments';
+import type { Card } from '../../chat/values/cards';
 import type { ByName, RoomRef } from '../../chat/values/room-address';
 import type { withCounts } from '../../chat/values/sidebar-row';
 import type { JsonOf } from '../../lib/schema';
@@ -16,7 +17,14 @@ type AsJson<One> = One extends { readonly type: infer Type; readonly fields: inf
 type WithType<One> = One extends { readonly kind: infer Kind } ? { readonly type: Kind } & Omit<One, 'kind'> : never;
 
 /** A command for `Chat.send`, such as `{ type: 'react', room: 'ops', index: 7, emoji: '👍' }`. */
-export type ChatCommand = ByName<AsJson<PublicCommand>>;
+export type ChatCommand = ByName<AsJson<PublicCommand>> | Edit;
+type Edit = { readonly type: 'edit'; readonly room: string; readonly index: number } & (
+  | { readonly text: string }
+  | { readonly cards: readonly Card[] }
+);
+
+/** What a message says: Markdown, or for a bot up to 20 cards. */
+export type Content = string | readonly Card[];
 
 interface Logged extends Happened, RoomRef {
   /** The ID of a direct conversation. The room name `@#<ID>` addresses the same people even if their nicks change. */
@@ -44,6 +52,8 @@ export interface Message extends Logged, MessageMarks {
   readonly mentionsYou: boolean;
   /** Whether the message is urgent. Each change of its state is an `urgency` event, whose `target` is its index. */
   readonly urgent?: boolean;
+  /** Whether the servers wrote this reply, to say how the alert in its `target` has changed. */
+  readonly alertChange?: boolean;
   /** The attached file, if any. Pass it to `Chat.download`. */
   readonly file?: Attachment | undefined;
 }
@@ -70,8 +80,8 @@ export interface PostOptions {
  */
 export interface Answers {
   /** Replies to the message, or to the message that the event refers to. If there is none, posts in the event's room. */
-  reply(text: string, options?: Omit<PostOptions, 'target'>): void;
-  post(room: string, text: string, options?: PostOptions): void;
+  reply(content: Content, options?: Omit<PostOptions, 'target'>): void;
+  post(room: string, content: Content, options?: PostOptions): void;
   send(command: Extract<ChatCommand, { readonly type: AnswerCommand['type'] }>): void;
 }
 
@@ -147,11 +157,11 @@ export interface Chat extends AsyncIterable<ChatEvent> {
    * Posts a message. Resolves with it once a majority of the servers has it on disk: then it is in the log, exactly once. Without a
    * majority, the post waits until there is one again. The `urgency` of an urgent message says whom it has called.
    *
-   * @param text Markdown, at most 64 KB of UTF-8 unless the cluster allows less
+   * @param content at most 64 KB of UTF-8, or 8 KB in cards, unless the cluster allows less
    * @throws SynodError `unconfirmed` if the chat ended before the outcome was known, `closed`, or the servers' reason for
    *   refusing the message: `text-too-long`, `muted`, …
    */
-  post(room: string, text: string, options?: PostOptions): Promise<Message>;
+  post(room: string, content: Content, options?: PostOptions): Promise<Message>;
 
   /**
    * Sends any other command that a member may use, such as react, edit, delete or join. Resolves once it is committed, exactly

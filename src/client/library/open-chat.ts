@@ -23,6 +23,7 @@ import type {
   ChatCommand,
   ChatEvent,
   ConsumeOptions,
+  Content,
   Found,
   Lock,
   LockOptions,
@@ -132,8 +133,8 @@ class OpenChat implements Chat {
     }
   }
 
-  async post(room: string, text: string, options?: PostOptions): Promise<Message> {
-    const message = messageCommandOf(room, text, options);
+  async post(room: string, content: Content, options?: PostOptions): Promise<Message> {
+    const message = messageCommandOf(room, content, options);
     let posted: Message | undefined;
     await this.request(() =>
       this.session.say(message, (committed) => {

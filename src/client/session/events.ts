@@ -86,6 +86,8 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly notice?: true;
   /** Set if the message has called people. `urgency` has its state, also if it was sent as urgent and called nobody. */
   readonly urgent?: boolean;
+  /** Set for a reply that the servers wrote, to say how the alert in its `target` has changed. */
+  readonly alertChange?: boolean;
   /** For an invitation: the room that the recipient is invited to. `text` says the same in readable form. */
   readonly invitation?: string;
   /** The IRCv3 message tags, exactly as the IRC client sent them. */

@@ -2,6 +2,7 @@
 
 import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind } from '../../chat/api/event-kinds';
 import type { PostKind } from '../../chat/features/messages/messages';
+import type { CardDetails } from '../../chat/values/alerts';
 import { displayNameOf, type FullName } from '../../chat/values/display-names';
 import { NO_KEYWORDS, OPEN_END } from '../../chat/values/mentions';
 import { isConversation } from '../../chat/values/names';
@@ -18,9 +19,10 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
 }
 
 /** The marks of plain text are for the servers. They would spoil a path or a code that somebody copies. */
-function withoutMarks({ text, mentions, groups }: Pick<MessageEvent, 'text' | 'mentions' | 'groups'>) {
+function withoutMarks({ text, cards, alert, mentions, groups }: Pick<MessageEvent, 'text' | 'cards' | 'alert' | 'mentions' | 'groups'>) {
   return {
     text: text.replaceAll(NO_KEYWORDS, ''),
+    ...(cards && (JSON.parse(JSON.stringify({ cards, alert }).replaceAll(NO_KEYWORDS, '')) as CardDetails)),
     ...(mentions && { mentions: moved(text, mentions) }),
     ...(groups && { groups: moved(text, groups) }),
   };

@@ -28,7 +28,7 @@ export interface OutstandingCommand {
   sends: number;
   /** Set if the command needs a newer protocol version than the cluster runs. A placeholder is then sent in its place. */
   isTooNew?: true;
-  /** Set if the user lost the command's room after sending it, so that a replay may omit the command's event. */
+  /** Set if a replay may lack the command's event, as when the user lost its room after sending it. */
   mayBeHidden?: true;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierSend | undefined;

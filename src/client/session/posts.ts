@@ -81,7 +81,7 @@ export class Posts {
     this.outstanding.restore(saved);
     const { pending } = this.outstanding;
     for (const { command, seq } of pending) this.onAdded(command, seq);
-    const posts = pending.filter(isPost).map(({ id, command, sends }) => ({ id, command, sent: sends > 0 }));
+    const posts = pending.flatMap(({ id, command, sends }) => (command.type === 'say' ? { id, command, sent: sends > 0 } : []));
     if (posts.length > 0) this.out.emit({ type: 'restored', posts });
   }
 
@@ -102,6 +102,9 @@ export class Posts {
     const found =
       this.outstanding.isUncertain && seq > 0 ? this.outstanding.removeEarlier({ session, seq }) : undefined;
     if (!found) return 0;
+    // The session's earlier reports of alerts were applied too, though no event may say so. Sent again, they could undo this command.
+    for (const open of this.outstanding.pending)
+      if (open.command.type === 'alert' && open.before?.session === session && open.before.seq < seq) open.mayBeHidden = true;
     this.onRemoved(found.seq);
     this.onOutcome({ ...found, seq }, position, round, nowMs);
     return found.seq;
@@ -236,8 +239,8 @@ export class Posts {
 
   /** Handles a command that was committed to the log, and emits its `ack` if one is wanted. */
   private onOutcome(settled: OutstandingCommand, position: number, round: number, nowMs: number): void {
-    const { id, seq, command, sends, postedMs } = settled;
-    if (command.type === 'say') this.unconfirmed -= 1;
+    const { id, seq, sends, postedMs } = settled;
+    if (isPost(settled)) this.unconfirmed -= 1;
     else if (id === '' || isSilent(settled)) return;
     const ack: AckEvent =
       postedMs === undefined
@@ -267,7 +270,7 @@ export class Posts {
 
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
     for (const refused of this.settle(seq, 1, nowMs)) {
-      if (refused.command.type === 'say') this.unconfirmed -= 1;
+      if (isPost(refused)) this.unconfirmed -= 1;
       const wasPlaceholder = refused.isTooNew && code === 'not-allowed';
       if (!isSilent(refused)) this.out.emitError(code, wasPlaceholder ? NOT_UPGRADED : message, refused);
     }
@@ -332,7 +335,7 @@ export class Posts {
   }
 
   private onAdded(command: Command, seq: number): void {
-    if (command.type === 'say') this.unconfirmed += 1;
+    if (isPost({ command })) this.unconfirmed += 1;
     if (isChange(command)) this.lastChange = seq;
   }
 
@@ -390,8 +393,9 @@ export function withRoomId(command: Command, idOf: (name: string) => WhichRoom):
   } as Command;
 }
 
-function isPost(open: OutstandingCommand): open is OutstandingCommand & { readonly command: PostCommand } {
-  return open.command.type === 'say';
+/** Whether a command delivers content, so that the user is always told its outcome. */
+export function isPost({ command: { type } }: Pick<OutstandingCommand, 'command'>): boolean {
+  return type === 'say' || type === 'post-cards' || type === 'alert';
 }
 
 /** Whether a command may change the answers to later queries, so that they must wait for its outcome. */

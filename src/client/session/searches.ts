@@ -27,9 +27,9 @@ export function search(queries: Queries, out: EffectQueue, request: SearchQuery,
     if (before > 0 && messages.length < limit) queryBefore(before);
     else finish(before);
   };
-  // Results come without their later events, so the state of an urgent message has to be fetched.
+  // Results come without their later events, so the state of an urgent message has to be fetched. An alert can become one.
   const finish = (before: number) => {
-    const urgent = messages.filter((one) => one.urgent);
+    const urgent = messages.filter((one) => one.urgent || one.alert);
     queries.fetchMessages(urgent, options, (find) => {
       for (const one of urgent) Object.assign(one, { urgency: find(one)?.urgency });
       out.emit({ ...found, messages, before, ...(indexed < 100 && { indexed }), ...idOf(options.origin) });

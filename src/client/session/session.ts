@@ -45,7 +45,7 @@ import { fetchInbox } from './inbox';
 import { eventOf } from './log-events';
 import { MAY_MENTION, Mentions } from './mention-queries';
 import { Outages } from './outages';
-import { acksIn, Posts } from './posts';
+import { acksIn, isPost, Posts } from './posts';
 import { Queries, type Query, type SidebarQuery } from './queries';
 import { ReadMarkers } from './read-markers';
 import { LogReader } from './reader';
@@ -237,7 +237,7 @@ export class ClientSession {
 
   /** Whether a message that has no outcome was sent, and so may still be posted. */
   get hasMessagesInFlight(): boolean {
-    return this.outstanding.inFlight.some(({ command }) => command.type === 'say');
+    return this.outstanding.inFlight.some(isPost);
   }
 
   /** How many posted messages are unconfirmed, including those abandoned when the session ended. */

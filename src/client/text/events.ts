@@ -78,8 +78,9 @@ function messageLine(
   shown = sanitizeLine,
 ): string {
   const { time, nick, nickNow = nick, action, notice, target } = message;
-  const text =
-    target === undefined ? shownText(message) : `[re ${quotation(target, answered, ignored)}] ${shownText(message)}`;
+  // The change of an alert has its title already.
+  const quoted = target === undefined || message.alertChange ? '' : `[re ${quotation(target, answered, ignored)}] `;
+  const text = quoted + shownText(message);
   const who = sanitizeLine(nickNow) + botMark(message);
   const badges = badgesFor(message, ignored).map(({ label }) => ` [${sanitizeLine(label)}]`);
   const urgent = message.urgency ? `[urgent, ${formatUrgency(message.urgency)}] ` : message.urgent ? '[urgent] ' : '';

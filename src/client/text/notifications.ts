@@ -45,7 +45,9 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
 
 /** Builds the notification for a message. @param reader the recipient's nick */
 export function noteOf(message: MessageEvent, reader: string, isReminder = false): Note {
-  const { room, index, position, time, nick, text, file, action, invitation } = message;
+  const { room, index, position, time, nick, cards, file, action, invitation } = message;
+  // The link of a card's title can be longer than the whole notification.
+  const text = cards ? message.text.replace(/ \(https?:\/\/\S*/gi, '') : message.text;
   const name = nameOf(undefined, message);
   const others = nicksIn(room).filter((one) => one !== nick);
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;

@@ -1,7 +1,7 @@
 /** The OpenAPI document of the API, made from the table of operations. */
 import { count, type Fields, optional, text } from '../../lib/schema';
 import { VERSION } from '../../lib/version';
-import { isRequired, type JsonSchema, jsonSchemaOf, objectOf, ref } from '../http/json-schema';
+import { closed, isRequired, type JsonSchema, jsonSchemaOf, objectOf, ref } from '../http/json-schema';
 import { EVENTS_FIELDS, KEY_PATTERN, OPERATIONS, type Operation, UPLOAD_FIELDS } from './operations';
 import { NAMED_SCHEMAS, PROBLEM } from './results';
 
@@ -80,7 +80,7 @@ export function openApiDocument(): object {
 }
 
 function describe({ method, name, summary, fields, more, takesKey, result }: Operation): object {
-  const schema = { ...objectOf({ ...fields, ...more }), additionalProperties: false };
+  const schema = closed(objectOf({ ...fields, ...more }));
   return {
     operationId: `${method.toLowerCase()}-${name}`,
     summary,

@@ -148,10 +148,11 @@ function publicCommand({ type, summary }: (typeof PUBLIC_COMMANDS)[number]): Ope
 const COMMANDS = [
   command(
     POST,
-    'post a message in a room, or to @username; with target, reply in the thread of that message, and with inRoom in the room too',
+    'post a text, or as a bot cards, in a room or to @username; with target, reply in the thread of that message, and with inRoom in the room too',
     { index: optional(count), unreachable: UNREACHABLE, ...URGENCY },
     postDetails,
   ),
+  command(formOf('edit'), 'replace your own message by a text, or as a bot by cards, and erase the earlier content'),
   command(formOf('retain'), 'set how long a room keeps messages, such as "30d" or "forever"; older ones are deleted'),
   command(formOf('invite'), 'invite somebody into a room'),
   ...PUBLIC_COMMANDS.map(publicCommand),
@@ -194,10 +195,7 @@ const ADVANCE: Operation = {
       type: 'array',
       maxItems: MAX_ANSWERS,
       items: {
-        oneOf: ANSWER_FORMS.map(({ type, fields }) => ({
-          ...objectOf({ type: oneOf([type]), ...fields }),
-          additionalProperties: false,
-        })),
+        oneOf: ANSWER_FORMS.map(({ type, fields }) => objectOf({ type: oneOf([type]), ...fields })),
       },
     },
   },

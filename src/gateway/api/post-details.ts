@@ -1,5 +1,6 @@
 /** What the answers of `post` and `acknowledge` say beyond a position. The command is committed by then, so nothing here may fail it. */
 
+import { type Card, textOfCards } from '../../chat/values/cards';
 import { leadingName } from '../../chat/values/mentions';
 import { isConversation } from '../../chat/values/names';
 import { phrasesIn, sendableNames } from '../../client/session/mention-queries';
@@ -10,9 +11,10 @@ import type { Caller } from '../http/callers';
 export const DETAILS_MS = 2000;
 
 type Values = Readonly<Record<string, unknown>>;
+type Post = { room: string; text?: string; cards?: Card[]; urgent?: boolean };
 
 export async function postDetails(caller: Caller, values: Values, position: number): Promise<object> {
-  const { room, text, urgent = false } = values as { room: string; text: string; urgent?: boolean };
+  const { room, cards = [], text = textOfCards(cards), urgent = false } = values as Post;
   const index = await indexOf(caller, room, position);
   // A first word with a colon is usually no name, as in `error: disk full`.
   const leading = (caller.posted.get(position)?.hasMentions !== false && leadingName(text)) || [];

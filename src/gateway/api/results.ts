@@ -4,6 +4,7 @@
  */
 
 import { KINDS } from '../../chat/api/event-kinds';
+import { CARD_DETAILS } from '../../chat/values/alerts';
 import { Attachment } from '../../chat/values/attachments';
 import { MENTION_DETAILS } from '../../chat/values/notified';
 import { THREAD_SUMMARY } from '../../chat/values/replies';
@@ -67,6 +68,8 @@ const MESSAGE: Describes<events.FoundMessage & InboxLists['later'][number], neve
   replies: optional(listOf(count)),
   reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),
   ...MENTION_DETAILS,
+  ...CARD_DETAILS,
+  alertChange: optional(flag),
   urgent: optional(flag),
   urgency: optional(Urgency),
   pinnedBy: optional(text),

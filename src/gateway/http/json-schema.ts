@@ -53,6 +53,13 @@ export function objectOf(properties: Properties): JsonSchema {
   };
 }
 
+/** A request's schema, in which no object may have other properties than those listed. */
+export function closed(schema: JsonSchema): JsonSchema {
+  return JSON.parse(JSON.stringify(schema), (_, part) =>
+    part?.type === 'object' ? { ...part, additionalProperties: false } : part,
+  );
+}
+
 function isSchema(property: Properties[string]): property is Schema<unknown> {
   return 'holds' in property;
 }

@@ -67,8 +67,9 @@ function showsReplies(capabilities: ReadonlySet<string>): boolean {
 }
 
 /** Whether a reply is prefixed with a quotation of the message that it answers, because the client ignores the reply tag. */
-export function needsQuotation({ room, index, target }: MessageEvent, capabilities: ReadonlySet<string>): boolean {
-  if (target === undefined || showsReplies(capabilities)) return false;
+export function needsQuotation({ room, index, target, alertChange }: MessageEvent, capabilities: ReadonlySet<string>): boolean {
+  // The change of an alert has its title already.
+  if (target === undefined || alertChange || showsReplies(capabilities)) return false;
   // Between two people, a reply to the previous message is clear without a quotation.
   return !(isTwoPersonConversation(room) && target === index - 1);
 }
@@ -211,6 +212,8 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       return [mode ? line('MODE', target, `${event.event === 'option' ? '+' : '-'}${mode}`) : asText()];
     }
     case 'edit': {
+      // A reply follows each change of an alert.
+      if (event.alert) return [];
       // Send an edit as a NOTICE, so that bots do not treat it as a new command.
       const params = [addresseeOf(event, recipient), `(edited) ${clipped(text.replace(/\s+/g, ' '), EDIT_UNITS)}`];
       return [{ tags: { ...tags, ...replyTags(event) }, source, command: 'NOTICE', params }];
@@ -219,9 +222,9 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       if (!capabilities.has('draft/message-redaction')) return [asText(`${nick} deleted a message`)];
       return [line('REDACT', addresseeOf(event, recipient), idOfMessage(event, event.target ?? 0))];
     case 'urgency': {
-      // A reply tells the room that a message is unanswered, and a step concerns only those whom it calls.
-      if (event.state === 'unanswered' || (event.state === 'waiting' && !event.called?.includes(me.author ?? 0)))
-        return [];
+      // A reply tells the room that a message is unanswered or resolved, and a step concerns only those whom it calls.
+      if (event.state === 'unanswered' || event.state === 'resolved') return [];
+      if (event.state === 'waiting' && !event.called?.includes(me.author ?? 0)) return [];
       const quoted = quotationFor(event, recipient);
       if (event.state !== 'waiting') return [asText(`${quoted}urgent message ${formatUrgency(event)}`)];
       return [asText(`${me.nick}: ${quoted}this is urgent; answer with /quote ACKNOWLEDGE ${target} ${event.target}`)];

@@ -35,7 +35,7 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
       const { kind, position, room, target } = event;
       if (position <= after || position > through) continue;
       if (kind === 'edit') edits.set(`${target} ${room}`, event);
-      else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost') rows.push(rowOf(event));
+      else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost' && !isAlertChange(event)) rows.push(rowOf(event));
     }
   }
   for (const [at, row] of edits.size > 0 ? rows.entries() : []) {
@@ -45,6 +45,11 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
     edits.delete(key);
   }
   return { rows: rows.sort((a, b) => a.position - b.position), edits: [...edits.values()] };
+}
+
+/** A search finds an alert's card, which has the latest state, and not the replies that repeat its title. */
+function isAlertChange({ kind, seq, target, details }: ChatEvent): boolean {
+  return seq === 0 && target !== undefined && 'alertChange' in (decodeDetails(kind, details) ?? {});
 }
 
 function rowOf({ kind, position, room, index, author, nick, time, text, details }: ChatEvent): Row {

@@ -96,7 +96,8 @@ function linesOf(
 ): readonly string[] {
   switch (event.type) {
     case 'room-event':
-      if (event.room === '' || event.again) return [];
+      // A reply follows each change of an alert.
+      if (event.room === '' || event.again || (event.event === 'edit' && event.alert)) return [];
       return isIgnored(ignored, event) ? [] : dated(event.time, logLine(event, ignored));
     case 'message': {
       const answered = event.target === undefined ? undefined : recent?.targetOf(event);

@@ -18,6 +18,7 @@ import { Permissions } from '../../chat/state/permissions';
 import { conversationOf } from '../../chat/state/rooms';
 import { messageKey } from '../../chat/state/table';
 import { groupNumbered, UserGroups } from '../../chat/state/user-groups';
+import type { CardDetails } from '../../chat/values/alerts';
 import { type Attachment, isOfFile } from '../../chat/values/attachments';
 import { type EventRun, eventsOf } from '../../chat/values/events';
 import { HOST_ADMIN, NOTICE_SENDER, type PersonKey } from '../../chat/values/ids';
@@ -43,7 +44,8 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   const history = new History(segments, chat.position);
   yield* picturesOf(chat, history, backup);
   const linked = await linkedPositions(chat, segments, backup);
-  const waiting = new Set(chat.table(UrgentMessages).find('state', 'waiting').map(messageKey));
+  const calling = chat.table(UrgentMessages).find('state', 'waiting');
+  const waitingSince = new Map(calling.map((row) => [messageKey(row), row.postedAt]));
   for (const segment of segments) {
     for (const run of await runsIn(segment, backup)) {
       const kind = EXPORTED_MESSAGE_KINDS.find((one) => one === run.kind);
@@ -54,12 +56,16 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const { index, position, text, target = 0 } = event;
         // Skip events that the chat no longer retains. History files may still contain events of conversations that have ended.
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
-        // The details of an edit are its mentions. People get new numbers in an import, so it finds the mentions again.
-        const details = run.kind === 'edit' ? {} : { ...decodeDetails(run.kind, run.details) };
+        const decoded = { ...decodeDetails(run.kind, run.details) };
+        const { cards, alert }: CardDetails = decoded;
+        const content = { ...(cards && { cards }), ...(alert && { alert }) };
+        // The other details of an edit are its mentions. People get new numbers in an import, so it finds the mentions again.
+        const details: object = run.kind === 'edit' ? content : decoded;
         if (run.kind === 'urgency') {
           const { state, byPerson = 0 } = details as UrgencyDetails;
-          // Steps name people by number, and are left out. One stands for a message that still waits.
-          if (state === 'waiting' && !waiting.delete(messageKey({ room: run.room, index: target }))) continue;
+          // Steps name people by number, and are left out. One stands for a message that still waits, though an alert may have called before.
+          const key = messageKey({ room: run.room, index: target });
+          if (state === 'waiting' && (run.time < (waitingSince.get(key) ?? 0) || !waitingSince.delete(key))) continue;
           const nick = chat.personNumbered(byPerson)?.nick ?? run.nick;
           yield { type: 'event', ...eventFields, nick, target: target - deleted, kind: run.kind, details: { state } };
           continue;
@@ -82,6 +88,8 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             ...(root > deleted && { root: root - deleted }),
             kind,
             text,
+            ...content,
+            ...('alertChange' in details && { alertChange: true }),
             ...('bot' in details && details.bot === true && { bot: true }),
             ...('urgent' in details && details.urgent === true && { urgent: true }),
             ...(file && { file: { id: file.id, name: attached.name, width: attached.width, height: attached.height } }),
@@ -93,7 +101,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             target: target - deleted,
             kind: run.kind,
             ...(text !== '' && { text }),
-            details,
+            details: { ...details },
           };
       }
     }

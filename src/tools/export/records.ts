@@ -49,6 +49,12 @@ const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list o
 /** A list of people, each given by nick or by key. */
 const people = z.array(name).optional();
 
+const detail = (field: 'cards' | 'alert') =>
+  z
+    .unknown()
+    .refine((value) => decodeDetails('message', JSON.stringify({ [field]: value })), 'see docs/reference/http-api.md#cards')
+    .optional();
+
 const credential = z.strictObject({
   id: count.min(1).max(2 ** 48),
   kind: z.enum(LASTING_KINDS),
@@ -170,6 +176,9 @@ export const ChatRecord = z.discriminatedUnion('type', [
     bot: z.boolean().optional(),
     urgent: z.boolean().optional(),
     file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),
+    cards: detail('cards'),
+    alert: detail('alert'),
+    alertChange: z.boolean().optional(),
   }),
   z.strictObject({
     type: z.literal('chunk'),

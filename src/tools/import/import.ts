@@ -14,6 +14,8 @@ import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import { History } from '../../store/history/history';
 import { type Backup, SCRATCH } from '../backup/folder';
 import { badInput, type ChatRecord, hasControls, type RecordOf, readRecords, shown } from '../export/records';
+import type { ChatLimits } from '../../chat/values/limits';
+import { contentOf } from './build/cards';
 import { Catalogue, JSON_LINES } from './build/catalogue';
 import { ExportedLinks, reportingLostLinks } from './build/links';
 import { IMPORT_ROUND, type ImportedMessage, type ImportOptions, NewChat } from './build/new-chat';
@@ -114,7 +116,7 @@ async function collect(input: string, source: Source, options: ImportOptions, so
     sorter?.add(key, record);
     if (record.type === 'chunk') continue;
     const room = roomOf(record);
-    for (const what of lossesOf(record, options.limits.textBytes))
+    for (const what of lossesOf(record, options.limits))
       options.report.skipped('other', what, shown(catalogue.origin.nameOf(room)));
     for (const id of targetsOf(record)) {
       // A record that still follows its target after sorting needs no entry. That is true of all reactions from Slack.
@@ -129,11 +131,13 @@ async function collect(input: string, source: Source, options: ImportOptions, so
   return { chat, targets };
 }
 
-function* lossesOf(record: RecordOf<'message' | 'event'>, textBytes: number): Iterable<string> {
+function* lossesOf(record: RecordOf<'message' | 'event'>, limits: ChatLimits): Iterable<string> {
   const { text = '' } = record;
   const file = record.type === 'message' && record.file;
   if (record.type === 'message' && text.trim() === '') yield 'a message without text';
-  if (record.kind === 'edit' && isLongerThan(text, textBytes)) yield 'the end of an edit above limits.textBytes';
+  if (record.kind === 'edit' && isLongerThan(text, limits.textBytes)) yield 'the end of an edit above limits.textBytes';
+  const source = record.type === 'message' ? record : record.kind === 'edit' && record.details;
+  if (source && source.cards && !contentOf(text, source, limits).cards) yield 'cards that are invalid or differ from their text';
   if (hasControls(text)) yield 'the control characters of a text';
   if (file && safeName(file.name) !== file.name) yield "a part of a file's name that is unsafe or too long";
 }

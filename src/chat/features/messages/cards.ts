@@ -30,12 +30,12 @@ const postCards = command(
     const message = { kind: 'message', text: textOfCards(cards), target, threadOnly, cards } as const;
     return request.emit(roomOfKey(state, key, key, person), message);
   },
-).publish('post a message that consists of cards, each with a colour, title, text, fields, link buttons and footer; for bots');
+);
 
 const editCards = roomCommand('edit-cards', { index: count, cards: Cards }, (request, { index, cards }, room): Result => {
   const refusal = isBot(request.person) ? refuseCards(cards, request.state.limits) : refuse('cards-for-bots');
   return refusal ?? applyEdit(request, room, index, textOfCards(cards), cards);
-}).publish('replace your own message by cards, and erase its earlier text; for bots');
+});
 
 export const cards = feature({
   commands: [

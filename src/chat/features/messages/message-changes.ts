@@ -42,7 +42,7 @@ const MAX_REPLIES = 256;
 
 const edit = roomCommand('edit', { index: count, text }, (request, { index, text }, room): Result =>
   applyEdit(request, room, index, text),
-).publish('replace the text of your own message, and erase the earlier text');
+);
 
 /** Replaces the content of one of the sender's messages. @param cards those whose text is `text`; without them the message has none */
 export function applyEdit(request: Request, room: Room, index: number, text: string, cards?: readonly Card[]): Result {

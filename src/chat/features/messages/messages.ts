@@ -99,7 +99,8 @@ export const messages = feature({
   commands: [Messages, sendTags],
   events: [
     // `urgent`: the message has called people. Its `urgency` events say what became of that.
-    messageKind('message', 'posted', { ...DETAILS, ...CARD_DETAILS, file: optional(Attachment), urgent: optional(flag) }),
+    // `alertChange`: the servers wrote this reply, to say how the alert in its `target` has changed.
+    messageKind('message', 'posted', { ...DETAILS, ...CARD_DETAILS, alertChange: optional(flag), file: optional(Attachment), urgent: optional(flag) }),
     messageKind('action', 'posted', DETAILS),
     // `knownTo`: in a notice about credentials, the keys of the devices that caused it. It is not news on them.
     messageKind('notice', 'posted', { ...DETAILS, knownTo: optional(listOf(PersonKey, 2)) }),

@@ -81,12 +81,12 @@ async function inbox(connection: Connection): Promise<void> {
   connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, ignored) : [answer.message]));
 }
 
-/** The resulting event confirms the command. A message that is acknowledged already gets no event, so its state is shown. */
+/** The resulting event confirms the command. A message that is acknowledged or resolved already gets no event, so its state is shown. */
 async function acknowledge(connection: Connection, { params: [target = '', number = ''] }: Call): Promise<void> {
   if (!/^[1-9]\d{0,14}$/.test(number)) return connection.notice('Usage: ACKNOWLEDGE #room|nick number');
   const [room, index] = [roomOrNickIn(target), Number(number)];
   const before = await connection.session.urgencyOf(room, index);
-  if (before?.state === 'acknowledged') return connection.notice(`that message was already ${formatUrgency(before)}`);
+  if (before?.state === 'acknowledged' || before?.state === 'resolved') return connection.notice(`that message was already ${formatUrgency(before)}`);
   const outcome = await connection.session.post({ type: 'acknowledge', room, index });
   if (outcome.type === 'error') connection.notice(outcome.message);
 }

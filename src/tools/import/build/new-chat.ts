@@ -71,6 +71,7 @@ import { KEY_BYTES, keyText } from '../../../lib/signer';
 import { PROTOCOL_VERSION } from '../../../protocol/wire/frames';
 import { badInput, clean, type RecordOf, shown } from '../../export/records';
 import type { Downloads } from '../read/downloads';
+import { contentOf } from './cards';
 import { type Catalogue, type Entry, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
 import { Naming } from './naming';
@@ -235,8 +236,9 @@ export class NewChat {
       if (part.trim() === '') continue;
       const place = this.roomOf(room);
       const urgent = (record.urgent && application.runs.length === 0) || undefined;
-      const details = { bot: bot || undefined, urgent, file: file && named && attachmentOf(file, named) };
-      application.addEvent(place, author, { kind, text: part, ...reply, ...details });
+      const details = { bot: bot || undefined, urgent, alertChange: (reply && record.alertChange) || undefined, file: file && named && attachmentOf(file, named) };
+      const shownPart = kind === 'message' && part === whole && !file ? contentOf(part, record, state.limits) : { text: part };
+      application.addEvent(place, author, { kind, ...shownPart, ...reply, ...details });
       if (file) state.table(Files).put({ ...file, use: 'attachment', room: place.key, messageIndex: place.messages });
       file = undefined;
     }
@@ -312,6 +314,7 @@ export class NewChat {
     const happening = { kind, target: target.index, text: shorten(clean(text), state.limits.textBytes) };
     for (const [name, value] of Object.entries((kind !== 'edit' && details) || {}))
       if (!(name in happening)) Reflect.set(happening, name, typeof value === 'string' ? clean(value) : value);
+    if (kind === 'edit') Object.assign(happening, contentOf(happening.text, details ?? {}, state.limits));
     const place = this.roomOf(room);
     if (kind === 'urgency')
       application.addEvent(

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { messageOf } from '../../../../src/cli/chat/post';
+import { messageOf } from '../../../../src/cli/chat/message-text';
 import { asCodeBlock, isInCodeBlock } from '../../../../src/client/text/code';
 import { withEmoji } from '../../../../src/client/text/emoji';
 import { linksIn } from '../../../../src/client/text/links';

@@ -1,0 +1,66 @@
+/** `synod post --alert` and `--resolve`: a script's report about one alert (ADR 84). */
+
+import type { CommandOf } from '../../chat/api/commands';
+import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, type Severity } from '../../chat/values/alerts';
+import { maxCardBytes } from '../../chat/values/cards';
+import { clipped, utf8Length } from '../../chat/values/text';
+import { queryOf } from '../../chat/api/queries';
+import type { AnswerEvent } from '../../client/session/events';
+import { EXIT, ExitError } from '../../lib/exit';
+import { usageError } from '../common/errors';
+import { messageOf } from './message-text';
+import type { UserSession } from './user-session';
+
+export interface AlertFlags {
+  readonly alert?: string;
+  readonly resolve?: boolean;
+  readonly severity?: Severity;
+  readonly code?: boolean;
+  readonly urgent?: boolean;
+}
+
+/** @returns the alert's key, which is undefined for an ordinary post, and the words of the text @throws ExitError */
+export function keyAndWords(words: readonly string[], { alert, resolve, severity }: AlertFlags) {
+  const [key, ...rest] = resolve && alert === undefined ? words : [alert, ...words];
+  if (key === undefined && (resolve || severity))
+    throw usageError(`--${resolve ? 'resolve' : 'severity'} needs --alert KEY`);
+  if (key === '' || (key ?? '').length > MAX_ALERT_KEY_UNITS)
+    throw usageError(`the key of an alert has 1 to ${MAX_ALERT_KEY_UNITS} characters`);
+  return { key, words: rest as readonly string[] };
+}
+
+/** An alert without a text has its key as the title, because a failing command may have printed nothing. */
+export function reportOf(
+  room: string,
+  key: string,
+  input: string,
+  { resolve, severity = 'error', code = false, urgent = false }: AlertFlags,
+  textBytes: number,
+): CommandOf<'alert'> {
+  const whole = messageOf(input, false, Number.POSITIVE_INFINITY).trim();
+  const [first = ''] = whole.split('\n', 1);
+  if (resolve) {
+    const label = clipped(whole.replace(/\s+/g, ' '), MAX_ALERT_LABEL_UNITS);
+    return { type: 'alert', room, alerts: [{ key, state: 'resolved', severity, label }], urgent };
+  }
+  const title = clipped(first || key, MAX_ALERT_LABEL_UNITS);
+  const rest = title === first ? whole.slice(first.length + 1) : whole;
+  const text = rest === '' ? undefined : messageOf(rest, code, maxCardBytes({ textBytes }) - utf8Length(title) - 1);
+  return { type: 'alert', room, alerts: [{ key, state: 'firing', severity, label: '' }], card: { title, text }, urgent };
+}
+
+/** The position of an urgent alert's card, which may be an earlier message. @throws ExitError unless the alert has begun to call */
+export async function positionOfCall({ session, inTime }: UserSession, room: string, key: string): Promise<number> {
+  const unknown = (why: string) => new ExitError(EXIT.failure, `reported, but its state is unknown: ${why}`);
+  const nobodyCalled = (why: string) =>
+    new ExitError(EXIT.nobodyCalled, `reported, but it called nobody, as ${why}; reach somebody in another way`);
+  const answer = await inTime(session.sendQuery(queryOf('alerts', { room, key })));
+  if (answer.type === 'error') throw unknown(answer.message);
+  const open = (answer as AnswerEvent<'alerts'>).rows.find(({ sender }) => sender === session.nick);
+  if (!open) throw nobodyCalled('it is resolved already, or too many alerts are open');
+  const card = await inTime(session.messageAt(room, open.index));
+  if (card?.type === 'error') throw unknown(card.message);
+  // A card keeps the urgency of an earlier outage.
+  if (!card?.urgency || card.urgency.time < open.since) throw nobodyCalled('its card was firing already');
+  return card.position;
+}

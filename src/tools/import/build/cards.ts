@@ -1,0 +1,33 @@
+/** The cards of imported messages and edits. An import bypasses the commands, so it checks their rules itself. */
+
+import { CARD_DETAILS, type CardDetails, textOfAlert } from '../../../chat/values/alerts';
+import { refuseCards, textOfCards } from '../../../chat/values/cards';
+import type { ChatLimits } from '../../../chat/values/limits';
+import { toDate } from '../../../lib/format';
+import { fromJson } from '../../../lib/schema';
+
+const UNTRACKED = 'This alert was imported while it was firing, and is no longer tracked.';
+/** The longest state of an alert as JSON, in UTF-16 units. It keeps an event's details within the limit of a string. */
+const MAX_STATUS_UNITS = 8192;
+
+/**
+ * The content of a message or edit. Nothing could resolve an imported alert, so a firing one becomes an ordinary card.
+ * @param source has `cards` and `alert`, if any, whose shape is validated
+ * @returns only the text if the cards are invalid, or say something else than the text
+ */
+export function contentOf(text: string, source: object, limits: ChatLimits): CardDetails & { readonly text: string } {
+  const { cards, alert } = fromJson(CARD_DETAILS, source);
+  const [card, ...others] = cards ?? [];
+  if (!cards || !card || refuseCards(cards, limits)) return { text };
+  if (!alert) return text === textOfCards(cards) ? { text, cards } : { text };
+  const isSound =
+    others.length === 0 &&
+    JSON.stringify(alert).length <= MAX_STATUS_UNITS &&
+    toDate(Math.max(alert.since, alert.until ?? 0)).getTime() >= 0 &&
+    // An alert's first text may end with the group that it calls.
+    [text, text.replace(/\n@\S+$/, '')].includes(textOfAlert(alert, card));
+  if (!isSound) return { text };
+  if (alert.state === 'resolved') return { text, cards, alert };
+  const untracked = [{ color: 'gray', text, footer: UNTRACKED }] as const;
+  return refuseCards(untracked, limits) ? { text } : { text: textOfCards(untracked), cards: untracked };
+}
