@@ -4,7 +4,7 @@ import sys
 
 from synod_client import AuthenticatedClient
 from synod_client.api.default import get_history, post_post, post_upload
-from synod_client.models import Message, PostPostBody
+from synod_client.models import Message, PostPostBody, PostPostBodyCardsItem
 from synod_client.types import File
 
 url, token, room = sys.argv[1:]
@@ -13,3 +13,6 @@ posted = post_post.sync(client=client, body=PostPostBody(room=room, text="deploy
 post_upload.sync(client=client, room=room, name="build.log", target=posted.index, body=File(io.BytesIO(b"\x00\xff\n")))
 first, second = [one for one in get_history.sync(client=client, room=room).messages if isinstance(one, Message)]
 print(first.text, first.notice, first.bot, second.file.name, second.file.bytes_, second.target == first.index)
+card = PostPostBodyCardsItem.from_dict({"color": "red", "fields": [{"name": "host", "value": "db1"}]})
+post_post.sync(client=client, body=PostPostBody(room=room, cards=[card]))
+print(get_history.sync(client=client, room=room).messages[-1].cards[0].fields[0].name)

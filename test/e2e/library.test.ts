@@ -469,6 +469,27 @@ test('a library client uploads a file, cancels another upload, then finds and do
   expect(printed.split('\n')).toEqual(['cancelled', '[200000,"files",[[4,11]],true]']);
 });
 
+test('a bot posts, edits and answers with cards, and the changes of its alert are its own', async () => {
+  const [helper, vic] = [await bot(), await person('vic')];
+  const cards = [{ color: 'green', title: 'passed' }] as const;
+  const { index, text } = await helper.post('ops', cards);
+  expect(text).toBe('✓ passed');
+  await helper.send({ type: 'edit', room: 'ops', index, cards: [{ title: 'again' }] });
+  await helper.send({ type: 'add-consumer', name: 'cards' });
+  await vic.post('ops', '!status');
+  const seen: unknown[] = [];
+  for await (const event of helper.consume('cards')) {
+    if (event.text === '!status') event.reply(cards);
+    if (event.type !== 'message' || !event.isOwn) continue;
+    seen.push(event.alertChange ?? event.alert?.state ?? event.cards);
+    if (event.alertChange) break;
+    const alerts = [{ key: 'db', state: event.alert ? 'resolved' : 'firing' }] as const;
+    await helper.send({ type: 'alert', room: 'ops', alerts, card: { title: 'db is down' } });
+  }
+  expect(seen).toEqual([cards, 'firing', true]);
+  await helper.send({ type: 'remove-consumer', name: 'cards' });
+});
+
 test('a consumer answers once with an urgent message, and reads its states; a post returns its state', async () => {
   const [helper, una] = [await bot(), await person('una')];
   await helper.send({ type: 'add-consumer', name: 'pager' });

@@ -87,6 +87,14 @@ test('real API results and events have the fields and types that the OpenAPI doc
   expect(JSON.stringify(await call('inbox'))).toContain('"state":"waiting"');
   expect(await call('acknowledge', { room, index: urgent.index })).toHaveProperty('urgency.nick', 'alicia');
   await call('add-webhook', { room, nick: 'alerts' });
+  const [link, fields] = ['https://example.org', [{ name: 'host', value: 'db1' }]];
+  const card = { color: 'red', title: 'deploy', url: link, fields, buttons: [{ label: 'log', url: link }], footer: 'CI' };
+  await bot('edit', { room, index: (await bot('post', { room, cards: [card] })).index, cards: [card, { text: 'a' }] });
+  await call('set-alert-group', { nick: 'deployer', group: 'oncall', severity: 'error' });
+  await bot('alert', { room, card, alerts: ['db1', 'db2'].map((key) => ({ key, label: key })) });
+  await call('alert-cards', { room });
+  await call('alert-settings', { nick: 'deployer' });
+  await call('resolve-alert', { room, index: (await call('alerts', { room })).rows[0].index });
   await call('add-consumer', { name: 'main' });
   const [{ position }] = (await call('consumers')).rows;
   await call('topic', { room, text: 'releases' });
@@ -135,5 +143,5 @@ testWith(['openapi-python-client'], 'a generated client posts, uploads and reads
   const python = path.join(path.dirname(realpathSync(generator)), 'python3');
   const env = { ...process.env, PYTHONPATH: folder };
   const { stdout } = await run(python, [path.join(__dirname, 'generated-client.py'), url, token, 'builds'], { env });
-  expect(stdout).toBe('deployed True True build.log 3 True\n');
+  expect(stdout).toBe('deployed True True build.log 3 True\nhost\n');
 });

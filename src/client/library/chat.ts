@@ -4,6 +4,7 @@ import type { AnswerCommand, PublicCommand } from '../../chat/api/commands';
 import type { DetailedOther, MessageMarks } from '../../chat/api/event-kinds';
 import type { ArgsParameter, QueryKind, RowOf } from '../../chat/api/queries';
 import type { Happened } from '../../chat/rules/feature';
+import type { AlertEvent } from '../../chat/values/alerts';
 import type { Attachment } from '../../chat/values/attachments';
 import type { Card } from '../../chat/values/cards';
 import type { ByName, RoomRef } from '../../chat/values/room-address';
@@ -17,11 +18,15 @@ type AsJson<One> = One extends { readonly type: infer Type; readonly fields: inf
 type WithType<One> = One extends { readonly kind: infer Kind } ? { readonly type: Kind } & Omit<One, 'kind'> : never;
 
 /** A command for `Chat.send`, such as `{ type: 'react', room: 'ops', index: 7, emoji: '👍' }`. */
-export type ChatCommand = ByName<AsJson<PublicCommand>> | Edit;
+export type ChatCommand = ByName<AsJson<Exclude<PublicCommand, { readonly type: 'alert' }>>> | Edit | Report;
 type Edit = { readonly type: 'edit'; readonly room: string; readonly index: number } & (
   | { readonly text: string }
   | { readonly cards: readonly Card[] }
 );
+/** `JsonOf` does not know the defaults in nested objects. */
+type Report = Omit<ByName<AsJson<Extract<PublicCommand, { readonly type: 'alert' }>>>, 'alerts'> & {
+  readonly alerts: readonly (Pick<AlertEvent, 'key'> & Partial<AlertEvent>)[];
+};
 
 /** What a message says: Markdown, or for a bot up to 20 cards. */
 export type Content = string | readonly Card[];

@@ -1,6 +1,7 @@
 /** One call of the Web API: its arguments, and the commands that it submits. Its methods throw HttpError. */
 
 import type { Command, PlainCommand } from '../../chat/api/commands';
+import type { Card } from '../../chat/values/cards';
 import { leadingName, NO_MENTION } from '../../chat/values/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
@@ -12,7 +13,8 @@ import { HOLD_MS, type PendingRequest } from '../http/requests';
 import { orThrow } from '../http/responses';
 import { cleanText } from '../webhooks/literal';
 import { markPlain, PARSING_FIELDS, trimMarks } from '../webhooks/plain-text';
-import { groupOf, personOf, roomQueryOf } from './ids';
+import { cardsOfSlack } from '../webhooks/slack-cards';
+import { groupOf, personOf, roomQueryOf, userId } from './ids';
 import { Lookup, whichRoom } from './lookup';
 
 /** The maximum number of different users, groups and channels that one message names. Each costs a query. */
@@ -84,19 +86,30 @@ export class Call extends Lookup {
 
   /** The Markdown for a text argument together with `blocks` and `attachments`; '' if they show nothing. */
   async content(argument = 'text'): Promise<string> {
+    return this.markdownOf(this.sent(argument));
+  }
+
+  /** The cards for `text`, `blocks` and `attachments`; undefined if they need none, or if the token is a person's. */
+  async cards(): Promise<readonly Card[] | undefined> {
+    const { value, workspace } = await this.resolved(this.sent('text'));
+    const cards = cardsOfSlack(value, this.caller.connection.limits.textBytes, workspace);
+    return cards && (await this.user(userId(this.self))).bot ? cards : undefined;
+  }
+
+  private sent(argument: string): Fields {
     const [text, markdown, blocks] = [this.text(argument), this.text('markdown_text'), this.json('blocks')];
     if (markdown && (text || listOf(blocks).length > 0))
       fail('markdown_text_conflict', 'send markdown_text without text and blocks');
-    return this.markdownOf({
+    return {
       ...Object.fromEntries(PARSING_FIELDS.map((name) => [name, this.text(name)])),
       text,
       blocks: markdown ? [{ type: 'markdown', text: markdown }] : blocks,
       attachments: this.json('attachments'),
-    });
+    };
   }
 
-  /** Converts a message in Slack's format. It mentions only those whom it would mention at Slack. */
-  async markdownOf(sent: Fields): Promise<string> {
+  /** Checks the size of a message in Slack's format, and looks up the names for its IDs. */
+  private async resolved(sent: Fields) {
     const { value, isCut } = truncateJson(sent, []);
     const ids = new Set(JSON.stringify(value).match(/(?<=<[@#]|<!subteam\^|_id":")[UCS]0[\dA-Z]{9,11}/g));
     if (isCut || ids.size > MAX_REFERENCES)
@@ -107,7 +120,13 @@ export class Call extends Lookup {
       else if (id.startsWith('S')) names.set(id, (await this.rows('groups', { group: groupOf(id) }))?.[0]?.name);
       else names.set(id, (await this.rows('own-rooms', roomQueryOf(id)))?.[0]?.name);
     }
-    const text = trimMarks(cleanText(plainMessage(markPlain(fieldsOf(value)), { nameOf: (id) => names.get(id) })));
+    return { value: fieldsOf(value), workspace: { nameOf: (id: string) => names.get(id) } };
+  }
+
+  /** Converts a message in Slack's format. It mentions only those whom it would mention at Slack. */
+  async markdownOf(sent: Fields): Promise<string> {
+    const { value, workspace } = await this.resolved(sent);
+    const text = trimMarks(cleanText(plainMessage(markPlain(value), workspace)));
     const name = leadingName(text);
     if (!name) return text;
     const isKnown =

@@ -2,15 +2,15 @@
 
 import { queryOf } from '../../chat/api/queries';
 import { idOfSecret, safeName } from '../../chat/values/attachments';
+import type { Card } from '../../chat/values/cards';
 import { MAX_THREAD_MESSAGES, rootOf } from '../../chat/values/replies';
-import { messageCommandOf } from '../../client/library/arguments';
 import type { MessageEvent } from '../../client/session/events';
 import { emojiOf } from '../../client/text/emoji';
 import { linkTo } from '../../client/text/history-location';
 import { fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import { hexOf } from '../../lib/format';
-import { fail } from '../http/error';
+import { fail, type HttpError } from '../http/error';
 import { orThrow } from '../http/responses';
 import type { Call } from './call';
 import { channelId, channelType, fileId, parseFileId, personOf, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
@@ -55,8 +55,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     return { url: call.grant('socket', {}).replace('http', 'ws') };
   },
 
-  'chat.postMessage': (call) => postMessage(call, 'message'),
-  'chat.meMessage': (call) => postMessage(call, 'action'),
+  'chat.postMessage': (call) => postMessage(call, 'message', contentOf),
+  'chat.meMessage': (call) => postMessage(call, 'action', async () => ({ text: await textOf(call) })),
   // A room has no messages that only one member sees, so this is a direct message.
   'chat.postEphemeral': async (call) => {
     const [room, { person }] = [await call.channel(), await call.user(call.text('user'))];
@@ -68,11 +68,12 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     call.refuse('file_ids', 'reply_broadcast');
     const { room, message, at } = await call.target('ts');
     if (message.author !== call.self) fail('cant_update_message', 'a bot can edit only its own messages');
-    const text = await textOf(call);
+    const { text, cards } = await contentOf(call);
     const edited = await call.toSlackMessage(room, { ...message, text, mentions: [], groups: [], edited: true });
     // Only the servers find mentions, so the bot's own mrkdwn is more exact, if it sent any.
     edited.text = call.text('text') || edited.text;
-    await call.submit({ type: 'edit', ...at, text });
+    const asText = () => call.submit({ type: 'edit', ...at, text });
+    await (cards ? call.submit({ type: 'edit-cards', ...at, cards }).catch(ifUpgrading(asText)) : asText());
     return { channel: channelId(room), ts: edited.ts, text: edited.text, message: edited };
   },
   'chat.delete': async (call) => {
@@ -85,7 +86,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     const { room, message } = await call.target('message_ts');
     return { channel: channelId(room), permalink: linkTo(message.room, message.position, call.caller.session.nick) };
   },
-  'chat.startStream': (call) => postMessage(call, 'message', streamText),
+  'chat.startStream': (call) => postMessage(call, 'message', async () => ({ text: await streamText(call) })),
   'chat.appendStream': (call) => continueStream(call, 'append'),
   'chat.stopStream': (call) => continueStream(call, 'stop'),
   'assistant.threads.setStatus': async (call) =>
@@ -195,6 +196,19 @@ async function textOf(call: Call): Promise<string> {
   return (await call.content()) || fail('no_text', 'the message has no text, and no blocks or attachments with text');
 }
 
+/** `text` is posted if there are no `cards`, or if the servers cannot take them. */
+type Content = { readonly text: string; readonly cards?: readonly Card[] | undefined };
+
+async function contentOf(call: Call): Promise<Content> {
+  const isLaidOut = Boolean(call.json('blocks') ?? call.json('attachments'));
+  return { text: await textOf(call), cards: isLaidOut ? await call.cards() : undefined };
+}
+
+/** A handler for the refusal of cards while a server of 0.4.0 runs. */
+function ifUpgrading<Result>(instead: () => Promise<Result>) {
+  return (error: HttpError) => (error.code === 'upgrading' ? instead() : Promise.reject(error));
+}
+
 /** The first message of the thread that `thread_ts` names, if any; or the named reply, if the room no longer keeps that. */
 async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undefined> {
   if (call.text('thread_ts') === '') return undefined;
@@ -202,11 +216,14 @@ async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undef
   return (await call.messageAt(room, rootOf(named))) ?? named;
 }
 
-async function postMessage(call: Call, kind: 'message' | 'action', readText = textOf) {
+async function postMessage(call: Call, kind: 'message' | 'action', read: (call: Call) => Promise<Content>) {
   const room = await call.channel();
-  const [root, text] = [await threadOf(call, room), await readText(call)];
-  const reply = root && { target: root.index, inRoom: call.flag('reply_broadcast') };
-  const posted = await call.post({ ...messageCommandOf(room.name, text, reply), room: whichRoom(room), kind });
+  const [root, { text, cards }] = [await threadOf(call, room), await read(call)];
+  const where = { room: whichRoom(room), target: root?.index, inRoom: (root && call.flag('reply_broadcast')) || undefined };
+  const asText = () => call.post({ type: 'say', ...where, text, kind });
+  const posted = await (cards
+    ? call.post({ type: 'post-cards', ...where, cards, urgent: false }).catch(ifUpgrading(asText))
+    : asText());
   return { channel: channelId(room), ts: tsOf(posted), message: messageObject(posted, root, call.url) };
 }
 

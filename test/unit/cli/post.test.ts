@@ -1,3 +1,5 @@
+import { refuseCards } from '../../../src/chat/values/cards';
+import { keyAndWords, reportOf } from '../../../src/cli/chat/alert';
 import { Readable } from 'node:stream';
 import { type PostFlags, post, readInput, urgentMessageOf } from '../../../src/cli/chat/post';
 
@@ -24,4 +26,21 @@ test('the first line of an urgent input keeps its mention, although the rest is 
 
 test('an argument that was not UTF-8 is refused with status 65', async () => {
   await expect(post(['caf\ufffd'], {} as PostFlags)).rejects.toMatchObject({ status: 65 });
+});
+
+describe('an alert', () => {
+  const cardOf = (input: string) => reportOf('ops', 'backup', input, {}, 65_536).card ?? {};
+
+  test('without a text has its key as the title', () => {
+    expect(cardOf(' \n')).toMatchObject({ title: 'backup' });
+  });
+
+  test('with a long text fits a card, and keeps its start and its end', () => {
+    const card = cardOf(`${'é'.repeat(300)}\n${'line\n'.repeat(5000)}the end`);
+    expect([card.title?.length, card.text?.slice(-7), refuseCards([card], { textBytes: 65_536 })]).toEqual([200, 'the end', undefined]);
+  });
+
+  test.each([{ resolve: true }, { severity: 'info' }, { alert: '' }] as const)('needs a key: %j', (flags) => {
+    expect(() => keyAndWords([], flags)).toThrow(/key/i);
+  });
 });

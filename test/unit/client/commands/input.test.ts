@@ -23,7 +23,7 @@ function retain(limits: object) {
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
 const QUERY_TYPES = PUBLIC_QUERIES.map(({ what }) => what).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, ${QUERY_TYPES}, thread, retain, inbox, search, cluster, invite, quit, history, invite-person, invite-guest, add-join-link, recover, add-bot, add-webhook, sidebar, place`;
+const TYPES = `post, edit, command, ${OF_FEATURES}, ${QUERY_TYPES}, thread, retain, inbox, search, cluster, invite, quit, history, invite-person, invite-guest, add-join-link, recover, add-bot, add-webhook, sidebar, place`;
 const NEEDS_LIMITS = '/retain needs an age, such as 30d, 12h or 90m, or forever';
 
 function problem(message: string) {
@@ -353,7 +353,10 @@ describe('the parser of --json input', () => {
     [{ type: 'shout', id: 'x' }, 'x', `type is "shout"; allowed: ${TYPES}`],
     [{ type: 'constructor' }, '', `type is "constructor"; allowed: ${TYPES}`],
     [{ type: ['post'] }, '', `type is ["post"]; allowed: ${TYPES}`],
-    [{ type: 'post', id: 'x' }, 'x', 'text is missing'],
+    [{ type: 'post', id: 'x' }, 'x', 'give either text or cards'],
+    [{ type: 'edit', room: 'ops', index: 1, text: 'a', cards: [] }, '', 'give either text or cards'],
+    [{ type: 'post', cards: [{ text: 'a' }], notice: true }, '', 'cards cannot be an action or a notice'],
+    [{ type: 'post', cards: [{ fields: [{ title: 'a' }] }] }, '', 'unknown field title; allowed: name, value'],
     [{ type: 'history', before: -1 }, '', 'before has to be a whole number, 0 or more'],
     [{ type: 'history', limit: '5' }, '', 'limit has to be a whole number, 0 or more'],
     [{ type: 'search', text: 'x', before: 1.5 }, '', 'before has to be a whole number, 0 or more'],
@@ -363,12 +366,12 @@ describe('the parser of --json input', () => {
     [
       { type: 'post', text: 'hi', rooom: 'x' },
       '',
-      'unknown field rooom; allowed: type, id, text, room, action, notice, urgent, target, inRoom',
+      'unknown field rooom; allowed: type, id, text, cards, room, action, notice, urgent, target, inRoom',
     ],
     [
       { type: 'post', text: 'hi', toString: 'x' },
       '',
-      'unknown field toString; allowed: type, id, text, room, action, notice, urgent, target, inRoom',
+      'unknown field toString; allowed: type, id, text, cards, room, action, notice, urgent, target, inRoom',
     ],
     [{ type: 'post', text: 'hi', id: {} }, '', 'id has to be a string or a number'],
     [{ type: 'post', text: 'hi', id: 'x'.repeat(MAX_ID_UNITS + 1) }, '', `id has more than ${MAX_ID_UNITS} characters`],

@@ -6,7 +6,7 @@ import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../../src/config/client-li
 import type { WireEvent } from '../../../../src/protocol/wire/client';
 import type { AssignReason } from '../../../../src/protocol/wire/frames';
 import { idOfRoom } from '../rows';
-import { eventsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
+import { eventsIn, groupsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 /** In the lobby, up to message 3. */
 function chatting(): Script {
@@ -317,6 +317,19 @@ test('if the session has ended, the outage summary waits for the resent posts', 
   expect(outages(script)).toEqual([]);
   script.acks(1, 1, 10);
   expect(outages(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 1, doubled: 0 }]);
+});
+
+test.each([
+  ['a later command was committed', [own(5, 4, 2)], [], ['unconfirmed']],
+  ['nothing shows that it was committed', [], ['alert', 'a'], []],
+])('a report of alerts from an ended session is sent again only if that is harmless: %s', (_, events, resent, errors) => {
+  const alerts = [{ key: 'db', state: 'resolved', severity: 'error', label: '' }] as const;
+  const script = chatting().command({ type: 'alert', room: 'lobby', alerts, urgent: false }).post('a');
+  script.assigned(2, 'moved').refused('session-gone').look();
+  script.welcome({ session: NEXT_SESSION, server: 2, position: 9 }).page({ after: 4, through: 9, live: true, events });
+  const effects = script.look();
+  expect(groupsIn(effects).flatMap(({ texts }) => texts)).toEqual(resent);
+  expect(eventsIn(effects, 'error').map(({ code }) => code)).toEqual(errors);
 });
 
 test('messages posted while the user was not in the room do not count as lost', () => {

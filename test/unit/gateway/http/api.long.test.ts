@@ -118,6 +118,48 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
   };
 }
 
+describe('cards and alerts', () => {
+  test('post and edit take cards instead of a text, also as an urgent reply with an idempotency key', () =>
+    withPrograms(async ({ call, room, texts }) => {
+      await call('post', { room, text: 'deploy' });
+      const cards = [{ color: 'red', title: 'failed', fields: [{ name: 'owner', value: '@op' }] }];
+      const send = () => call('post', { room, cards, target: 1, urgent: true }, { 'idempotency-key': 'a' });
+      const posted = await send();
+      expect(posted).toMatchObject({ index: 2, urgency: { state: 'waiting' }, unreachable: expect.any(Array) });
+      expect(await send()).toEqual(posted);
+      await call('edit', { room, index: 1, cards: [{ color: 'green', title: 'done' }] });
+      expect(await texts()).toEqual(['✓ done', '✗ failed\nowner: @op']);
+      expect((await call(`thread?room=${room}&index=1`)).messages).toMatchObject([{ edited: true }, { cards }]);
+    }));
+
+  test('a request with both or neither content, or with an unknown field in a card or an alert, posts nothing', () =>
+    withPrograms(async ({ call, room, texts }) => {
+      const answers = await Promise.all([
+        call('post', { room }),
+        call('post', { room, text: 'a', cards: [{ text: 'a' }] }),
+        call('post', { room, cards: [{ title: 'a', url: 'javascript:alert(1)' }] }),
+        call('post', { room, cards: [{ title: 'a', colour: 'red' }] }),
+        call('alert', { room, alerts: [{ key: 'db', status: 'resolved' }] }),
+      ]);
+      expect(answers.map(({ status }) => status)).toEqual([422, 422, 422, 400, 400]);
+      expect(await texts()).toEqual([]);
+    }));
+
+  test('an alert is listed while it fires, and a search finds it once, with its latest state', () =>
+    withPrograms(async ({ call, room, texts }) => {
+      const report = (alert: object) => call('alert', { room, alerts: [{ key: 'db', ...alert }], card: { title: `tulip${runs}` } });
+      for (const alert of [{}, { state: 'resolved', label: 'works again' }, {}, {}]) await report(alert);
+      expect((await call(`alerts?room=${room}`)).rows).toMatchObject([{ key: 'db', index: 1, reports: 2, label: '' }]);
+      expect((await call(`alerts?room=${room}&key=other`)).rows).toEqual([]);
+      await report({ state: 'resolved' });
+      await call('post', { room, text: `tulip${runs} is over` });
+      expect(await texts()).toHaveLength(5);
+      const found = async () => (await call(`search?text=tulip${runs}`)).messages;
+      await until('the last message is indexed', async () => (await found())[0]?.index === 5);
+      expect(await found()).toMatchObject([{ index: 5 }, { index: 1, alert: { state: 'resolved' } }]);
+    }));
+});
+
 describe('a webhook', () => {
   test('posts a large GitHub push once per delivery ID, and acknowledges a GitHub ping only at a valid URL', () =>
     withPrograms(async ({ url, webhook, texts }) => {

@@ -89,6 +89,20 @@ test('a tagged reply acknowledges, and so does any answer to a direct message', 
     await eve.gets(`[re op: wake up] urgent message acknowledged by eve${runs}`);
   }));
 
+test('each change of an alert is one message', () =>
+  withGroup(async ({ bob, eve, room, group, say }) => {
+    const report = (state: string) => {
+      const alerts = [{ key: 'db', state, severity: 'error', label: '' }];
+      return say('', { type: 'alert', alerts, card: { title: `db is down @${group}` }, urgent: true });
+    };
+    for (const state of ['firing', 'firing', 'resolved']) await report(state);
+    expect(shown(eve)).toEqual([
+      `[urgent] [FIRING, error] db is down @${group}`,
+      expect.stringMatching(/^\[RESOLVED after \d+ s\] db is down/),
+    ]);
+    expect((await bob.does(`ACKNOWLEDGE ${room} 1`)).join()).toContain('already resolved');
+  }));
+
 const at = { room: '@ann', roomId: 5, time: 0, nick: '_synod', target: 1 };
 const step = (position: number, state: string) =>
   ({ type: 'room-event', event: 'urgency', ...at, index: 1, position, state, called: [2] }) as unknown as RoomEvent;

@@ -1,0 +1,109 @@
+/** Alerts and cards from a shell, with a real server, and what their erasure leaves on its disk. */
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster, synod } from '../support/harness/cluster';
+import { filesWith } from '../support/harness/files';
+import type { JsonClient } from '../support/harness/json-client';
+import { until } from '../support/harness/until';
+
+// biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
+type Json = any;
+
+let cluster: Cluster;
+let setAhead: (ms: number) => void;
+/** Ann is the admin. */
+let ann: JsonClient;
+let token: string;
+let secret: string;
+
+beforeAll(async () => {
+  cluster = await Cluster.create({ servers: 1, closed: true });
+  cluster.configure(({ limits }) => Object.assign(limits, { erasePauseMs: 100 }));
+  setAhead = cluster.fastClock(1);
+  cluster.startAll();
+  ann = cluster.client('ann');
+  await ann.joined();
+  [token, secret] = [await ann.add('bot', 'cron'), path.basename(await ann.add('webhook', 'pager'))];
+});
+afterAll(() => cluster.stop());
+
+const run = (words: readonly string[], SYNOD_TOKEN = '', input = '') =>
+  synod([...words, '--config', cluster.config], input, { ...process.env, SYNOD_TOKEN });
+
+let requests = 0;
+function send(request: object): Promise<Json> {
+  const id = `request ${++requests}`;
+  ann.write(JSON.stringify({ id, ...request }));
+  return ann.next((event) => event.id === id && event.type !== 'sent', JSON.stringify(request));
+}
+
+test('--alert posts one card, also for a webhook, and --resolve says so only if the alert is open', async () => {
+  const results = [
+    await run(['post', '--resolve', 'backup'], secret),
+    await run(['post', '--alert', 'backup', '--severity', 'warning', '--code'], secret, '\nIt failed\ndisk full\n'),
+    await run(['post', '--alert', 'backup', '--severity', 'warning'], secret),
+    await run(['post', '--alert', 'backup', '--resolve', 'it works'], secret),
+  ];
+  expect(results).toMatchObject(Array(4).fill({ status: 0, stdout: '', stderr: '' }));
+  await ann.until(({ alertChange }: Json) => alertChange, 'the reply');
+  expect(ann.transcript().filter(({ nick }) => nick === 'pager')).toMatchObject([
+    { alert: { severity: 'warning' }, cards: [{ title: 'It failed', text: '```\ndisk full\n```' }] },
+    { text: expect.stringMatching(/^\[RESOLVED .*\n✓ it works$/) },
+  ]);
+});
+
+test('--wait exits with 0 once the alert is resolved, and with 67 if a repetition calls nobody', async () => {
+  const fire = (...flags: string[]) => run(['post', '--alert', 'db', '@ann db is down', ...flags], token);
+  const [called, waiting] = [ann.next(({ state }: Json) => state === 'waiting', 'a call'), fire('--urgent', '--wait')];
+  const { index } = await called;
+  // A repetition follows the same call.
+  expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });
+  await send({ type: 'resolve-alert', room: 'lobby', index });
+  expect(await waiting).toMatchObject({ status: 0, stdout: expect.stringContaining('resolved') });
+  await fire();
+  expect(await fire('--urgent')).toMatchObject({ status: 67, stderr: expect.stringContaining('firing already') });
+});
+
+test('webhook set changes only the settings that its options name', async () => {
+  await send({ type: 'set-group', group: 'oncall', nicks: ['ann'] });
+  await ann.add('webhook', 'watchdog');
+  const set = async (...flags: string[]) => JSON.parse((await run(['webhook', 'set', 'watchdog', '--json', ...flags])).stdout);
+  await set('--group', '@oncall', '--heartbeat', '25h');
+  expect(await set('--severity', 'error')).toMatchObject({ group: 'oncall', severity: 'error', seconds: 90_000 });
+  expect(await set('--no-group', '--no-heartbeat')).toEqual({ nick: 'watchdog', severity: 'critical', seconds: 0, lastAt: 0, overdue: false });
+});
+
+test('no file has the words of a card after it is deleted, edited or expired, or its author is erased', async () => {
+  await send({ type: 'join', room: 'brief' });
+  const eraser = await ann.add('webhook', 'leaky');
+  const lines = (...all: object[]) => all.map((one) => `${JSON.stringify(one)}\n`).join('');
+  const card = (word: string) => ({ title: 'down', url: `https://example.org/${word}`, fields: [{ name: 'a', value: word }] });
+  /** Three states of one card. The replies repeat only its title and labels. */
+  const reports = (room: string, word: string) =>
+    ['info', 'warning', 'error'].map((severity) => ({ type: 'alert', room, alerts: [{ key: word, severity }], card: card(word + severity) }));
+  for (const report of [...reports('lobby', 'xdeleted'), ...reports('brief', 'yexpired')]) await send(report);
+  const edited = { type: 'post', room: 'lobby', cards: [card('zedited')] };
+  await run(['chat', '--json'], token, lines(edited));
+  for (const flags of [['--severity', 'info'], []]) await run(['post', '--alert', 'qerased', ...flags], path.basename(eraser), 'qerased\nqerased');
+  const indexOf = (word: string) => ann.transcript().find(({ text }) => text.includes(word))?.index;
+  const words = ['xdeleted', 'yexpired', 'zedited', 'qerased'];
+  /** The kinds of file that have a word. */
+  const holders = (word: string) => filesWith(path.join(cluster.folder, 'server-1'), word).map((file) => path.basename(path.dirname(file)));
+
+  // Any erasure writes a snapshot and segments.
+  await send({ type: 'delete', room: 'lobby', index: 1 });
+  const isStored = (word: string) => ['history', 'search'].every((kind) => holders(word).includes(kind));
+  await until('the cards are stored', () => words.every(isStored) && holders('xdeleted').some((kind) => /snapshots|parts/.test(kind)));
+
+  await run(['chat', '--json'], token, lines({ type: 'edit', room: 'lobby', index: indexOf('zedited'), cards: [{ title: 'gone' }] }));
+  await send({ type: 'delete', room: 'lobby', index: indexOf('xdeleted') });
+  await send({ type: 'erase-person', who: 'leaky', confirmed: true });
+  await send({ type: 'retain', room: 'brief', keep: '1h' });
+  let aheadMs = 2 * 3600_000;
+  await until('all is erased', async () => {
+    aheadMs += 30_000;
+    setAhead(aheadMs);
+    await sleep(100);
+    return words.flatMap(holders).length === 0;
+  }).catch(() => expect(words.map(holders)).toEqual([]));
+});

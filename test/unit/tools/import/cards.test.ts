@@ -1,0 +1,62 @@
+/** Cards and alerts in exports and imports. */
+
+import { AlertCards } from '../../../../src/chat/state/alerts';
+import { textOfAlert } from '../../../../src/chat/values/alerts';
+import { ALICE, World } from '../../chat/world';
+import { backupOf, exported } from '../backup/folders';
+import { imported, jsonl } from './imported';
+
+const posted = { type: 'message', room: 'ops', time: '2024-05-17T09:30:00Z', nick: 'ci', bot: true };
+const card = { title: 'db', url: 'https://example.org' };
+const RESOLVED = { state: 'resolved', severity: 'error', since: 0, until: 0, firing: 0, total: 1, reports: 1 } as const;
+
+test('an export keeps the cards of a message and of its edit', async () => {
+  const records = [
+    { ...posted, id: 1, text: '✓ db (https://example.org)', cards: [{ color: 'green', ...card }] },
+    { ...posted, bot: undefined, type: 'event', kind: 'edit', target: 1, text: 'a', details: { cards: [{ text: 'a' }] } },
+  ];
+  const again = await exported((await imported({ all: jsonl(...records) })).folder);
+  expect(again.slice(-3, -1)).toMatchObject([{ cards: records[0]?.cards }, { details: { cards: [{ text: 'a' }] } }]);
+});
+
+test('an import keeps a resolved alert, and makes a firing one an ordinary card', async () => {
+  const world = World.withTwo();
+  const report = (key: string, state: 'firing' | 'resolved') => {
+    const alerts = [{ key, state, severity: 'error', label: '' }] as const;
+    world.does(ALICE, { type: 'alert', room: 'lobby', alerts, card: { title: key }, urgent: false });
+  };
+  report('db', 'firing');
+  report('db', 'resolved');
+  report('web', 'firing');
+  const records = await exported(await backupOf(world));
+  expect(records.at(-2)).toMatchObject({ cards: [{ title: 'web' }], alert: { state: 'firing' } });
+  const { chat, folder } = await imported({ all: jsonl(...records) });
+  const again = (await exported(folder)).slice(-4, -1);
+  expect(again).toMatchObject([
+    { kind: 'edit', target: 1, details: { cards: [{ title: 'db' }], alert: { state: 'resolved' } } },
+    { target: 1, alertChange: true },
+    { text: expect.stringMatching(/web\n.*no longer tracked/), cards: [{ color: 'gray' }] },
+  ]);
+  expect([JSON.stringify(await exported(folder)).includes('"state":"firing"'), chat.table(AlertCards).size]).toEqual([false, 0]);
+});
+
+const asAlert = (alert: object, cards = [card]) => ({ text: textOfAlert({ ...RESOLVED, ...alert }, card), cards, alert: { ...RESOLVED, ...alert } });
+
+test.each([
+  ['a link that is no web link', { text: 'a (javascript:x)', cards: [{ title: 'a', url: 'javascript:x' }] }],
+  ['words that the text lacks', { text: 'harmless', cards: [card] }],
+  ['a control character', { text: 'a', cards: [{ text: 'a\u001b' }] }],
+  ['too much text', { text: 'a'.repeat(9000), cards: [{ text: 'a'.repeat(9000) }] }],
+  ['a second card of an alert', asAlert({}, [card, card])],
+  ['a time that no date has', asAlert({ until: 2 ** 53 - 1 })],
+  ['an endless state', asAlert({ by: 'a'.repeat(9000) })],
+])('cards with %s leave only their text, and are reported', async (_, { text, ...details }) => {
+  const edit = { ...posted, bot: undefined, type: 'event', kind: 'edit', target: 1, text, details };
+  const { folder, report } = await imported({ all: jsonl({ ...posted, id: 1, text, ...details }, edit) });
+  expect(JSON.stringify(await exported(folder))).not.toMatch(/"cards"|"alert"/);
+  expect(report.join()).toContain('2 skipped: cards that are invalid');
+});
+
+test('cards of a wrong shape end the import', async () => {
+  await expect(imported({ all: jsonl({ ...posted, text: 'a', cards: [{ color: 'pink' }] }) })).rejects.toThrow(/cards/);
+});
