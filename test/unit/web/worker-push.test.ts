@@ -122,3 +122,8 @@ test('an acknowledgement that no tab has sent before the next repetition is drop
   await onClick(onScreen.get('7-1'), 'acknowledge');
   expect([await acknowledged(URGENT_REPEAT_MS), await acknowledged()]).toEqual([[], []]);
 });
+
+test("a card's notification begins with its state, and leaves out the links", () => {
+  const text = `[FIRING, error] db (https://example.org/${'a'.repeat(999)})\ndisk full`;
+  expect(noteOf(message({ text, cards: [{}] }), 'bob').body).toBe('[FIRING, error] db disk full');
+});
