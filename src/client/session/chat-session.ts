@@ -124,11 +124,17 @@ export class ChatSession {
     return this.requests.sendQuery(query);
   }
 
+  /** A message as it is now; undefined if the room no longer has it. */
+  async messageAt(room: WhichRoom, index: number): Promise<MessageEvent | ErrorEvent | undefined> {
+    const page = await this.sendQuery({ type: 'history', room, before: index + 1, limit: 1 });
+    if (page.type === 'error') return page;
+    return page.messages.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
+  }
+
   /** The present state of an urgent message; undefined for another message, or if the query fails. */
   async urgencyOf(room: WhichRoom, index: number): Promise<Urgency | undefined> {
-    const page = await this.sendQuery({ type: 'history', room, before: index + 1, limit: 1 });
-    const messages = page.type === 'error' ? [] : page.messages.filter((one) => one.type === 'message');
-    return messages.find((one) => one.index === index)?.urgency;
+    const message = await this.messageAt(room, index);
+    return message?.type === 'message' ? message.urgency : undefined;
   }
 
   /** Starts or stops the user's typing indicator in a room. */
