@@ -1,6 +1,5 @@
 /** Messages in rooms, and direct messages. */
 
-import { CARD_DETAILS } from '../../values/alerts';
 import {
   checked,
   count,
@@ -22,6 +21,7 @@ import { conversationOf, partnersIn, type Room } from '../../state/rooms';
 import type { EditableSession } from '../../state/sessions';
 import type { ChatState } from '../../state/state';
 import type { Actor } from '../../values/actor';
+import { CARD_DETAILS } from '../../values/alerts';
 import { Attachment } from '../../values/attachments';
 import { FULL_NAME } from '../../values/display-names';
 import { Name, NOTICE_SENDER, PersonKey } from '../../values/ids';
