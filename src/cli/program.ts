@@ -108,7 +108,10 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--code', 'show it as code, with its tabs and spaces')
     .option('--urgent', 'call the people and groups that it mentions; exit with 67 if that is nobody')
     .option('--wait', 'with --urgent: exit with 0 once it is acknowledged or resolved, or with 68 after an hour')
-    .option('--alert <key>', 'fire the alert with this key; the first line is its title, and a repetition posts nothing')
+    .option(
+      '--alert <key>',
+      'fire the alert with this key; the first line is its title, and a repetition posts nothing',
+    )
     .addOption(new Option('--severity <severity>', 'of the alert (default: error)').choices(SEVERITIES))
     .addOption(
       new Option('--resolve', 'resolve the alert of --alert, or else of the first argument').conflicts([

@@ -88,7 +88,14 @@ test('real API results and events have the fields and types that the OpenAPI doc
   expect(await call('acknowledge', { room, index: urgent.index })).toHaveProperty('urgency.nick', 'alicia');
   await call('add-webhook', { room, nick: 'alerts' });
   const [link, fields] = ['https://example.org', [{ name: 'host', value: 'db1' }]];
-  const card = { color: 'red', title: 'deploy', url: link, fields, buttons: [{ label: 'log', url: link }], footer: 'CI' };
+  const card = {
+    color: 'red',
+    title: 'deploy',
+    url: link,
+    fields,
+    buttons: [{ label: 'log', url: link }],
+    footer: 'CI',
+  };
   await bot('edit', { room, index: (await bot('post', { room, cards: [card] })).index, cards: [card, { text: 'a' }] });
   await call('set-alert-group', { nick: 'deployer', group: 'oncall', severity: 'error' });
   await bot('alert', { room, card, alerts: ['db1', 'db2'].map((key) => ({ key, label: key })) });

@@ -67,35 +67,60 @@ test('--wait exits with 0 once the alert is resolved, and with 67 if a repetitio
 test('webhook set changes only the settings that its options name', async () => {
   await send({ type: 'set-group', group: 'oncall', nicks: ['ann'] });
   await ann.add('webhook', 'watchdog');
-  const set = async (...flags: string[]) => JSON.parse((await run(['webhook', 'set', 'watchdog', '--json', ...flags])).stdout);
+  const set = async (...flags: string[]) =>
+    JSON.parse((await run(['webhook', 'set', 'watchdog', '--json', ...flags])).stdout);
   await set('--group', '@oncall', '--heartbeat', '25h');
   expect(await set('--severity', 'error')).toMatchObject({ group: 'oncall', severity: 'error', seconds: 90_000 });
-  expect(await set('--no-group', '--no-heartbeat')).toEqual({ nick: 'watchdog', severity: 'critical', seconds: 0, lastAt: 0, overdue: false });
+  expect(await set('--no-group', '--no-heartbeat')).toEqual({
+    nick: 'watchdog',
+    severity: 'critical',
+    seconds: 0,
+    lastAt: 0,
+    overdue: false,
+  });
 });
 
 test('no file has the words of a card after it is deleted, edited or expired, or its author is erased', async () => {
   await send({ type: 'join', room: 'brief' });
   const eraser = await ann.add('webhook', 'leaky');
   const lines = (...all: object[]) => all.map((one) => `${JSON.stringify(one)}\n`).join('');
-  const card = (word: string) => ({ title: 'down', url: `https://example.org/${word}`, fields: [{ name: 'a', value: word }] });
+  const card = (word: string) => ({
+    title: 'down',
+    url: `https://example.org/${word}`,
+    fields: [{ name: 'a', value: word }],
+  });
   /** Three states of one card. The replies repeat only its title and labels. */
   const reports = (room: string, word: string) =>
-    ['info', 'warning', 'error'].map((severity) => ({ type: 'alert', room, alerts: [{ key: word, severity }], card: card(word + severity) }));
+    ['info', 'warning', 'error'].map((severity) => ({
+      type: 'alert',
+      room,
+      alerts: [{ key: word, severity }],
+      card: card(word + severity),
+    }));
   for (const report of [...reports('lobby', 'xdeleted'), ...reports('brief', 'yexpired')]) await send(report);
   const edited = { type: 'post', room: 'lobby', cards: [card('zedited')] };
   await run(['chat', '--json'], token, lines(edited));
-  for (const flags of [['--severity', 'info'], []]) await run(['post', '--alert', 'qerased', ...flags], path.basename(eraser), 'qerased\nqerased');
+  for (const flags of [['--severity', 'info'], []])
+    await run(['post', '--alert', 'qerased', ...flags], path.basename(eraser), 'qerased\nqerased');
   const indexOf = (word: string) => ann.transcript().find(({ text }) => text.includes(word))?.index;
   const words = ['xdeleted', 'yexpired', 'zedited', 'qerased'];
   /** The kinds of file that have a word. */
-  const holders = (word: string) => filesWith(path.join(cluster.folder, 'server-1'), word).map((file) => path.basename(path.dirname(file)));
+  const holders = (word: string) =>
+    filesWith(path.join(cluster.folder, 'server-1'), word).map((file) => path.basename(path.dirname(file)));
 
   // Any erasure writes a snapshot and segments.
   await send({ type: 'delete', room: 'lobby', index: 1 });
   const isStored = (word: string) => ['history', 'search'].every((kind) => holders(word).includes(kind));
-  await until('the cards are stored', () => words.every(isStored) && holders('xdeleted').some((kind) => /snapshots|parts/.test(kind)));
+  await until(
+    'the cards are stored',
+    () => words.every(isStored) && holders('xdeleted').some((kind) => /snapshots|parts/.test(kind)),
+  );
 
-  await run(['chat', '--json'], token, lines({ type: 'edit', room: 'lobby', index: indexOf('zedited'), cards: [{ title: 'gone' }] }));
+  await run(
+    ['chat', '--json'],
+    token,
+    lines({ type: 'edit', room: 'lobby', index: indexOf('zedited'), cards: [{ title: 'gone' }] }),
+  );
   await send({ type: 'delete', room: 'lobby', index: indexOf('xdeleted') });
   await send({ type: 'erase-person', who: 'leaky', confirmed: true });
   await send({ type: 'retain', room: 'brief', keep: '1h' });

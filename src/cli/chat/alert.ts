@@ -1,10 +1,10 @@
 /** `synod post --alert` and `--resolve`: a script's report about one alert (ADR 84). */
 
 import type { CommandOf } from '../../chat/api/commands';
+import { queryOf } from '../../chat/api/queries';
 import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, type Severity } from '../../chat/values/alerts';
 import { maxCardBytes } from '../../chat/values/cards';
 import { clipped, utf8Length } from '../../chat/values/text';
-import { queryOf } from '../../chat/api/queries';
 import type { AnswerEvent } from '../../client/session/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { usageError } from '../common/errors';
@@ -46,7 +46,13 @@ export function reportOf(
   const title = clipped(first || key, MAX_ALERT_LABEL_UNITS);
   const rest = title === first ? whole.slice(first.length + 1) : whole;
   const text = rest === '' ? undefined : messageOf(rest, code, maxCardBytes({ textBytes }) - utf8Length(title) - 1);
-  return { type: 'alert', room, alerts: [{ key, state: 'firing', severity, label: '' }], card: { title, text }, urgent };
+  return {
+    type: 'alert',
+    room,
+    alerts: [{ key, state: 'firing', severity, label: '' }],
+    card: { title, text },
+    urgent,
+  };
 }
 
 /** The position of an urgent alert's card, which may be an earlier message. @throws ExitError unless the alert has begun to call */

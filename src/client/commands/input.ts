@@ -6,7 +6,17 @@ import type { Card } from '../../chat/values/cards';
 import type { ByName } from '../../chat/values/room-address';
 import { clipped } from '../../chat/values/text';
 import { attempt } from '../../lib/attempt';
-import { count, countFrom, flag, fromExactJson, fromJson, optional, SchemaError, text, type ValuesOf } from '../../lib/schema';
+import {
+  count,
+  countFrom,
+  flag,
+  fromExactJson,
+  fromJson,
+  optional,
+  SchemaError,
+  text,
+  type ValuesOf,
+} from '../../lib/schema';
 import { CONTENT, EDIT_FIELDS, editCommandOf, TEXT_OR_CARDS } from '../session/content';
 import { type Action, inRoom, needs, post, problem, queryRows, say, sendQuery } from './actions';
 import { BOTS_JSON } from './bots-and-locks';
@@ -87,17 +97,13 @@ const HOW_TO_POST = {
 };
 
 export const JSON_FORMS: readonly JsonForm[] = [
-  jsonForm(
-    'post',
-    { ...CONTENT, room: optional(text), ...HOW_TO_POST },
-    ({ text, cards, ...how }, room) => {
-      if (cards && text === undefined) return postCards(room, cards, how);
-      if (cards || text === undefined) return problem(TEXT_OR_CARDS);
-      if (how.urgent && (how.action || how.notice)) return problem('an urgent post cannot be an action or a notice');
-      const kind = how.urgent ? 'urgent' : how.action ? 'action' : how.notice ? 'notice' : 'message';
-      return say(room, text, kind, how.target, how.inRoom);
-    },
-  ),
+  jsonForm('post', { ...CONTENT, room: optional(text), ...HOW_TO_POST }, ({ text, cards, ...how }, room) => {
+    if (cards && text === undefined) return postCards(room, cards, how);
+    if (cards || text === undefined) return problem(TEXT_OR_CARDS);
+    if (how.urgent && (how.action || how.notice)) return problem('an urgent post cannot be an action or a notice');
+    const kind = how.urgent ? 'urgent' : how.action ? 'action' : how.notice ? 'notice' : 'message';
+    return say(room, text, kind, how.target, how.inRoom);
+  }),
   jsonForm('edit', EDIT_FIELDS, (fields) => {
     const command = editCommandOf(fields);
     return command ? post(command) : problem(TEXT_OR_CARDS);

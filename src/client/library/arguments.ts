@@ -23,7 +23,11 @@ export function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('signal', 'an AbortSignal');
 }
 
-export function messageCommandOf(room: string, content: Content, options: PostOptions = {}): CommandOf<'say' | 'post-cards'> {
+export function messageCommandOf(
+  room: string,
+  content: Content,
+  options: PostOptions = {},
+): CommandOf<'say' | 'post-cards'> {
   const { target, inRoom, isNotice, urgent } = options;
   checkTexts({ room });
   if (target !== undefined) checkNumber('target', target, 1);

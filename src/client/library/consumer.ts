@@ -180,7 +180,8 @@ class AnswerBuffer {
     const add = (command: Command) =>
       this.add(withRoomId(command, (room) => (room === event.room && event.roomId) || room));
     this.methods = {
-      reply: (content, options) => add(messageCommandOf(event.room, content, { ...options, ...(target && { target }) })),
+      reply: (content, options) =>
+        add(messageCommandOf(event.room, content, { ...options, ...(target && { target }) })),
       post: (room, content, options) => add(messageCommandOf(room, content, options)),
       send: (command) => add(commandOf(command)),
     };

@@ -10,6 +10,7 @@ export const TEXT_OR_CARDS = 'give either text or cards';
 
 /** @returns undefined unless exactly one of `text` and `cards` is given */
 export function editCommandOf({ text, cards, room, index }: ValuesOf<typeof EDIT_FIELDS>) {
-  if (text === undefined) return cards && ({ type: 'edit-cards', room, index, cards } satisfies CommandOf<'edit-cards'>);
+  if (text === undefined)
+    return cards && ({ type: 'edit-cards', room, index, cards } satisfies CommandOf<'edit-cards'>);
   return cards ? undefined : ({ type: 'edit', room, index, text } satisfies CommandOf<'edit'>);
 }

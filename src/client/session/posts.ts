@@ -81,7 +81,9 @@ export class Posts {
     this.outstanding.restore(saved);
     const { pending } = this.outstanding;
     for (const { command, seq } of pending) this.onAdded(command, seq);
-    const posts = pending.flatMap(({ id, command, sends }) => (command.type === 'say' ? { id, command, sent: sends > 0 } : []));
+    const posts = pending.flatMap(({ id, command, sends }) =>
+      command.type === 'say' ? { id, command, sent: sends > 0 } : [],
+    );
     if (posts.length > 0) this.out.emit({ type: 'restored', posts });
   }
 
@@ -104,7 +106,8 @@ export class Posts {
     if (!found) return 0;
     // The session's earlier reports of alerts were applied too, though no event may say so. Sent again, they could undo this command.
     for (const open of this.outstanding.pending)
-      if (open.command.type === 'alert' && open.before?.session === session && open.before.seq < seq) open.mayBeHidden = true;
+      if (open.command.type === 'alert' && open.before?.session === session && open.before.seq < seq)
+        open.mayBeHidden = true;
     this.onRemoved(found.seq);
     this.onOutcome({ ...found, seq }, position, round, nowMs);
     return found.seq;

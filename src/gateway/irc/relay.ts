@@ -67,7 +67,10 @@ function showsReplies(capabilities: ReadonlySet<string>): boolean {
 }
 
 /** Whether a reply is prefixed with a quotation of the message that it answers, because the client ignores the reply tag. */
-export function needsQuotation({ room, index, target, alertChange }: MessageEvent, capabilities: ReadonlySet<string>): boolean {
+export function needsQuotation(
+  { room, index, target, alertChange }: MessageEvent,
+  capabilities: ReadonlySet<string>,
+): boolean {
   // The change of an alert has its title already.
   if (target === undefined || alertChange || showsReplies(capabilities)) return false;
   // Between two people, a reply to the previous message is clear without a quotation.

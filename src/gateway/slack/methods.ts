@@ -219,7 +219,11 @@ async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undef
 async function postMessage(call: Call, kind: 'message' | 'action', read: (call: Call) => Promise<Content>) {
   const room = await call.channel();
   const [root, { text, cards }] = [await threadOf(call, room), await read(call)];
-  const where = { room: whichRoom(room), target: root?.index, inRoom: (root && call.flag('reply_broadcast')) || undefined };
+  const where = {
+    room: whichRoom(room),
+    target: root?.index,
+    inRoom: (root && call.flag('reply_broadcast')) || undefined,
+  };
   const asText = () => call.post({ type: 'say', ...where, text, kind });
   const posted = await (cards
     ? call.post({ type: 'post-cards', ...where, cards, urgent: false }).catch(ifUpgrading(asText))

@@ -35,7 +35,8 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
       const { kind, position, room, target } = event;
       if (position <= after || position > through) continue;
       if (kind === 'edit') edits.set(`${target} ${room}`, event);
-      else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost' && !isAlertChange(event)) rows.push(rowOf(event));
+      else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost' && !isAlertChange(event))
+        rows.push(rowOf(event));
     }
   }
   for (const [at, row] of edits.size > 0 ? rows.entries() : []) {

@@ -52,7 +52,10 @@ const people = z.array(name).optional();
 const detail = (field: 'cards' | 'alert') =>
   z
     .unknown()
-    .refine((value) => decodeDetails('message', JSON.stringify({ [field]: value })), 'see docs/reference/http-api.md#cards')
+    .refine(
+      (value) => decodeDetails('message', JSON.stringify({ [field]: value })),
+      'see docs/reference/http-api.md#cards',
+    )
     .optional();
 
 const credential = z.strictObject({

@@ -7,6 +7,7 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { safeName } from '../../chat/values/attachments';
 import type { EventRun } from '../../chat/values/events';
+import type { ChatLimits } from '../../chat/values/limits';
 import { DAY_MS } from '../../chat/values/limits';
 import { isLongerThan } from '../../chat/values/text';
 import { counted } from '../../lib/format';
@@ -14,7 +15,6 @@ import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import { History } from '../../store/history/history';
 import { type Backup, SCRATCH } from '../backup/folder';
 import { badInput, type ChatRecord, hasControls, type RecordOf, readRecords, shown } from '../export/records';
-import type { ChatLimits } from '../../chat/values/limits';
 import { contentOf } from './build/cards';
 import { Catalogue, JSON_LINES } from './build/catalogue';
 import { ExportedLinks, reportingLostLinks } from './build/links';
@@ -136,8 +136,9 @@ function* lossesOf(record: RecordOf<'message' | 'event'>, limits: ChatLimits): I
   const file = record.type === 'message' && record.file;
   if (record.type === 'message' && text.trim() === '') yield 'a message without text';
   if (record.kind === 'edit' && isLongerThan(text, limits.textBytes)) yield 'the end of an edit above limits.textBytes';
-  const source = record.type === 'message' ? record : record.kind === 'edit' && record.details;
-  if (source && source.cards && !contentOf(text, source, limits).cards) yield 'cards that are invalid or differ from their text';
+  const source = record.type === 'message' ? record : record.kind === 'edit' ? record.details : undefined;
+  if (source?.cards && !contentOf(text, source, limits).cards)
+    yield 'cards that are invalid or differ from their text';
   if (hasControls(text)) yield 'the control characters of a text';
   if (file && safeName(file.name) !== file.name) yield "a part of a file's name that is unsafe or too long";
 }

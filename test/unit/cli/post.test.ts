@@ -1,6 +1,6 @@
+import { Readable } from 'node:stream';
 import { refuseCards } from '../../../src/chat/values/cards';
 import { keyAndWords, reportOf } from '../../../src/cli/chat/alert';
-import { Readable } from 'node:stream';
 import { type PostFlags, post, readInput, urgentMessageOf } from '../../../src/cli/chat/post';
 
 const inputOf = (...chunks: string[]) => Readable.from(chunks.map((hex) => Buffer.from(hex, 'hex')));
@@ -37,7 +37,11 @@ describe('an alert', () => {
 
   test('with a long text fits a card, and keeps its start and its end', () => {
     const card = cardOf(`${'é'.repeat(300)}\n${'line\n'.repeat(5000)}the end`);
-    expect([card.title?.length, card.text?.slice(-7), refuseCards([card], { textBytes: 65_536 })]).toEqual([200, 'the end', undefined]);
+    expect([card.title?.length, card.text?.slice(-7), refuseCards([card], { textBytes: 65_536 })]).toEqual([
+      200,
+      'the end',
+      undefined,
+    ]);
   });
 
   test.each([{ resolve: true }, { severity: 'info' }, { alert: '' }] as const)('needs a key: %j', (flags) => {

@@ -171,7 +171,8 @@ const ALERT_ROW = {
 
 const alertList = query('alerts', {
   since: VERSION_0_5,
-  summary: 'the open alerts of a room, or those with this key or of the card with this index; `stale` ones were not reported for a day',
+  summary:
+    'the open alerts of a room, or those with this key or of the card with this index; `stale` ones were not reported for a day',
   args: { room: nameOrId, index: optional(count), key: optional(text) },
   row: { key: text, sender: text, label: text, ...ALERT_ROW },
   advice: 'ask for those of one card, whose index alert-cards gives',
@@ -181,8 +182,15 @@ const alertList = query('alerts', {
     if (!room) return noSuchRoom(name);
     const cards = openCards(state, room.key).filter((card) => card.index === (index ?? card.index));
     return cards.flatMap((card) => {
-      const ofCard = { index: card.index, title: titleOf(card), sender: state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK };
-      const alerts = state.table(Alerts).find('firing', messageKey(card)).filter(({ key }) => key === (wanted ?? key));
+      const ofCard = {
+        index: card.index,
+        title: titleOf(card),
+        sender: state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK,
+      };
+      const alerts = state
+        .table(Alerts)
+        .find('firing', messageKey(card))
+        .filter(({ key }) => key === (wanted ?? key));
       return alerts.sort(byImportance).map(({ key, label, severity, since, lastAt, reports }) => {
         return { key, ...ofCard, label, severity, since, lastAt, reports, stale: isStale(card, time - lastAt) };
       });

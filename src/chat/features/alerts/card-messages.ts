@@ -122,7 +122,14 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   const reply = fitted(state, [head, ...(by ? [] : formatListedAlerts(listOf(news), news.length))].join('\n'));
   const isBack = status.state === 'firing' && monotonicTime - (before.resolvedAt ?? monotonicTime) >= FORGOTTEN_MS;
   const threadOnly = !isBack && !isConversation(card.room);
-  application.addEvent(room, author, { kind: 'message', target, text: reply, threadOnly, alertChange: true, bot: botDetail(state, card.author) });
+  application.addEvent(room, author, {
+    kind: 'message',
+    target,
+    text: reply,
+    threadOnly,
+    alertChange: true,
+    bot: botDetail(state, card.author),
+  });
   const thread = { root: target, answered: 0, writers: [] };
   if (sender) application.notify(asPerson(sender.key), { seq: 0, part: 0, mentions: [], keyword: [], thread });
 }

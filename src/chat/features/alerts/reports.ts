@@ -145,7 +145,10 @@ class ReportReader {
     const isSame = change === 'worsen' || (isSameOutage && (event.startsAt ?? known.startsAt) === known.startsAt);
     const since = known && isSame ? known.since : Math.min(event.startsAt ?? time, time);
     const named = cardKey === SUMMARY ? [content?.title, event.label].filter(Boolean).join(': ') : event.label;
-    const label = clipped(named || (change !== 'begin' && known?.label) || '', MAX_ALERT_LABEL_UNITS).replace(/\s/g, ' ');
+    const label = clipped(named || (change !== 'begin' && known?.label) || '', MAX_ALERT_LABEL_UNITS).replace(
+      /\s/g,
+      ' ',
+    );
     const startsAt = event.startsAt ?? known?.startsAt;
     const row = {
       author: this.author.number,

@@ -32,10 +32,14 @@ const postCards = command(
   },
 );
 
-const editCards = roomCommand('edit-cards', { index: count, cards: Cards }, (request, { index, cards }, room): Result => {
-  const refusal = isBot(request.person) ? refuseCards(cards, request.state.limits) : refuse('cards-for-bots');
-  return refusal ?? applyEdit(request, room, index, textOfCards(cards), cards);
-});
+const editCards = roomCommand(
+  'edit-cards',
+  { index: count, cards: Cards },
+  (request, { index, cards }, room): Result => {
+    const refusal = isBot(request.person) ? refuseCards(cards, request.state.limits) : refuse('cards-for-bots');
+    return refusal ?? applyEdit(request, room, index, textOfCards(cards), cards);
+  },
+);
 
 export const cards = feature({
   commands: [

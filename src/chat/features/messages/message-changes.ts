@@ -40,8 +40,10 @@ import { refuseText } from '../../values/text';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-const edit = roomCommand('edit', { index: count, text }, (request, { index, text }, room): Result =>
-  applyEdit(request, room, index, text),
+const edit = roomCommand(
+  'edit',
+  { index: count, text },
+  (request, { index, text }, room): Result => applyEdit(request, room, index, text),
 );
 
 /** Replaces the content of one of the sender's messages. @param cards those whose text is `text`; without them the message has none */

@@ -100,7 +100,13 @@ export const messages = feature({
   events: [
     // `urgent`: the message has called people. Its `urgency` events say what became of that.
     // `alertChange`: the servers wrote this reply, to say how the alert in its `target` has changed.
-    messageKind('message', 'posted', { ...DETAILS, ...CARD_DETAILS, alertChange: optional(flag), file: optional(Attachment), urgent: optional(flag) }),
+    messageKind('message', 'posted', {
+      ...DETAILS,
+      ...CARD_DETAILS,
+      alertChange: optional(flag),
+      file: optional(Attachment),
+      urgent: optional(flag),
+    }),
     messageKind('action', 'posted', DETAILS),
     // `knownTo`: in a notice about credentials, the keys of the devices that caused it. It is not news on them.
     messageKind('notice', 'posted', { ...DETAILS, knownTo: optional(listOf(PersonKey, 2)) }),

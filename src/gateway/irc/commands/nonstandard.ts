@@ -86,7 +86,8 @@ async function acknowledge(connection: Connection, { params: [target = '', numbe
   if (!/^[1-9]\d{0,14}$/.test(number)) return connection.notice('Usage: ACKNOWLEDGE #room|nick number');
   const [room, index] = [roomOrNickIn(target), Number(number)];
   const before = await connection.session.urgencyOf(room, index);
-  if (before?.state === 'acknowledged' || before?.state === 'resolved') return connection.notice(`that message was already ${formatUrgency(before)}`);
+  if (before?.state === 'acknowledged' || before?.state === 'resolved')
+    return connection.notice(`that message was already ${formatUrgency(before)}`);
   const outcome = await connection.session.post({ type: 'acknowledge', room, index });
   if (outcome.type === 'error') connection.notice(outcome.message);
 }

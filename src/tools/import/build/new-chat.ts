@@ -236,8 +236,14 @@ export class NewChat {
       if (part.trim() === '') continue;
       const place = this.roomOf(room);
       const urgent = (record.urgent && application.runs.length === 0) || undefined;
-      const details = { bot: bot || undefined, urgent, alertChange: (reply && record.alertChange) || undefined, file: file && named && attachmentOf(file, named) };
-      const shownPart = kind === 'message' && part === whole && !file ? contentOf(part, record, state.limits) : { text: part };
+      const details = {
+        bot: bot || undefined,
+        urgent,
+        alertChange: (reply && record.alertChange) || undefined,
+        file: file && named && attachmentOf(file, named),
+      };
+      const shownPart =
+        kind === 'message' && part === whole && !file ? contentOf(part, record, state.limits) : { text: part };
       application.addEvent(place, author, { kind, ...shownPart, ...reply, ...details });
       if (file) state.table(Files).put({ ...file, use: 'attachment', room: place.key, messageIndex: place.messages });
       file = undefined;

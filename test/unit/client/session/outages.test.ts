@@ -322,15 +322,20 @@ test('if the session has ended, the outage summary waits for the resent posts', 
 test.each([
   ['a later command was committed', [own(5, 4, 2)], [], ['unconfirmed']],
   ['nothing shows that it was committed', [], ['alert', 'a'], []],
-])('a report of alerts from an ended session is sent again only if that is harmless: %s', (_, events, resent, errors) => {
-  const alerts = [{ key: 'db', state: 'resolved', severity: 'error', label: '' }] as const;
-  const script = chatting().command({ type: 'alert', room: 'lobby', alerts, urgent: false }).post('a');
-  script.assigned(2, 'moved').refused('session-gone').look();
-  script.welcome({ session: NEXT_SESSION, server: 2, position: 9 }).page({ after: 4, through: 9, live: true, events });
-  const effects = script.look();
-  expect(groupsIn(effects).flatMap(({ texts }) => texts)).toEqual(resent);
-  expect(eventsIn(effects, 'error').map(({ code }) => code)).toEqual(errors);
-});
+])(
+  'a report of alerts from an ended session is sent again only if that is harmless: %s',
+  (_, events, resent, errors) => {
+    const alerts = [{ key: 'db', state: 'resolved', severity: 'error', label: '' }] as const;
+    const script = chatting().command({ type: 'alert', room: 'lobby', alerts, urgent: false }).post('a');
+    script.assigned(2, 'moved').refused('session-gone').look();
+    script
+      .welcome({ session: NEXT_SESSION, server: 2, position: 9 })
+      .page({ after: 4, through: 9, live: true, events });
+    const effects = script.look();
+    expect(groupsIn(effects).flatMap(({ texts }) => texts)).toEqual(resent);
+    expect(eventsIn(effects, 'error').map(({ code }) => code)).toEqual(errors);
+  },
+);
 
 test('messages posted while the user was not in the room do not count as lost', () => {
   const script = chatting();

@@ -147,7 +147,8 @@ describe('cards and alerts', () => {
 
   test('an alert is listed while it fires, and a search finds it once, with its latest state', () =>
     withPrograms(async ({ call, room, texts }) => {
-      const report = (alert: object) => call('alert', { room, alerts: [{ key: 'db', ...alert }], card: { title: `tulip${runs}` } });
+      const report = (alert: object) =>
+        call('alert', { room, alerts: [{ key: 'db', ...alert }], card: { title: `tulip${runs}` } });
       for (const alert of [{}, { state: 'resolved', label: 'works again' }, {}, {}]) await report(alert);
       expect((await call(`alerts?room=${room}`)).rows).toMatchObject([{ key: 'db', index: 1, reports: 2, label: '' }]);
       expect((await call(`alerts?room=${room}&key=other`)).rows).toEqual([]);

@@ -146,7 +146,9 @@ story('attachments become cards, or their text while a server of 0.4.0 runs', as
   expect(await first(1)).toMatchObject({ cards: [{ color: 'green' }] });
 
   const refuse = () => Promise.reject(new HttpError({ code: 'upgrading', message: NOT_UPGRADED }));
-  const spies = (['post', 'submit'] as const).map((name) => jest.spyOn(Call.prototype, name).mockImplementationOnce(refuse));
+  const spies = (['post', 'submit'] as const).map((name) =>
+    jest.spyOn(Call.prototype, name).mockImplementationOnce(refuse),
+  );
   await call('chat.postMessage', { thread_ts: ts, ...sent('danger') });
   await call('chat.update', { ts, ...sent('danger') });
   for (const spy of spies) spy.mockRestore();

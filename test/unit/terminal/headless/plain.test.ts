@@ -37,7 +37,11 @@ test.each<[string, ClientEvent, string]>([
     '-- locks\n--   db: bob holds it since 2026-11-23 09:10\n',
   ],
   ['the edit of an alert', { ...roomEvent({ event: 'edit', target: 1 }), alert: {} } as ClientEvent, ''],
-  ["an alert's change", message({ text: '[RESOLVED] db', target: 1, alertChange: true }), '09:10 #lobby <bob> [RESOLVED] db\n'],
+  [
+    "an alert's change",
+    message({ text: '[RESOLVED] db', target: 1, alertChange: true }),
+    '09:10 #lobby <bob> [RESOLVED] db\n',
+  ],
   ['a direct message', message({ room: '@bob', text: 'psst' }), '09:10 (@bob) <bob> psst\n'],
   ['a two-line message', message({ text: 'a\nb' }), '09:10 #lobby <bob> a ⏎ b\n'],
   ['a connection status', { type: 'status', state: 'waiting', server: 0, reason: '2 of 3' }, '-- waiting: 2 of 3\n'],

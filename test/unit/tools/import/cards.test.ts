@@ -13,10 +13,18 @@ const RESOLVED = { state: 'resolved', severity: 'error', since: 0, until: 0, fir
 test('an export keeps the cards of a message and of its edit', async () => {
   const records = [
     { ...posted, id: 1, text: '✓ db (https://example.org)', cards: [{ color: 'green', ...card }] },
-    { ...posted, bot: undefined, type: 'event', kind: 'edit', target: 1, text: 'a', details: { cards: [{ text: 'a' }] } },
+    {
+      ...posted,
+      bot: undefined,
+      type: 'event',
+      kind: 'edit',
+      target: 1,
+      text: 'a',
+      details: { cards: [{ text: 'a' }] },
+    },
   ];
   const again = await exported((await imported({ all: jsonl(...records) })).folder);
-  expect(again.slice(-3, -1)).toMatchObject([{ cards: records[0]?.cards }, { details: { cards: [{ text: 'a' }] } }]);
+  expect(again.slice(-3, -1)).toMatchObject([{ cards: [card] }, { details: { cards: [{ text: 'a' }] } }]);
 });
 
 test('an import keeps a resolved alert, and makes a firing one an ordinary card', async () => {
@@ -37,10 +45,17 @@ test('an import keeps a resolved alert, and makes a firing one an ordinary card'
     { target: 1, alertChange: true },
     { text: expect.stringMatching(/web\n.*no longer tracked/), cards: [{ color: 'gray' }] },
   ]);
-  expect([JSON.stringify(await exported(folder)).includes('"state":"firing"'), chat.table(AlertCards).size]).toEqual([false, 0]);
+  expect([JSON.stringify(await exported(folder)).includes('"state":"firing"'), chat.table(AlertCards).size]).toEqual([
+    false,
+    0,
+  ]);
 });
 
-const asAlert = (alert: object, cards = [card]) => ({ text: textOfAlert({ ...RESOLVED, ...alert }, card), cards, alert: { ...RESOLVED, ...alert } });
+const asAlert = (alert: object, cards = [card]) => ({
+  text: textOfAlert({ ...RESOLVED, ...alert }, card),
+  cards,
+  alert: { ...RESOLVED, ...alert },
+});
 
 test.each([
   ['a link that is no web link', { text: 'a (javascript:x)', cards: [{ title: 'a', url: 'javascript:x' }] }],
