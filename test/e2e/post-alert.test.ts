@@ -18,7 +18,6 @@ let secret: string;
 
 beforeAll(async () => {
   cluster = await Cluster.create({ servers: 1, closed: true });
-  cluster.configure(({ limits }) => Object.assign(limits, { erasePauseMs: 100 }));
   setAhead = cluster.fastClock(1);
   cluster.startAll();
   ann = cluster.client('ann');
@@ -97,7 +96,12 @@ test('no file has the words of a card after it is deleted, edited or expired, or
       alerts: [{ key: word, severity }],
       card: card(word + severity),
     }));
-  for (const report of [...reports('lobby', 'xdeleted'), ...reports('brief', 'yexpired')]) await send(report);
+  // A search brings the index up to date.
+  const index = () => send({ type: 'search', text: 'down' });
+  for (const report of [...reports('lobby', 'xdeleted'), ...reports('brief', 'yexpired')]) {
+    await send(report);
+    await index();
+  }
   const edited = { type: 'post', room: 'lobby', cards: [card('zedited')] };
   await run(['chat', '--json'], token, lines(edited));
   for (const flags of [['--severity', 'info'], []])
@@ -108,6 +112,7 @@ test('no file has the words of a card after it is deleted, edited or expired, or
   const holders = (word: string) =>
     filesWith(path.join(cluster.folder, 'server-1'), word).map((file) => path.basename(path.dirname(file)));
 
+  await index();
   // Any erasure writes a snapshot and segments.
   await send({ type: 'delete', room: 'lobby', index: 1 });
   const isStored = (word: string) => ['history', 'search'].every((kind) => holders(word).includes(kind));
