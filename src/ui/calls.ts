@@ -34,7 +34,8 @@ export function currentCall({ calls }: ChatModel): Call | undefined {
 export function formatCall(model: ChatModel, { room, message }: Call): string {
   if (!message) return roomLabel(room);
   const { title, body } = noteOfCall(model, { ...message, urgent: false });
-  return `${title}: ${body}`;
+  // An alert's text begins with its state, which would leave no room for its name in a narrow view.
+  return `${title}: ${(message.alert && message.cards?.[0]?.title) || body}`;
 }
 
 function noteOfCall({ profiles, nick }: ChatModel, message: MessageEvent) {
@@ -98,8 +99,8 @@ export function onCallMessage(before: ChatModel, which: PurposeOf<'call'>, event
   if (event.type === 'error') return { model, effects: [ring(model, noteWithoutText(call, model.time))] };
   if (!message?.urgency || message.deleted || message.urgency.time === call.rungAt) return noEffects(model);
   if (!isCalledBy(message.urgency, model.person)) return noEffects(model);
-  // With the step's time, the note has the same tag as its push.
-  const note = noteOfCall(model, { ...message, time: message.urgency.time });
+  // With the step's time, the note has the same tag as its push. An alert that calls only later was not posted as urgent.
+  const note = noteOfCall(model, { ...message, urgent: true, time: message.urgency.time });
   return { model: changeCall(model, which, { rungAt: message.urgency.time }), effects: [ring(model, note)] };
 }
 

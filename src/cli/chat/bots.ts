@@ -4,7 +4,7 @@ import { MAX_HEARTBEAT_SECONDS, MIN_HEARTBEAT_SECONDS } from '../../chat/values/
 import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';
 import type { InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
-import { dateOf, UNIT_MS } from '../../client/text/dates';
+import { dateOf, parseInterval } from '../../client/text/dates';
 import { answerLines, invitationLines } from '../../client/text/events';
 import { identityOfToken, parseToken, type Token } from '../../config/keys/token';
 import { CONSUMER } from '../../gateway/slack/ids';
@@ -114,8 +114,7 @@ export function setAlerts(nick: string, flags: AlertFlags): Promise<void> {
 
 function secondsOf(interval: string | false): number {
   if (interval === false) return 0;
-  const [, amount, unit = ''] = /^(\d+)([smhdw])$/.exec(interval) ?? [];
-  const seconds = (Number(amount) * (UNIT_MS[unit] ?? 1000)) / 1000;
+  const seconds = parseInterval(interval);
   if (seconds >= MIN_HEARTBEAT_SECONDS && seconds <= MAX_HEARTBEAT_SECONDS) return seconds;
   const range = `${MIN_HEARTBEAT_SECONDS} s to ${formatDuration(1000 * MAX_HEARTBEAT_SECONDS)}`;
   throw usageError(`--heartbeat ${interval}: allowed: from ${range}, written like 90s, 5m, 25h or 8d`);

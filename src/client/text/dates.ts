@@ -32,6 +32,12 @@ export function endOfDay(day: string): number | undefined {
 
 export const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 
+/** Parses an interval such as `90s`, `5m`, `25h` or `8d`. @returns seconds; NaN if the text is invalid */
+export function parseInterval(typed: string): number {
+  const [, amount, unit = ''] = /^([1-9]\d*)([smhd])$/.exec(typed) ?? [];
+  return (Number(amount) * (UNIT_MS[unit] ?? 1000)) / 1000;
+}
+
 /**
  * Parses `30m`, `2h`, `3 weeks`, or a day (`tomorrow`, `monday`, `2026-11-24`), a time of day (`14:30`) or both. A day alone means 09:00.
  * @returns milliseconds since the epoch; undefined if the text is invalid, or the time is not after `now`
@@ -66,6 +72,21 @@ export function dateTimeOf(time: number): string {
 /** The time of day if `time` is today, and otherwise its date. */
 export function clockOrDateOf(time: number, now: number): string {
   return isSameDay(time, now) ? clockOf(time) : dateOf(time);
+}
+
+/** Matches a time as `utcTimeOf` writes it, but not one with an offset, such as `08:00 UTC+1`. */
+const UTC_TIME = /\b(\d{4}-\d\d-\d\d) (\d\d:\d\d(:\d\d)?) UTC\b(?![+-]\d)/g;
+
+/** Rewrites `2027-01-15 08:00 UTC` as `2027-01-15 09:00 UTC+1`. The offset tells a converted time from one that was written so. */
+export function withLocalTimes(text: string): string {
+  return text.replace(UTC_TIME, (whole, day, clock, seconds) => {
+    const date = toDate(`${day}T${clock}Z`);
+    const [time, east] = [date.getTime(), -date.getTimezoneOffset()];
+    if (Number.isNaN(time) || east === 0) return whole;
+    const minutes = Math.abs(east) % 60;
+    const offset = `${east < 0 ? '-' : '+'}${Math.floor(Math.abs(east) / 60)}${minutes ? `:${two(minutes)}` : ''}`;
+    return `${dateOf(time)} ${clockOf(time, seconds ? 'seconds' : 'minutes')} UTC${offset}`;
+  });
 }
 
 /** The name of this device's time zone, such as `Europe/Paris`. */

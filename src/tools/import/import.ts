@@ -137,8 +137,7 @@ function* lossesOf(record: RecordOf<'message' | 'event'>, limits: ChatLimits): I
   if (record.type === 'message' && text.trim() === '') yield 'a message without text';
   if (record.kind === 'edit' && isLongerThan(text, limits.textBytes)) yield 'the end of an edit above limits.textBytes';
   const source = record.type === 'message' ? record : record.kind === 'edit' ? record.details : undefined;
-  if (source?.cards && !contentOf(text, source, limits).cards)
-    yield 'cards that are invalid or differ from their text';
+  if (source?.cards && !contentOf(text, source, limits).cards) yield 'cards that are invalid or differ from their text';
   if (hasControls(text)) yield 'the control characters of a text';
   if (file && safeName(file.name) !== file.name) yield "a part of a file's name that is unsafe or too long";
 }
