@@ -2,7 +2,7 @@
 import { SEVERITIES } from '../../chat/values/alerts';
 import { MAX_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { flag, text, withDefault } from '../../lib/schema';
-import { UNIT_MS } from '../text/dates';
+import { parseInterval } from '../text/dates';
 import { type Action, bareNick, invite, needs, post, problem, queryRows, roomOnly } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
@@ -51,9 +51,8 @@ function setAlertGroup(name: string, nick: string, group: string, typed: string)
 }
 
 function setHeartbeat(nick: string, typed: string): Action {
-  const [isValid, amount = 0, unit = ''] = /^(?:off|([1-9]\d*)([smhd]))$/.exec(typed) ?? [];
-  const seconds = (Number(amount) * (UNIT_MS[unit] ?? 1000)) / 1000;
-  return isValid && seconds <= MAX_HEARTBEAT_SECONDS
+  const seconds = typed === 'off' ? 0 : parseInterval(typed);
+  return seconds <= MAX_HEARTBEAT_SECONDS
     ? post({ type: 'set-heartbeat', nick, seconds })
     : needs(
         'webhook heartbeat NAME',

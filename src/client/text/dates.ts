@@ -32,6 +32,12 @@ export function endOfDay(day: string): number | undefined {
 
 export const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 
+/** Parses an interval such as `90s`, `5m`, `25h` or `8d`. @returns seconds; NaN if the text is invalid */
+export function parseInterval(typed: string): number {
+  const [, amount, unit = ''] = /^([1-9]\d*)([smhd])$/.exec(typed) ?? [];
+  return (Number(amount) * (UNIT_MS[unit] ?? 1000)) / 1000;
+}
+
 /**
  * Parses `30m`, `2h`, `3 weeks`, or a day (`tomorrow`, `monday`, `2026-11-24`), a time of day (`14:30`) or both. A day alone means 09:00.
  * @returns milliseconds since the epoch; undefined if the text is invalid, or the time is not after `now`

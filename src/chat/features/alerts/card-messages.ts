@@ -127,6 +127,7 @@ export function updateCard(application: Application, before: AlertCard, by?: str
     target,
     text: reply,
     threadOnly,
+    alertChange: true,
     bot: botDetail(state, card.author),
   });
   const thread = { root: target, answered: 0, writers: [] };

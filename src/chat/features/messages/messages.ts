@@ -99,9 +99,11 @@ export const messages = feature({
   commands: [Messages, sendTags],
   events: [
     // `urgent`: the message has called people. Its `urgency` events say what became of that.
+    // `alertChange`: the servers wrote this reply, to say how the alert in its `target` has changed.
     messageKind('message', 'posted', {
       ...DETAILS,
       ...CARD_DETAILS,
+      alertChange: optional(flag),
       file: optional(Attachment),
       urgent: optional(flag),
     }),

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { findMentions } from '../../../../src/chat/values/mentions';
-import { messageOf } from '../../../../src/cli/chat/post';
+import { messageOf } from '../../../../src/cli/chat/message-text';
 import { asCodeBlock, isInCodeBlock } from '../../../../src/client/text/code';
 import { withEmoji } from '../../../../src/client/text/emoji';
 import { hostOf, linksIn } from '../../../../src/client/text/links';
