@@ -29,7 +29,7 @@ import { Uploads } from './view/files';
 import { Header } from './view/header';
 import { Inbox } from './view/inbox';
 import { lazy } from './view/lazy';
-import { closePanel } from './view/panel';
+import { closePanel, Panel } from './view/panel';
 import { PinsView } from './view/pins';
 import { JoinPrompt } from './view/room-intro';
 import { Search } from './view/search';
@@ -40,6 +40,7 @@ import { ACKNOWLEDGE_KEY, acknowledge, CallBanner } from './view/urgent';
 const SignedOut = lazy(async () => (await import('./sign-in/signed-out')).SignedOut);
 const Moved = lazy(async () => (await import('./sign-in/moved')).Moved);
 const GroupOffer = lazy(async () => (await import('./view/group-offer')).GroupOffer);
+const OpenAlerts = lazy(async () => (await import('./view/open-alerts')).OpenAlerts);
 const PasskeyOffer = lazy(async () => (await import('./sign-in/offer')).PasskeyOffer);
 
 /** A connection problem gets a banner only after it has lasted this long. */
@@ -120,6 +121,11 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
               {panel === 'search' && <Search chat={chat} />}
               {panel === 'inbox' && <Inbox chat={chat} />}
               {panel === 'pins' && <PinsView key={model.current.draftId} chat={chat} />}
+              {panel === 'alerts' && (
+                <Panel chat={chat} title="Open alerts">
+                  <OpenAlerts chat={chat} />
+                </Panel>
+              )}
               <div class="sr-only" role="log" aria-label="New messages">
                 {announcements.map(([key, text]) => (
                   <p key={key}>{text}</p>

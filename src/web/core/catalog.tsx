@@ -31,14 +31,16 @@ export const DIALOGS = {
 } as const;
 
 export type DialogName = keyof typeof DIALOGS;
-/** Identifies a dialog: one of `DIALOGS`, the profile card or the account of the person with this number, or a group. */
+/** Identifies a dialog: one of `DIALOGS`, the card or the account of the person with this number, a group, or a bot's alerts. */
 export type Dialog =
   | DialogName
   | { readonly person: number; readonly isAccount?: true }
-  | { readonly group: number | string };
+  | { readonly group: number | string }
+  | { readonly alertsOf: { readonly nick: string; readonly person: number; readonly isWebhook: boolean } };
 
 export function titleOf(dialog: Dialog): string {
   if (typeof dialog === 'string') return DIALOGS[dialog].title;
+  if ('alertsOf' in dialog) return 'Alert settings';
   return 'group' in dialog ? 'Group' : dialog.isAccount ? 'Manage account' : 'Person';
 }
 

@@ -1,6 +1,7 @@
 /** The web app's main loop: feeds events to the client's model, and performs the resulting effects. `view/` renders the model. */
 
 import type { Command } from '../../chat/api/commands';
+import { formatAlertStatus } from '../../chat/values/alerts';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../../chat/values/names';
 import { rootOf } from '../../chat/values/replies';
 import type { ByName } from '../../chat/values/room-address';
@@ -250,7 +251,7 @@ export class Chat {
   /** Tells the model which thread or list the navigation shows, and whether the room is covered. Covered messages do not count as read. */
   followNavigation(): void {
     const { coversRoom: covered, threadRoot, panel } = this.navigation;
-    const list = panel === 'thread' ? undefined : panel;
+    const list = panel === 'thread' || panel === 'alerts' ? undefined : panel;
     if (covered !== this.model.covered || list !== this.model.list) this.act((model) => ({ ...model, covered, list }));
     if (threadRoot !== this.model.thread?.root)
       this.act((model) => (threadRoot ? openThread(model, model.current.name, threadRoot) : closeThread(model)));
@@ -385,8 +386,10 @@ export class Chat {
     if (event.type === 'room-event' && event.event === 'urgency' && event.state !== 'waiting') {
       if (event.room === before.current.name)
         this.announce(sentence(eventText(withEventNames(before.profiles, event))));
-      if (event.state === 'acknowledged') withPush((push) => push.closeTarget(event));
+      if (event.state === 'acknowledged' || event.state === 'resolved') withPush((push) => push.closeTarget(event));
     }
+    if (event.type === 'room-event' && event.event === 'edit' && event.alert && event.room === before.current.name)
+      this.announce(`${formatAlertStatus(event.alert)}: ${event.cards?.[0]?.title ?? ''}`);
     if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event;
     if (event.type !== 'ended') return;
     this.saveDrafts();

@@ -8,7 +8,7 @@ import type { Dialog } from './catalog';
 import type { Choice } from './choice';
 import { screenSize } from './screen';
 
-const PANELS = ['thread', 'search', 'inbox', 'pins'] as const;
+const PANELS = ['thread', 'search', 'inbox', 'pins', 'alerts'] as const;
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. Only the topmost one is shown. */
 export type Panel = {
   readonly type: (typeof PANELS)[number];
@@ -118,7 +118,7 @@ export class Navigation {
     const { earlier } = this;
     const isNoted = room === undefined || (earlier.at(-1) as Left | undefined)?.room === room;
     const kept = this.layers.filter(
-      (layer) => layer.type !== 'thread' && layer.type !== 'pins' && !('message' in layer),
+      (layer) => !['thread', 'pins', 'alerts'].includes(layer.type) && !('message' in layer),
     );
     this.change(kept, isNoted ? earlier : [...earlier, { type: 'left', room }]);
   }

@@ -53,7 +53,7 @@ function lastMessages(entries: List<RoomEntry>, units: number, ignored: Ignored)
   for (let [at, left] = [entries.length - 1, units]; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
     const entry = entries.at(at);
     if (entry?.type !== 'message' || entry.deleted || entry.threadOnly || isIgnored(ignored, entry)) continue;
-    left -= MESSAGE_UNITS + entry.text.length;
+    left -= MESSAGE_UNITS + entry.text.length + (entry.cards ? JSON.stringify([entry.cards, entry.alert]).length : 0);
     if (left < 0) break;
     last.unshift(asPast(entry));
   }

@@ -84,13 +84,14 @@ export function AffectedBots({ owner }: { owner: number }) {
 }
 
 function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
-  const { requests, model } = useDialogContext().chat;
+  const { chat, me } = useDialogContext();
+  const { requests, model } = chat;
   const { name: nick, person, owner, isOwn, rooms, moreRooms, hasToken } = row;
   const { secret } = KINDS[kind];
   const mayEnter =
     kind === 'bot' ? !model.current.people.some((one) => one.person === person) : rooms.length + moreRooms === 0;
   const named = useNames();
-  const isAdmin = useDialogContext().me?.admin;
+  const showAlerts = () => chat.show({ alertsOf: { nick, person, isWebhook: kind === 'webhook' } });
   return (
     <Entry
       icon={kind === 'bot' ? 'bot' : 'link'}
@@ -101,7 +102,7 @@ function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         !isOwn && `owned by ${owner ? named(owner) : 'nobody'}`,
       )}
     >
-      {isAdmin && hasToken && !isOwn && (
+      {me?.admin && hasToken && !isOwn && (
         <Button
           label="Take over"
           of={nick}
@@ -116,6 +117,9 @@ function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
           action={() => requests.post({ type: 'invite-to-room', room, nick: person })}
         />
       )}
+      <button type="button" aria-label={`Alerts: ${nick}`} onClick={showAlerts}>
+        Alerts
+      </button>
       <Button
         label="Renew"
         of={nick}

@@ -5,9 +5,11 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { InvitedEvent } from '../../client/session/events';
 import type { Dialog } from '../core/catalog';
 import type { Chat } from '../core/chat';
+import { addStyles } from '../core/styles';
 import styles from '../styles/dialogs.css';
 import { useSubscription } from '../view/use-subscription';
 import { Admin } from './admin';
+import { AlertSettings } from './alert-settings';
 import { Bots } from './bots';
 import { Audit, Servers } from './cluster';
 import { Devices, SignOut } from './devices';
@@ -27,9 +29,7 @@ import { Secret } from './secret';
 import { Terminal } from './terminal';
 import { UserGroupCard, UserGroups } from './user-groups';
 
-const sheet = new CSSStyleSheet();
-sheet.replaceSync(styles);
-document.adoptedStyleSheets = [sheet];
+addStyles(styles);
 
 const VIEWS = {
   status: Status,
@@ -60,6 +60,7 @@ const VIEWS = {
 function Content({ dialog }: { dialog: Dialog }) {
   if (typeof dialog === 'string') return h(VIEWS[dialog], {});
   if ('group' in dialog) return <UserGroupCard which={dialog.group} />;
+  if ('alertsOf' in dialog) return <AlertSettings {...dialog.alertsOf} />;
   return dialog.isAccount ? <Account who={dialog.person} /> : <Person who={dialog.person} />;
 }
 

@@ -83,6 +83,11 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
           {url && <QrCode text={url} />}
           <Copyable name={name} text={isTyped ? code : (token ?? link ?? code)} isMain isWhole={isTyped} />
           {example && <Copyable name="Example" text={example} isWhole />}
+          {what === 'add-webhook' && (
+            <p class="hint">
+              Alertmanager and Grafana take this URL as it is. Its last part is also a routing key for the Events API.
+            </p>
+          )}
           {what === 'invite' && (
             <p class="hint">
               No camera? Open this site on the new device and enter <code>{code}</code>

@@ -40,12 +40,12 @@ export function MessageButton({ chat, message, pane, isUnfolded }: Props & { isU
   );
 }
 
-/** A message's labels, reactions and thread summary. */
+/** A message's labels, reactions and thread summary. An alert has the button for its thread on its card. */
 export function Badges({ chat, message, pane }: Props) {
   const { settings, person } = chat.model;
   const profiles = useContext(Profiles);
   const badges = badgesFor(message, settings.ignored, person).filter(
-    ({ opensThread }) => !(opensThread && pane === 'thread'),
+    ({ opensThread }) => !(opensThread && (pane === 'thread' || message.alert)),
   );
   if (badges.length === 0) return null;
   const send = (command: object) =>

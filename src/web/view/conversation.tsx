@@ -22,6 +22,7 @@ import type { Chat } from '../core/chat';
 import type { Pane } from '../core/drafts';
 import { Icon } from '../core/icon';
 import { dayOf } from './day';
+import { cardViews } from './lazy-cards';
 import { continues, EchoView, EntryView } from './message';
 import { MessagePane } from './message-pane';
 import { RoomIntro } from './room-intro';
@@ -35,6 +36,8 @@ const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
 const END_PX = 8;
 /** The space above the first unread message when a list opens there. It leaves room for the date and some context. */
 const UNREAD_TOP_PX = 72;
+/** How often the durations of open alerts are updated. */
+const TICK_MS = 10_000;
 
 const keys = new WeakMap<RoomEntry, number>();
 let keysGiven = 0;
@@ -105,10 +108,11 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     const { model } = this;
     const { drafts, toReveal, visible } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
-    const { nick, preferences, settings, destination, time, profiles } = model;
+    const { nick, preferences, settings, destination, time, profiles, openAlerts } = model;
     const { about } = drafts.read(this.props.pane);
     const view = [about, toReveal, hasUnread(model.current) && visible?.range[0], this.lastEntries];
-    return [...Object.values(room), nick, preferences, settings, profiles, destination, dateOf(time), ...view];
+    const cards = [cardViews, openAlerts, openAlerts.length > 0 && tickOf(time)];
+    return [...Object.values(room), nick, preferences, settings, profiles, destination, dateOf(time), ...view, ...cards];
   }
 
   private get model(): ChatModel {
@@ -277,6 +281,10 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   }
 }
 
+function tickOf(time: number): number {
+  return Math.floor(time / TICK_MS);
+}
+
 /** The index of the message in a row; 0 for any other row. */
 function indexOf(row: HTMLElement | undefined): number {
   return Number(row?.querySelector<HTMLElement>('.message')?.dataset.index ?? 0);
@@ -318,6 +326,7 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
         ? ' mentioned'
         : '';
     const isNew = isFirstUnread(room, at, viewer);
+    const openAlert = message && message.alert ? model.openAlerts.find(({ index }) => index === message.index) : undefined;
     rows.push(
       <div key={keyOf(entry)} class={`row${style}`}>
         {isNew && <p class="new">New</p>}
@@ -330,6 +339,9 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
           isContinued={rows.length > 0 && !(room.root && at === 1) && !isNew && continues(before, entry, entry.time)}
           answered={message ? answeredBy(room, message) : undefined}
           isUnfolded={message && room.unfolded.includes(message.index)}
+          cardViews={cardViews}
+          openAlert={openAlert}
+          tick={openAlert && tickOf(model.time)}
         />
         {message && message.index === room.root && (
           <p class="rule">

@@ -2,6 +2,7 @@
 
 import { isConversation, isGroup } from '../../chat/values/names';
 import { countsOf } from '../../ui/attention';
+import { summaryOfAlerts } from '../../ui/cards';
 import { inboxCount } from '../../ui/inbox';
 import { formatMemberCount } from '../../ui/room';
 import { NO_ROOM, roomsOf } from '../../ui/rooms';
@@ -63,6 +64,7 @@ export function Header({ chat }: { chat: Chat }) {
           </p>
         )}
       </div>
+      <AlertCount chat={chat} />
       {!isNarrow && members}
       {!isNarrow && name !== NO_ROOM && !preview && <Bell chat={chat} />}
       {!isNarrow &&
@@ -75,6 +77,16 @@ export function Header({ chat }: { chat: Chat }) {
       />
       {isNarrow && name !== NO_ROOM && <IconButton icon="more" label="Options" onClick={showMenu} />}
     </header>
+  );
+}
+
+function AlertCount({ chat }: { chat: Chat }) {
+  const summary = summaryOfAlerts(chat.model.openAlerts);
+  if (!summary) return null;
+  return (
+    <button type="button" class="open-alerts" data-color={summary.color} title="Open alerts" onClick={() => showPanel(chat, 'alerts')}>
+      <Icon name="alert" /> {summary.text}
+    </button>
   );
 }
 

@@ -124,7 +124,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   if (exists) add('reply', 'Reply', () => beginReply(chat, message));
   else if (chat.drafts.paneOf(message.index) === 'room')
     add('thread', 'Open the thread', () => showThread(chat, message));
-  if (exists && isOwn && !current.preview) add('edit', 'Edit', () => beginEdit(chat, message));
+  if (exists && isOwn && !message.cards && !current.preview) add('edit', 'Edit', () => beginEdit(chat, message));
   if (exists && mayPin) add('pin', message.pinnedBy ? 'Unpin' : 'Pin', () => post(message.pinnedBy ? 'unpin' : 'pin'));
   if (exists) add('clock', 'Save for later', () => chat.navigation.open({ type: 'later', message }));
   if (exists && !current.preview) add('unread', 'Mark unread', () => post('mark-unread'));

@@ -12,6 +12,7 @@ import { nameOf, withEventNames } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
+import { isTextOnly, type OpenAlert } from '../../ui/cards';
 import { withoutFailed } from '../../ui/echoes';
 import { noEffects } from '../../ui/effects';
 import { answeredBy } from '../../ui/message-changes';
@@ -24,6 +25,7 @@ import { sentence } from '../core/notice-text';
 import { Avatar, Nick, Profiles } from './avatar';
 import { Badges, MessageButton } from './badges';
 import { FileView } from './files';
+import { type cardViews, loadCardViews } from './lazy-cards';
 import { Blocks, withLinks } from './markdown';
 import { showThread, Toolbar } from './message-menu';
 import { Pure } from './pure';
@@ -45,6 +47,10 @@ interface Props {
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
   readonly pane: Pane;
+  readonly cardViews: typeof cardViews;
+  readonly openAlert: OpenAlert | undefined;
+  /** For an open alert: changes whenever its duration is to be drawn again. */
+  readonly tick: number | undefined;
 }
 
 /** One row. Its toolbar is rendered only while it is hovered (`isHovered`), because a toolbar for every row would be expensive. */
@@ -52,10 +58,13 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
     this.setState({ isHovered: type === 'pointerenter' && pointerType !== 'touch' });
 
-  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, pane }: Props) {
+  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, pane, cardViews, openAlert }: Props) {
     if (entry.type === 'failed') return <Failed chat={chat} pane={pane} entry={entry} />;
     if (entry.type !== 'message' && entry.type !== 'past') return <EventRow entry={entry} />;
     const message = entry.type === 'message' ? entry : undefined;
+    const hasCards = entry.alert || entry.cards?.some((card) => !isTextOnly(card));
+    if (hasCards) loadCardViews(chat);
+    const Cards = hasCards && cardViews?.CardsView;
     const when = clockOf(entry.time);
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
     const time = link ? (
@@ -78,14 +87,14 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
           <Quote chat={chat} target={message.target} answered={answered} onClick={() => showThread(chat, message)} />
         )}
         {isContinued ? time : <Heading chat={chat} message={entry} time={time} />}
-        <Text message={entry} isUnfolded={isUnfolded} />
+        {Cards ? <Cards {...{ chat, pane, isUnfolded, openAlert }} message={entry} /> : <Text message={entry} isUnfolded={isUnfolded} />}
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
-        {message && <MessageButton chat={chat} pane={pane} message={message} isUnfolded={isUnfolded} />}
-        <UrgentState
+        {message && !Cards && <MessageButton chat={chat} pane={pane} message={message} isUnfolded={isUnfolded} />}
+        {!(Cards && entry.alert) && (<UrgentState
           chat={chat}
           message={entry}
           which={message && { room: chat.model.current.name, index: message.index }}
-        />
+        />)}
         {message && <Badges chat={chat} message={message} pane={pane} />}
         {message && this.state.isHovered && <Toolbar chat={chat} message={message} />}
       </article>
@@ -98,9 +107,10 @@ export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry
   const isMessage = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
     !('type' in one) || one.type === 'message' || one.type === 'past';
   if (!before || !isMessage(before) || !isMessage(entry)) return false;
-  // An urgent message is a box of its own.
-  if ([before, entry].some((one: DisplayedMessage) => one.urgent || one.urgency)) return false;
-  const isSoon = !('time' in before) || time - before.time < GROUP_MS;
+  // Alerts have frames, and show their times. Any other urgent message is a box of its own.
+  const areAlerts = before.alert !== undefined && entry.alert !== undefined;
+  if (!areAlerts && [before, entry].some((one: DisplayedMessage) => one.urgent || one.urgency)) return false;
+  const isSoon = areAlerts || !('time' in before) || time - before.time < GROUP_MS;
   const isSameAuthor = (before.author ?? before.nick) === (entry.author ?? entry.nick);
   return isSoon && isSameAuthor && before.bot === entry.bot && before.target === entry.target;
 }

@@ -37,7 +37,7 @@ export function UrgentState({
   return (
     <div class="urgency" data-state={urgency?.state}>
       <p>
-        <Icon name={urgency?.state === 'acknowledged' ? 'check' : 'alert'} />
+        <Icon name={urgency?.state === 'acknowledged' || urgency?.state === 'resolved' ? 'check' : 'alert'} />
         <bdi>{sanitizeLine(text)}</bdi>
       </p>
       {which && isOpen(urgency) && (

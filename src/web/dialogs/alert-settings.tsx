@@ -1,0 +1,87 @@
+/** The dialog that sets whom the alerts of a bot or webhook call (ADR 84), and which heartbeat a webhook expects (ADR 85). */
+
+import type { RowOf } from '../../chat/api/queries';
+import type { Severity } from '../../chat/values/alerts';
+import { formatDuration } from '../../lib/format';
+import { momentOf } from '../view/day';
+import { useAnswer } from '../view/use-answer';
+import { Select } from './controls';
+import { formatRefusalMessage } from './format';
+import { DialogHeader, Entry, Group, Placeholder } from './layout';
+import { useDialogContext, useRows } from './queries';
+
+const THRESHOLDS: Readonly<Record<Severity, string>> = {
+  critical: 'Critical only',
+  error: 'Error or worse',
+  warning: 'Warning or worse',
+  info: 'All',
+};
+/** The longer intervals leave an hourly, daily, weekly or monthly job some time to run. */
+const INTERVAL_MINUTES = [2, 5, 15, 30, 70, 6 * 60, 25 * 60, 8 * 24 * 60, 32 * 24 * 60];
+
+interface Props {
+  readonly nick: string;
+  readonly person: number;
+  readonly settings: RowOf<'alert-settings'>;
+}
+
+export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings'> & { isWebhook: boolean }) {
+  const args = { nick: person };
+  const { rows: [settings] = [], refusal } = useRows('alert-settings', args);
+  // During an upgrade a subscription stays unanswered, and only a query says why.
+  const answer = useAnswer(useDialogContext().chat, { type: 'query', what: 'alert-settings', args });
+  if (!settings)
+    return <Placeholder refusal={answer?.type === 'error' ? formatRefusalMessage(answer.message) : refusal} />;
+  return (
+    <>
+      <DialogHeader icon={isWebhook ? 'link' : 'bot'} title={nick} />
+      <Calls {...{ nick, person, settings }} />
+      {isWebhook && <Heartbeat {...{ nick, person, settings }} />}
+    </>
+  );
+}
+
+function Calls({ person, settings: { group = '', severity } }: Props) {
+  const { requests } = useDialogContext().chat;
+  const groups = useRows('groups', {}).rows?.map(({ name }) => [`@${name}`, `@${name}`]);
+  const set = (name: string, from: Severity) =>
+    requests.post({ type: 'set-alert-group', nick: person, group: name || undefined, severity: from });
+  return (
+    <Group title="Urgent alerts" hint="Such an alert calls the group until it is acknowledged or resolved.">
+      <Select
+        title="Group to call"
+        detail={groups?.length === 0 ? 'An admin can create one under Groups and on-call' : ''}
+        value={group && `@${group}`}
+        options={Object.fromEntries([['', 'None'], ...(groups ?? [])])}
+        set={(next) => set(next, severity)}
+      />
+      {group && <Select title="Severity" value={severity} options={THRESHOLDS} set={(next) => set(group, next)} />}
+    </Group>
+  );
+}
+
+function Heartbeat({ nick, person, settings: { seconds, lastAt, overdue } }: Props) {
+  const { requests, model } = useDialogContext().chat;
+  const intervals = [0, seconds, ...INTERVAL_MINUTES.map((minutes) => 60 * minutes)];
+  const byInterval = (text: (interval: number) => string) =>
+    Object.fromEntries(intervals.map((one) => [one, text(one)]));
+  return (
+    <Group
+      title="Heartbeat"
+      hint="With an interval, requests to this webhook post nothing. If none comes in time, a critical alert fires, and the next request resolves it."
+    >
+      <Select
+        title="Expect a request"
+        value={String(seconds)}
+        options={byInterval((one) => (one > 0 ? `Every ${formatDuration(1000 * one)}` : 'No'))}
+        prompts={byInterval(() => (seconds > 0 ? '' : `Requests to ${nick} will no longer post messages or alerts.`))}
+        set={(next) => requests.post({ type: 'set-heartbeat', nick: person, seconds: Number(next) })}
+      />
+      {seconds > 0 && (
+        <Entry title="Last request" detail={lastAt ? momentOf(lastAt, model.time) : 'None yet'}>
+          {overdue && <strong class="down">Overdue</strong>}
+        </Entry>
+      )}
+    </Group>
+  );
+}

@@ -1,0 +1,219 @@
+/** Draws the cards of a message (ADR 83), and the state and buttons of an alert (ADR 84). Loaded lazily. */
+
+import type { RenderableProps } from 'preact';
+import type { AlertStatus } from '../../chat/values/alerts';
+import type { Card, CardColor } from '../../chat/values/cards';
+import { window } from '../../client/commands/actions';
+import type { MessageEvent } from '../../client/session/events';
+import { folded } from '../../client/text/folding';
+import { hostOf } from '../../client/text/links';
+import { blocksOf, plainOf } from '../../client/text/markdown';
+import { sanitizeLine } from '../../client/text/sanitize';
+import { counted } from '../../lib/format';
+import { alertView, isTextOnly, type OpenAlert, partOf } from '../../ui/cards';
+import type { DisplayedMessage, PastEntry } from '../../ui/room-model';
+import type { Chat } from '../core/chat';
+import type { Pane } from '../core/drafts';
+import { Icon, type IconName } from '../core/icon';
+import { addStyles } from '../core/styles';
+import styles from '../styles/cards.css';
+import { Blocks } from './markdown';
+import { showThread } from './message-menu';
+import { UrgentState } from './urgent';
+
+addStyles(styles);
+
+const SIGNS: { readonly [Color in CardColor]?: IconName } = { red: 'close', yellow: 'alert', green: 'check' };
+/** How much a folded message shows. `lines` and `units` are those of each text. */
+const SHOWN = { cards: 3, fields: 4, lines: 4, units: 400 };
+/** A longer value of a field gets the whole width of its card. In UTF-16 units. */
+const SHORT_FIELD_UNITS = 40;
+
+interface Props {
+  readonly chat: Chat;
+  readonly pane: Pane;
+  readonly message: MessageEvent | PastEntry;
+  readonly isUnfolded: boolean;
+  readonly openAlert: OpenAlert | undefined;
+}
+
+export function CardsView(props: Props) {
+  const { chat, pane, message, isUnfolded } = props;
+  const { cards = [], alert } = message;
+  const toggle = message.type === 'message' ? () => chat.run(window({ type: 'fold', index: message.index }), pane) : undefined;
+  const short = cards.slice(0, SHOWN.cards).map(abridged);
+  const isLong = toggle && (alert ?? folded(message.text)) && JSON.stringify(short) !== JSON.stringify(cards);
+  const shown = isLong && !isUnfolded ? short : cards;
+  const more = isLong && (
+    <button type="button" class="link" onClick={toggle}>
+      Show {isUnfolded ? 'less' : 'more'}
+    </button>
+  );
+  return (
+    <div class="text card-stack">
+      {shown.map((card) =>
+        alert ? (
+          <AlertCard {...props} {...{ card, alert, toggle }}>
+            {more}
+          </AlertCard>
+        ) : (
+          <PlainCard message={message} card={card} />
+        ),
+      )}
+      {!alert && more}
+      {message.edited && <small>(edited)</small>}
+    </div>
+  );
+}
+
+function abridged(card: Card): Card {
+  const cut = (text: string) => {
+    const lines = text.split('\n', SHOWN.lines).join('\n');
+    // A link that is cut in the middle would lead elsewhere.
+    return lines.length > SHOWN.units ? lines.slice(0, SHOWN.units).replace(/\S*$/, '') : lines;
+  };
+  const fields = card.fields?.slice(0, SHOWN.fields).map((field) => ({ ...field, value: cut(field.value) }));
+  return { ...card, text: card.text && cut(card.text), fields, footer: card.footer && cut(card.footer) };
+}
+
+function PlainCard({ message, card }: { message: DisplayedMessage; card: Card }) {
+  if (isTextOnly(card)) return <Markdown message={message} text={card.text} />;
+  const sign = card.color && SIGNS[card.color];
+  return (
+    <div class="framed" data-color={card.color}>
+      {sign && <Icon name={sign} label={card.color} />}
+      <Title {...card} />
+      <Body message={message} card={card} />
+    </div>
+  );
+}
+
+function AlertCard(props: RenderableProps<Props & { card: Card; alert: AlertStatus; toggle: (() => void) | undefined }>) {
+  const { chat, pane, message, isUnfolded, openAlert, card, alert, toggle, children } = props;
+  const { color, word, notes } = alertView(alert, openAlert, chat.model.time);
+  const posted = message.type === 'message' ? message : undefined;
+  const isFiring = alert.state === 'firing';
+  const mayClose = !isFiring && pane === 'room';
+  const isClosed = mayClose && !isUnfolded;
+  const title = card.title || plainOf(card.text ?? '').split('\n', 1)[0];
+  const replies = (pane === 'room' && posted?.thread?.count) || 0;
+  return (
+    <div class={`framed alert ${openAlert?.stale ? 'stale' : alert.state}${isClosed ? ' closed' : ''}`} data-color={color}>
+      <div class="headline">
+        <State color={color} word={word} />
+        <Title {...(isClosed ? { title } : card)} />
+        <small class="facts">{sanitizeLine(notes.join(' · '))}</small>
+        {posted && replies > 0 && (
+          <button type="button" class="replies" title="Show the thread" onClick={() => showThread(chat, posted)}>
+            <Icon name="thread" label="Replies:" /> {replies}
+          </button>
+        )}
+        {mayClose && (
+          <button type="button" class="toggle" aria-expanded={!isClosed} disabled={!toggle} onClick={toggle}>
+            <Icon name="next" label="Details" />
+          </button>
+        )}
+      </div>
+      {!isClosed && (
+        <Body message={message} card={card} alert={alert}>
+          {!mayClose && children}
+          <span class="actions">
+            <UrgentState chat={chat} message={message} which={posted && { room: chat.model.current.name, index: posted.index }} />
+            {posted && isFiring && <ResolveButton chat={chat} index={posted.index} title={title} />}
+          </span>
+        </Body>
+      )}
+    </div>
+  );
+}
+
+/** The state of an alert as a sign and a word, for readers who cannot tell the colours apart. */
+export function State({ color, word }: { color: CardColor; word: string }) {
+  return (
+    <b class="state">
+      <Icon name={SIGNS[color] ?? 'alert'} />
+      <span>{word}</span>
+    </b>
+  );
+}
+
+export function ResolveButton({ chat, index, title = '' }: { chat: Chat; index: number; title: string | undefined }) {
+  const { name: room, preview } = chat.model.current;
+  if (preview) return null;
+  // Another alert moves into this place, and the second half of a double click must not resolve it.
+  const resolve = ({ detail }: MouseEvent) => detail < 2 && chat.post({ type: 'resolve-alert', room, index });
+  return (
+    <button type="button" class="resolve" aria-label={`Resolve: ${sanitizeLine(title)}`} onClick={resolve}>
+      Resolve
+    </button>
+  );
+}
+
+function Title({ title, url }: Pick<Card, 'title' | 'url'>) {
+  if (!title && !url) return null;
+  return <p class="card-title">{url ? <Link label={title} url={url} /> : <bdi>{sanitizeLine(title ?? '')}</bdi>}</p>;
+}
+
+/** A label can claim anything, so the link also shows the host to which it leads. */
+function Link({ label = '', url }: { label: string | undefined; url: string }) {
+  return (
+    <a href={url} title={url} target="_blank" rel="noopener noreferrer">
+      <bdi>{sanitizeLine(label)}</bdi> <small dir="ltr">{hostOf(url) ?? sanitizeLine(url)}</small>
+    </a>
+  );
+}
+
+/** All below the title. @param props.children more for the row of the link buttons */
+function Body({ message, card, alert, children }: RenderableProps<{ message: DisplayedMessage; card: Card; alert?: AlertStatus }>) {
+  const { text, fields = [], buttons = [], footer } = card;
+  return (
+    <>
+      <Markdown message={message} text={text} />
+      {alert?.listed && <Listed {...alert} />}
+      {fields.length > 0 && (
+        <dl>
+          {fields.map(({ name, value }) => (
+            <div class={value.length > SHORT_FIELD_UNITS ? 'wide' : undefined}>
+              <dt>{sanitizeLine(name)}</dt>
+              <dd>
+                <Markdown message={message} text={value} />
+              </dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      <Markdown message={message} text={footer} class="footer" />
+      <div class="buttons">
+        {buttons.map((button) => (
+          <Link {...button} />
+        ))}
+        {children}
+      </div>
+    </>
+  );
+}
+
+function Listed({ listed = [], total }: AlertStatus) {
+  const named = listed.filter(({ label }) => label !== '');
+  return (
+    <ul class="listed">
+      {named.map(({ label, isFiring }) => (
+        <li class={isFiring ? undefined : 'muted'}>
+          <Icon name={isFiring ? 'close' : 'check'} label={isFiring ? 'firing' : 'resolved'} />
+          <bdi>{sanitizeLine(label)}</bdi>
+        </li>
+      ))}
+      {total > listed.length && <li class="muted">and {counted(total - listed.length, 'more alert')}</li>}
+    </ul>
+  );
+}
+
+function Markdown(props: { message: DisplayedMessage; text: string | undefined; class?: string }) {
+  if (!props.text) return null;
+  const { text, mentions, groups } = partOf(props.message, props.text);
+  return (
+    <div class={props.class}>
+      <Blocks blocks={blocksOf(text, mentions, groups)} />
+    </div>
+  );
+}

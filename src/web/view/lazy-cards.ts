@@ -1,0 +1,21 @@
+/**
+ * Loads the code that draws cards when the first one is shown. `lazy` would redraw each card by itself, but a message list can
+ * only keep its scroll position if its rows change during its own render.
+ */
+
+import type { Chat } from '../core/chat';
+
+/** undefined until it has loaded. Until then, or if loading fails, a message shows its text, which says the same. */
+export let cardViews: typeof import('./cards') | undefined;
+let isRequested = false;
+
+export function loadCardViews(chat: Chat): void {
+  if (isRequested) return;
+  isRequested = true;
+  import('./cards')
+    .then((loaded) => {
+      cardViews = loaded;
+      chat.redraw();
+    })
+    .catch(() => {});
+}
