@@ -40,7 +40,8 @@ interface Props {
 export function CardsView(props: Props) {
   const { chat, pane, message, isUnfolded } = props;
   const { cards = [], alert } = message;
-  const toggle = message.type === 'message' ? () => chat.run(window({ type: 'fold', index: message.index }), pane) : undefined;
+  const toggle =
+    message.type === 'message' ? () => chat.run(window({ type: 'fold', index: message.index }), pane) : undefined;
   const short = cards.slice(0, SHOWN.cards).map(abridged);
   const isLong = toggle && (alert ?? folded(message.text)) && JSON.stringify(short) !== JSON.stringify(cards);
   const shown = isLong && !isUnfolded ? short : cards;
@@ -88,7 +89,9 @@ function PlainCard({ message, card }: { message: DisplayedMessage; card: Card })
   );
 }
 
-function AlertCard(props: RenderableProps<Props & { card: Card; alert: AlertStatus; toggle: (() => void) | undefined }>) {
+function AlertCard(
+  props: RenderableProps<Props & { card: Card; alert: AlertStatus; toggle: (() => void) | undefined }>,
+) {
   const { chat, pane, message, isUnfolded, openAlert, card, alert, toggle, children } = props;
   const { color, word, notes } = alertView(alert, openAlert, chat.model.time);
   const posted = message.type === 'message' ? message : undefined;
@@ -98,7 +101,10 @@ function AlertCard(props: RenderableProps<Props & { card: Card; alert: AlertStat
   const title = card.title || plainOf(card.text ?? '').split('\n', 1)[0];
   const replies = (pane === 'room' && posted?.thread?.count) || 0;
   return (
-    <div class={`framed alert ${openAlert?.stale ? 'stale' : alert.state}${isClosed ? ' closed' : ''}`} data-color={color}>
+    <div
+      class={`framed alert ${openAlert?.stale ? 'stale' : alert.state}${isClosed ? ' closed' : ''}`}
+      data-color={color}
+    >
       <div class="headline">
         <State color={color} word={word} />
         <Title {...(isClosed ? { title } : card)} />
@@ -118,7 +124,11 @@ function AlertCard(props: RenderableProps<Props & { card: Card; alert: AlertStat
         <Body message={message} card={card} alert={alert}>
           {!mayClose && children}
           <span class="actions">
-            <UrgentState chat={chat} message={message} which={posted && { room: chat.model.current.name, index: posted.index }} />
+            <UrgentState
+              chat={chat}
+              message={message}
+              which={posted && { room: chat.model.current.name, index: posted.index }}
+            />
             {posted && isFiring && <ResolveButton chat={chat} index={posted.index} title={title} />}
           </span>
         </Body>
@@ -164,7 +174,12 @@ function Link({ label = '', url }: { label: string | undefined; url: string }) {
 }
 
 /** All below the title. @param props.children more for the row of the link buttons */
-function Body({ message, card, alert, children }: RenderableProps<{ message: DisplayedMessage; card: Card; alert?: AlertStatus }>) {
+function Body({
+  message,
+  card,
+  alert,
+  children,
+}: RenderableProps<{ message: DisplayedMessage; card: Card; alert?: AlertStatus }>) {
   const { text, fields = [], buttons = [], footer } = card;
   return (
     <>
@@ -198,7 +213,7 @@ function Listed({ listed = [], total }: AlertStatus) {
   return (
     <ul class="listed">
       {named.map(({ label, isFiring }) => (
-        <li class={isFiring ? undefined : 'muted'}>
+        <li data-color={isFiring ? undefined : 'green'}>
           <Icon name={isFiring ? 'close' : 'check'} label={isFiring ? 'firing' : 'resolved'} />
           <bdi>{sanitizeLine(label)}</bdi>
         </li>

@@ -112,7 +112,17 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     const { about } = drafts.read(this.props.pane);
     const view = [about, toReveal, hasUnread(model.current) && visible?.range[0], this.lastEntries];
     const cards = [cardViews, openAlerts, openAlerts.length > 0 && tickOf(time)];
-    return [...Object.values(room), nick, preferences, settings, profiles, destination, dateOf(time), ...view, ...cards];
+    return [
+      ...Object.values(room),
+      nick,
+      preferences,
+      settings,
+      profiles,
+      destination,
+      dateOf(time),
+      ...view,
+      ...cards,
+    ];
   }
 
   private get model(): ChatModel {
@@ -326,7 +336,7 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
         ? ' mentioned'
         : '';
     const isNew = isFirstUnread(room, at, viewer);
-    const openAlert = message && message.alert ? model.openAlerts.find(({ index }) => index === message.index) : undefined;
+    const openAlert = message ? model.openAlerts.find(({ index }) => index === message.index) : undefined;
     rows.push(
       <div key={keyOf(entry)} class={`row${style}`}>
         {isNew && <p class="new">New</p>}

@@ -84,7 +84,13 @@ function AlertCount({ chat }: { chat: Chat }) {
   const summary = summaryOfAlerts(chat.model.openAlerts);
   if (!summary) return null;
   return (
-    <button type="button" class="open-alerts" data-color={summary.color} title="Open alerts" onClick={() => showPanel(chat, 'alerts')}>
+    <button
+      type="button"
+      class="open-alerts"
+      data-color={summary.color}
+      title="Open alerts"
+      onClick={() => showPanel(chat, 'alerts')}
+    >
       <Icon name="alert" /> {summary.text}
     </button>
   );

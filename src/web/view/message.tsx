@@ -87,14 +87,20 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
           <Quote chat={chat} target={message.target} answered={answered} onClick={() => showThread(chat, message)} />
         )}
         {isContinued ? time : <Heading chat={chat} message={entry} time={time} />}
-        {Cards ? <Cards {...{ chat, pane, isUnfolded, openAlert }} message={entry} /> : <Text message={entry} isUnfolded={isUnfolded} />}
+        {Cards ? (
+          <Cards {...{ chat, pane, isUnfolded, openAlert }} message={entry} />
+        ) : (
+          <Text message={entry} isUnfolded={isUnfolded} />
+        )}
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
         {message && !Cards && <MessageButton chat={chat} pane={pane} message={message} isUnfolded={isUnfolded} />}
-        {!(Cards && entry.alert) && (<UrgentState
-          chat={chat}
-          message={entry}
-          which={message && { room: chat.model.current.name, index: message.index }}
-        />)}
+        {!(Cards && entry.alert) && (
+          <UrgentState
+            chat={chat}
+            message={entry}
+            which={message && { room: chat.model.current.name, index: message.index }}
+          />
+        )}
         {message && <Badges chat={chat} message={message} pane={pane} />}
         {message && this.state.isHovered && <Toolbar chat={chat} message={message} />}
       </article>

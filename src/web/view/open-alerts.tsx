@@ -33,7 +33,12 @@ export function OpenAlerts({ chat }: { chat: Chat }) {
           return (
             <Row key={row.index} chat={chat} row={row}>
               {row.firing > 1 && (
-                <button type="button" class="link" aria-expanded={isExpanded} onClick={() => setExpanded(isExpanded ? 0 : row.index)}>
+                <button
+                  type="button"
+                  class="link"
+                  aria-expanded={isExpanded}
+                  onClick={() => setExpanded(isExpanded ? 0 : row.index)}
+                >
                   {isExpanded ? 'Hide' : 'Show'} {counted(row.firing, 'alert')}
                 </button>
               )}

@@ -76,6 +76,7 @@ const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
   also: 'it is a checkbox below the input of a thread',
   unpin: 'it is in the menu of a message',
   pins: 'it is in the header of a room',
+  alerts: 'it is in the header of a room',
   goto: 'links, results of a search and the inbox lead to messages',
   open: 'a link opens with a click',
   me: 'it is a way to write, as *italics* are',
@@ -96,6 +97,8 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-notification': PUSHES, pushed: PUSHES },
   ...{ 'mark-unread': TALKING, settle: TALKING, later: TALKING, acknowledge: TALKING, 'close-conversation': TALKING },
   ...{ level: BELL, favourite: BELL },
+  ...{ 'post-cards': PROGRAMS, 'edit-cards': PROGRAMS, alert: PROGRAMS, heartbeat: PROGRAMS },
+  'resolve-alert': 'it is on the card of an alert',
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(
     ['vouch', 'claim-checks', 'report-check', 'send-mail', 'mailed', 'mail-code'].map((type) => [
