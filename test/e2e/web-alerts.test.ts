@@ -2,7 +2,7 @@
 
 import { synod } from '../support/harness/cluster';
 import { until } from '../support/harness/until';
-import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, sees, testPage } from './browser';
+import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say, sees, testPage } from './browser';
 
 const AT_END = `(({ scrollHeight, scrollTop, clientHeight }) => scrollHeight - scrollTop - clientHeight < 8)(
   document.querySelector('.room .messages'))`;
@@ -10,8 +10,8 @@ const AT_END = `(({ scrollHeight, scrollTop, clientHeight }) => scrollHeight - s
 testPage('an alert is one card that counts repetitions, calls a group, and shrinks when it is resolved', async () => {
   const ann = await enter(await invite('ann'), PHONE);
   await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
-  await ann.fill('.room textarea', '/group oncall add ann');
-  await ann.click('.room [type=submit]');
+  await say(ann, '/group oncall add ann');
+  await press(ann, 'Close');
   await openSettings(ann, 'Bots and webhooks');
   await ann.getByLabel('New bot').fill('monitor');
   await press(ann, 'Add: bot');

@@ -108,7 +108,7 @@ function AlertCard(
       <div class="headline">
         <State color={color} word={word} />
         <Title {...(isClosed ? { title } : card)} />
-        <small class="facts">{sanitizeLine(notes.join(' · '))}</small>
+        <small class={isClosed ? 'facts truncated' : 'facts'}>{sanitizeLine(notes.join(' · '))}</small>
         {posted && replies > 0 && (
           <button type="button" class="replies" title="Show the thread" onClick={() => showThread(chat, posted)}>
             <Icon name="thread" label="Replies:" /> {replies}
