@@ -124,6 +124,15 @@ describe('a message of cards', () => {
     ]);
     const drawn = view(story.state, UNICODE_GLYPHS).conversation.join();
     for (const url of [DISK.url, 'https://wiki.example/disk']) expect(drawn).toContain(`;${url}\u001b`);
+    expect(story.enter('/open').enter('/open 2').effects()).toMatchObject([
+      { address: DISK.url },
+      { address: 'https://wiki.example/disk' },
+    ]);
+  });
+
+  test('uses the width of the nick column if the nick has a row of its own', () => {
+    const posted = { ...cardMessage({ color: 'red', title: 'Build failed' }), nick: 'lobby-webhook' };
+    expect(rowsOf(Story.online().hear(posted))).toEqual(['09:10   lobby-webhook (bot):', '      ▌ ✗ Build failed']);
   });
 
   test('with only texts looks like an ordinary message', () => {
