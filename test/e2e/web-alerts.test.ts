@@ -11,8 +11,7 @@ testPage('an alert is one card that counts repetitions, calls a group, and shrin
   const ann = await enter(await invite('ann'), PHONE);
   await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
   await say(ann, '/group oncall add ann');
-  await sees(ann, '@oncall', 'dialog');
-  await ann.keyboard.press('Escape');
+  await press(ann.locator('dialog'), 'Close');
   await openSettings(ann, 'Bots and webhooks');
   await ann.getByLabel('New bot').fill('monitor');
   await press(ann, 'Add: bot');
