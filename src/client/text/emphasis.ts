@@ -27,7 +27,9 @@ const COMMAND_PARTS = [
   // An option, an assignment, or a pattern in a shell's `case`.
   /(?:^|\s)--?[a-z]| = |^\s*\(?\*\S+\*\)/,
   // A prompt, or a common command that takes wildcards.
-  /^\s*(?:[$%]|sudo|rm|ls|cp|mv|cat|du|grep|git|case|chmod|chown|apt|dnf|yum) /,
+  /^\s*(?:[$%]|sudo|rm|ls|cp|mv|cat|du|grep|git|case|chmod|chown|apt|dnf|yum|scp|rsync|tar|xargs) /,
+  // A list of commands, a loop, or a pipe into a common filter.
+  / && |; do |\| (?:grep|xargs) /,
 ];
 
 /** Whether `*word*` and `_word_` in this line are more likely a wildcard and a name than emphasis. */
