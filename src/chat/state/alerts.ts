@@ -120,3 +120,13 @@ export const AlertCards = table('alertCards', {
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
   since: VERSION_0_5,
 });
+
+/** The group that the alerts of a bot or webhook call, from this severity on. */
+export const AlertGroups = table('alertGroups', {
+  row: record({ author: count, group: count, severity: Severity }),
+  key: ({ author }) => String(author),
+  indexes: { author: ({ author }) => author },
+  bounds: (limits) => ({ rows: limits.people }),
+  deleteOn: { personRemoved: ['author'], personForgotten: ['author'] },
+  since: VERSION_0_5,
+});

@@ -357,6 +357,7 @@ export const REFUSAL_TEXTS = {
     'room-not-created': (room: string) => hinted(`there is no #${room}`, `/create ${room} makes it`),
   },
   'not-allowed': {
+    'group-gets-alerts': (name: string, nick: string) => `the alerts of ${nick} call @${name}; change that first`,
     'group-is-fallback': (name: string, of: string) => `@${name} is the fallback of @${of}; change that first`,
     'not-a-manager': (nick: string) => `${nick} cannot manage a group; only members and bots can`,
     'not-for-groups': (nick: string) => `${nick} cannot be in a group; bots and anonymous users cannot`,

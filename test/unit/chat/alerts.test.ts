@@ -225,6 +225,14 @@ describe('an alert of the severity that calls a group', () => {
     expect(events.map(calls)).toEqual(['', '1 waiting', '1 waiting', '', '1 waiting']);
   });
 
+  test('keeps its group from being removed, until the webhook no longer names it', () => {
+    const world = monitored();
+    const remove = () => verdicts(world.does(ALICE, { type: 'remove-group', group: 'oncall' }));
+    expect(remove()).toEqual(['not-allowed']);
+    world.does(ALICE, { type: 'set-alert-group', nick: 'monitor', severity: 'critical' });
+    expect(remove()).toEqual(['ok']);
+  });
+
   test('that joins an acknowledged outage calls only after an hour', () => {
     const world = monitored();
     const join = (key: string) => urgencies(report(world, { key, ...CRITICAL }, { cardKey: 'group' }));

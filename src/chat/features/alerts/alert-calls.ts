@@ -1,30 +1,18 @@
 /** Makes alert cards urgent messages (ADR 81), in such a way that a storm does not wake people for each alert (ADR 84). */
 
-import { count, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { UrgentMessages } from '../../rules/urgent-calls';
-import { type AlertCard, AlertCards } from '../../state/alerts';
+import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
-import { messageKey, table } from '../../state/table';
+import { messageKey } from '../../state/table';
 import { groupNumbered, type UserGroup } from '../../state/user-groups';
-import { isAtLeast, Severity } from '../../values/alerts';
-import { VERSION_0_5 } from '../../values/cluster';
+import { isAtLeast, type Severity } from '../../values/alerts';
 import type { Callees } from '../../values/urgency';
 import { announce, beginCalls, endCalls } from '../notifications/urgent';
 
 /** How many urgent messages of one sender call the same people at a time. */
 const MAX_CALLING = 3;
-
-/** The group that the alerts of a bot or webhook call, from this severity on. */
-export const AlertGroups = table('alertGroups', {
-  row: record({ author: count, group: count, severity: Severity }),
-  key: ({ author }) => String(author),
-  indexes: { author: ({ author }) => author },
-  bounds: (limits) => ({ rows: limits.people }),
-  deleteOn: { personRemoved: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_5,
-});
 
 /** The group that an alert of this author and severity calls. */
 export function groupToCall(state: ChatState, author: number, severity: Severity): UserGroup | undefined {

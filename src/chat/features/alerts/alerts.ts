@@ -12,6 +12,7 @@ import { mayRead } from '../../rules/visibility';
 import {
   type AlertCard,
   AlertCards,
+  AlertGroups,
   Alerts,
   alertKey,
   MAX_ALERT_CARDS,
@@ -39,7 +40,6 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
 import { clipped, refuseText } from '../../values/text';
 import { destinationOf } from '../messages/messages';
-import { AlertGroups } from './alert-calls';
 import { byImportance, highestSeverity, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
 import { applyReport, resolveByHand, SUMMARY_MS, usedBy } from './reports';

@@ -17,6 +17,7 @@ import { command, feature, listed, query, type Result } from '../../rules/featur
 import { findPresent, refuseNick } from '../../rules/nicks';
 import { requireAdmin } from '../../rules/preconditions';
 import { maySeeGroups } from '../../rules/visibility';
+import { AlertGroups } from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { groupNamed, groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
@@ -151,6 +152,10 @@ const removeGroup = adminCommand('remove-group', { group: Name }, ({ state }, { 
   if ('code' in group) return group;
   const dependent = groups.rows().find(({ fallback }) => fallback?.group === group.number);
   if (dependent) return refuse('group-is-fallback', group.name, dependent.name);
+  const rules = state.table(AlertGroups).rows();
+  const [rule] = rules.filter((one) => one.group === group.number).sort((a, b) => a.author - b.author);
+  const caller = rule && state.personNumbered(rule.author);
+  if (caller) return refuse('group-gets-alerts', group.name, caller.nick);
   groups.delete(UserGroups.key(group));
   return `removed the group @${group.name}`;
 }).publish('remove a group, which frees its name; for admins');
