@@ -5,6 +5,7 @@
 
 import { amended } from '../chat/api/event-kinds';
 import type { RowOf } from '../chat/api/queries';
+import { DELETED_CHANGE } from '../chat/values/alerts';
 import { rootOf } from '../chat/values/replies';
 import type { RoomRef } from '../chat/values/room-address';
 import type { SidebarRow } from '../chat/values/sidebar-row';
@@ -44,7 +45,15 @@ export function changesOf(model: ChatModel, event: ClientEvent): readonly Change
   const apply = ({ matches, ...message }: ListedMessage) => afterLater(message, event);
   return [
     { ...change, apply, removesText: true, outdates: (one) => event.event === 'delete' && mayHaveReply(one, index) },
+    ...(event.event === 'delete' ? [alertDeletion(event, index)] : []),
   ];
+}
+
+function alertDeletion(place: RoomRef, card: number): Change {
+  return {
+    place,
+    apply: (one) => (one.alertChange && one.target === card && !one.deleted ? { ...one, text: DELETED_CHANGE } : one),
+  };
 }
 
 function retention(row: SidebarRow): Change {

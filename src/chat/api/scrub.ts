@@ -1,6 +1,7 @@
 /** Strips erased content from events (ADR 37), and what guests may not read. */
 
 import { type Erasure, type ReplacedText, TOPIC } from '../state/erasure';
+import { DELETED_CHANGE, isAlertChange } from '../values/alerts';
 import { changeMessages, type EventRun, sliceRun } from '../values/events';
 import { storedDetails } from '../values/notified';
 import { replyDetailsIn } from '../values/replies';
@@ -38,6 +39,8 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow 
   if (!isPostedMessage(run) || run.kind === 'deleted') return [kept];
   return changeMessages(kept, (at) => {
     if (isOfErased || erasure.hasMessage(room, at)) return tombstoneOf(run);
+    if (target > 0 && erasure.hasMessage(room, target) && isAlertChange(run))
+      return run.texts.at(0) === DELETED_CHANGE ? undefined : { texts: Texts.of([DELETED_CHANGE]) };
     const edit = erasure.replacedAt(room, at);
     return edit && changeBy(edit, sliceRun(run, at - index, at - index + 1), mayGrow);
   });

@@ -82,6 +82,14 @@ export type AlertStatus = Of<typeof AlertStatus>;
 export const CARD_DETAILS = { cards: optional(Cards), alert: optional(AlertStatus) };
 export type CardDetails = ValuesOf<typeof CARD_DETAILS>;
 
+/** What is left of a reply about an alert's change once its card is deleted. The reply had the card's title and labels. */
+export const DELETED_CHANGE = '(a change of a deleted alert)';
+
+/** Whether a stored message is such a reply. Quotes inside JSON strings are escaped, so no other detail can imitate it. */
+export function isAlertChange({ details }: { readonly details?: string | undefined }): boolean {
+  return details?.includes('"alertChange":') === true;
+}
+
 export function colorOfAlert({ state, severity }: Pick<AlertStatus, 'state' | 'severity'>): CardColor {
   if (state === 'resolved') return 'green';
   return isAtLeast(severity, 'error') ? 'red' : severity === 'warning' ? 'yellow' : 'blue';

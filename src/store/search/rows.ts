@@ -3,6 +3,7 @@
 import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/api/event-kinds';
 import { withoutCauses, withoutErased } from '../../chat/api/scrub';
 import { Erasure } from '../../chat/state/erasure';
+import { isAlertChange } from '../../chat/values/alerts';
 import { Digest } from '../../chat/values/digest';
 import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/values/events';
 import { fold } from '../../chat/values/names';
@@ -35,6 +36,7 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
       const { kind, position, room, target } = event;
       if (position <= after || position > through) continue;
       if (kind === 'edit') edits.set(`${target} ${room}`, event);
+      // A search finds an alert's card, which has the latest state, and not the replies that repeat its title.
       else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost' && !isAlertChange(event))
         rows.push(rowOf(event));
     }
@@ -46,11 +48,6 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
     edits.delete(key);
   }
   return { rows: rows.sort((a, b) => a.position - b.position), edits: [...edits.values()] };
-}
-
-/** A search finds an alert's card, which has the latest state, and not the replies that repeat its title. */
-function isAlertChange({ kind, seq, target, details }: ChatEvent): boolean {
-  return seq === 0 && target !== undefined && 'alertChange' in (decodeDetails(kind, details) ?? {});
 }
 
 function rowOf({ kind, position, room, index, author, nick, time, text, details }: ChatEvent): Row {

@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
+import { withoutErased } from '../../../src/chat/api/scrub';
 import { AlertCards, Alerts, FLAPPING_MS, MAX_ALERTS, REMEMBERED_MS } from '../../../src/chat/state/alerts';
 import { type AlertEvent, MAX_ALERTS_IN_REPORT, STALE_MS } from '../../../src/chat/values/alerts';
 import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
@@ -153,6 +154,14 @@ describe('an alert', () => {
     expect(openAlerts(world)).toEqual([]);
     post(world, BOT, alert({ key: 'a' }));
     expect(openAlerts(world)).toMatchObject([{ index: 2, sender: 'rota' }]);
+  });
+
+  test('leaves no word in the history once its message is deleted, not even in the replies about its changes', () => {
+    const world = monitored();
+    for (const state of ['firing', 'resolved'] as const) report(world, { key: 'secret', label: 'secret', state });
+    aboutFirst(world, ALICE, { type: 'delete', room: 'lobby', index: 1 });
+    const left = withoutErased(world.runs, [world.state.unerased]).map(({ texts, details }) => texts.at(0) + details);
+    expect(left.filter((one) => one.includes('secret'))).toEqual([]);
   });
 
   test('of one sender cannot be resolved by another sender of the same key', () => {

@@ -1,6 +1,7 @@
 /** Alerts and cards in the model that the terminal and the web app share. */
 
 import { queryOf } from '../../../src/chat/api/queries';
+import { DELETED_CHANGE } from '../../../src/chat/values/alerts';
 import { NO_KEYWORDS } from '../../../src/chat/values/mentions';
 import { parseInput } from '../../../src/client/commands/input';
 import { NO_ALERT } from '../../../src/client/commands/target-message';
@@ -115,4 +116,13 @@ test('a changed setting of a webhook is shown once it is confirmed', () => {
   client.effects();
   client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
   expect(client.effects()).toMatchObject([{ query: { what: 'alert-settings', args: { nick: 'prom' } } }]);
+});
+
+test('the replies about the changes of an alert lose their texts when its card is deleted', () => {
+  const reply = message({ index: 2, position: 2, target: 1, text: 'secret', alertChange: true });
+  const client = TestClient.online()
+    .hear(message({ index: 1, position: 1 }))
+    .hear(reply);
+  client.hear(roomEvent({ event: 'delete', target: 1, position: 3 }));
+  expect(messageAt(client.chat.current, 2)?.text).toBe(DELETED_CHANGE);
 });
