@@ -1,7 +1,10 @@
 /** The tables in docs/ that are generated from the code. documents.test.ts compares them with the pages, or rewrites the pages. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Command, Option } from 'commander';
+import { MAX_HEARTBEATS } from '../../src/chat/features/alerts/heartbeats';
+import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/state/alerts';
 import { JOIN_LINKS, URGENT_PER_HOUR } from '../../src/chat/values/limits';
 import { commandLine } from '../../src/cli/program';
 import { COMMANDS, helpOf } from '../../src/client/commands/table';
@@ -152,6 +155,9 @@ export function limits(present: string): string {
     limits: DEFAULT_LIMITS,
     JOIN_LINKS,
     URGENT_PER_HOUR,
+    MAX_ALERTS,
+    MAX_ALERT_CARDS,
+    MAX_HEARTBEATS,
   };
 
   /** Evaluates `NAME`, or `file/NAME` if several files have that constant. It must be a product of numbers and constants. */

@@ -44,8 +44,8 @@ const Alert = record({
   reports: count,
   /** Whether its card has yet to show its latest change. */
   isNews: flag,
-  /** On the log's monotonic clock; undefined while it fires. */
-  forgetAt: optional(count),
+  /** When its end was last reported, on the log's monotonic clock; undefined while it fires. */
+  endedAt: optional(count),
 });
 export type Alert = Of<typeof Alert>;
 
@@ -61,7 +61,7 @@ export const Alerts = table('monitorAlerts', {
   },
   owner: ({ author }) => author,
   bounds: (limits) => ({ rows: MAX_ALERTS.ofAll, room: maxRoomKeyUnits(limits) }),
-  expiresAt: ({ forgetAt }) => forgetAt,
+  expiresAt: ({ endedAt }) => (endedAt === undefined ? undefined : endedAt + REMEMBERED_MS),
   sweepDelayMs: () => HOUR_MS,
   message: (row) => row,
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
@@ -83,7 +83,7 @@ const AlertCard = record({
   shownAt: count,
   resolvedAt: optional(count),
   calledAt: optional(count),
-  /** Whom it would call, if other cards of its author were not calling them already. */
+  /** Whom it calls as soon as it may, unless they acknowledge another message of its author first. */
   held: optional(Callees),
   /** Whether it has changes that wait to be shown. Only a summary card does. */
   isBehind: flag,
@@ -107,7 +107,11 @@ const CARD_TEXTS = [
 export const AlertCards = table('alertCards', {
   row: AlertCard,
   key: ({ author, room, cardKey }) => alertKey(author, room, cardKey),
-  indexes: { author: ({ author }) => author, behind: ({ isBehind }) => (isBehind ? 1 : undefined) },
+  indexes: {
+    author: ({ author }) => author,
+    behind: ({ isBehind }) => (isBehind ? 1 : undefined),
+    held: ({ held }) => (held ? 1 : undefined),
+  },
   owner: ({ author }) => author,
   bounds: (limits) => ({
     rows: SUMMARY_FACTOR * MAX_ALERT_CARDS.ofAll,

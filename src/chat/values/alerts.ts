@@ -95,7 +95,7 @@ export function colorOfAlert({ state, severity }: Pick<AlertStatus, 'state' | 's
   return isAtLeast(severity, 'error') ? 'red' : severity === 'warning' ? 'yellow' : 'blue';
 }
 
-/** Words the state, as in `FIRING 2 of 3, critical` or `RESOLVED after 12 min`. Like the two below, this text is replicated. */
+/** Words the state, as in `FIRING 2 of 3, critical` or `RESOLVED after 12 min`. Like those below, this text is replicated. */
 export function formatAlertStatus({ state, severity, since, until = since, by, firing, total }: AlertStatus): string {
   if (state === 'resolved') return `RESOLVED${by ? ` by ${by}` : ''} after ${formatDuration(until - since)}`;
   return `FIRING${total > 1 ? ` ${firing} of ${total}` : ''}, ${severity}`;
@@ -109,9 +109,13 @@ export function formatListedAlerts(listed: readonly ListedAlert[], total: number
   return total > listed.length ? [...lines, `and ${total - listed.length} more`] : lines;
 }
 
+export function titleOfAlert(status: AlertStatus, { title = '' }: Card): string {
+  return `[${formatAlertStatus(status)}] ${title}`.trimEnd();
+}
+
 /** The text of an alert's message, before it is cut to the limit. */
 export function textOfAlert(status: AlertStatus, card: Card): string {
-  const title = `[${formatAlertStatus(status)}] ${card.title ?? ''}`.trimEnd();
+  const title = titleOfAlert(status, card);
   const listed = status.listed ? formatListedAlerts(status.listed, status.total) : [];
   return textOfCards([{ ...card, color: undefined, title, text: [card.text || [], listed].flat().join('\n') }]);
 }

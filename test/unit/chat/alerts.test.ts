@@ -5,7 +5,7 @@ import type { Command } from '../../../src/chat/api/commands';
 import { withoutErased } from '../../../src/chat/api/scrub';
 import { AlertCards, Alerts, FLAPPING_MS, MAX_ALERTS, REMEMBERED_MS } from '../../../src/chat/state/alerts';
 import { type AlertEvent, MAX_ALERTS_IN_REPORT, STALE_MS } from '../../../src/chat/values/alerts';
-import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
+import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
 import { utf8Length } from '../../../src/chat/values/text';
 import { keyFor } from '../../support/people';
 import { fullDigest } from './full-digest';
@@ -71,6 +71,18 @@ describe('an alert', () => {
       pass(world, REMEMBERED_MS / 2);
       expect(report(world, { ...event, ...RESOLVED }).events).toEqual([]);
     }
+  });
+
+  test('that its monitor resolved by mistake fires again, once its repetition cannot be a late one', () => {
+    const world = monitored();
+    const event = { key: 'disk', startsAt: START_MS };
+    for (const state of ['firing', 'resolved'] as const) report(world, { ...event, state });
+    const openAfter = (ms: number) => {
+      pass(world, ms);
+      report(world, event);
+      return openAlerts(world).length;
+    };
+    expect([6 * MINUTE_MS, 6 * MINUTE_MS].map(openAfter)).toEqual([0, 1]);
   });
 
   test('shares its card with those that the same request brings, and the card counts those that still fire', () => {
@@ -249,16 +261,28 @@ describe('an alert of the severity that calls a group', () => {
     const states = numbered(5).flatMap((one) => urgencies(report(world, { ...one, ...CRITICAL })));
     expect(states).toEqual(['1 waiting', '2 waiting', '3 waiting', '4 held', '5 held']);
     expect(inboxOf(world, BOB)).toHaveLength(3);
-    expect(urgencies(report(world, { key: 'k0', ...RESOLVED }))).toEqual(['1 resolved', '4 waiting']);
+    expect(urgencies(report(world, { key: 'k0', ...RESOLVED }))).toEqual(['1 resolved']);
+    expect(urgencies(pass(world, 10_000))).toEqual(['4 waiting']);
     expect(urgencies(world.does(BOB, acknowledge(2)))).toEqual(['2 acknowledged']);
-    expect(
-      urgencies(
-        report(world, [
-          { key: 'k1', ...RESOLVED },
-          { key: 'k4', ...RESOLVED },
-        ]),
-      ),
-    ).toEqual(['5 resolved']);
+    expect(urgencies(pass(world, MINUTE_MS))).toEqual([]);
+  });
+
+  test('that is held does not call while a storm is resolved card by card', () => {
+    const world = monitored();
+    for (const one of numbered(20)) report(world, { ...one, ...CRITICAL });
+    const states = numbered(20).flatMap((one) => urgencies(report(world, { ...one, ...RESOLVED })));
+    expect([...states, ...urgencies(pass(world, MINUTE_MS))].filter((one) => !one.endsWith('resolved'))).toEqual([]);
+  });
+
+  test('calls as soon as the allowance is back, if a flapping one has spent it', () => {
+    const world = monitored();
+    const script = (event: Parameters<typeof alert>[0]) =>
+      post(world, CAROL, alert(event, { card: { title: '@bob' }, urgent: true }));
+    for (let flaps = 0; flaps < URGENT_PER_HOUR.member; flaps += 1)
+      for (const state of ['firing', 'resolved'] as const) script({ key: 'flapping', state });
+    pass(world, 50 * MINUTE_MS);
+    const [refused] = urgencies(script({ key: 'real' }));
+    expect([refused, ...urgencies(pass(world, 11 * MINUTE_MS))]).toEqual(['11 over-allowance', '11 waiting']);
   });
 
   test("calls whom it mentions if a person's script reports it as urgent", () => {
@@ -316,23 +340,36 @@ describe('a storm', () => {
   });
 });
 
+test("a storm that has ended leaves its rows to the other senders of its owner's budget", () => {
+  const world = monitored();
+  for (const state of ['firing', 'resolved'] as const)
+    for (let from = 0; from < MAX_ALERTS.ofOne; from += 256)
+      report(
+        world,
+        numbered(256, from).map((one) => ({ ...one, state })),
+        { card: undefined },
+      );
+  post(world, ALICE, alert({ key: 'disk' }));
+  expect(openAlerts(world)).toMatchObject([{ key: 'disk', title: 'disk' }]);
+});
+
 describe('events that arrive twice, late and in any order', () => {
   const key = fc.constantFrom('a', 'b', 'c');
   const state = fc.constantFrom('firing', 'resolved');
   type Event = Pick<AlertEvent, 'key' | 'state' | 'startsAt'>;
-  const requestsOf = (event: fc.Arbitrary<Event>) =>
+  const requestsOf = (event: fc.Arbitrary<Event>, pauseMs: number) =>
     fc.array(
       fc.record({
         events: fc.array(event, { minLength: 1, maxLength: 3 }),
         cardKey: fc.constantFrom(undefined, 'group'),
-        afterMs: fc.constantFrom(0, 0, MINUTE_MS, FLAPPING_MS),
+        afterMs: fc.constantFrom(0, 0, 30_000, pauseMs),
       }),
       { maxLength: 16 },
     );
 
   /** Checks after each request that exactly the expected keys fire, and that the cards say what the rows do. */
-  function check(event: fc.Arbitrary<Event>, fires: (soFar: readonly Event[]) => boolean) {
-    const property = fc.property(requestsOf(event), (requests) => {
+  function check(event: fc.Arbitrary<Event>, pauseMs: number, fires: (soFar: readonly Event[]) => boolean) {
+    const property = fc.property(requestsOf(event, pauseMs), (requests) => {
       const world = monitored();
       const arrived: Event[] = [];
       for (const { events, cardKey, afterMs } of requests) {
@@ -360,14 +397,14 @@ describe('events that arrive twice, late and in any order', () => {
   }
 
   test('leave an alert firing exactly if its latest outage has not been resolved, where they say when it began', () => {
-    check(fc.record({ key, state, startsAt: fc.integer({ min: 1, max: 3 }) }), (events) => {
+    check(fc.record({ key, state, startsAt: fc.integer({ min: 1, max: 3 }) }), 30_000, (events) => {
       const latest = events.filter(({ startsAt = 0 }) => events.every((other) => (other.startsAt ?? 0) <= startsAt));
       return latest.length > 0 && latest.every((one) => one.state === 'firing');
     });
   });
 
   test('are decided by their order of arrival otherwise', () => {
-    check(fc.record({ key, state }), (events) => events.at(-1)?.state === 'firing');
+    check(fc.record({ key, state }), FLAPPING_MS, (events) => events.at(-1)?.state === 'firing');
   });
 });
 

@@ -2,6 +2,7 @@
 
 import { count, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
+import type { Now } from '../../rules/feature';
 import { UrgentMessages } from '../../rules/urgent-calls';
 import { type AlertCard, AlertCards } from '../../state/alerts';
 import type { Person } from '../../state/people';
@@ -11,7 +12,7 @@ import { groupNumbered, type UserGroup } from '../../state/user-groups';
 import { isAtLeast, Severity } from '../../values/alerts';
 import { VERSION_0_5 } from '../../values/cluster';
 import type { Callees } from '../../values/urgency';
-import { announce, beginCalls, endCalls } from '../notifications/urgent';
+import { announce, beginCalls, callsAll, endCalls, hasAllowance } from '../notifications/urgent';
 
 /** How many urgent messages of one sender call the same people at a time. */
 const MAX_CALLING = 3;
@@ -36,21 +37,20 @@ export function isCalling(state: ChatState, card: AlertCard): boolean {
   return state.table(UrgentMessages).get(messageKey(card))?.state === 'waiting';
 }
 
-/** Whether enough other messages of this author are calling the same people. */
-export function mustHold(state: ChatState, author: number, { people, groups }: Callees): boolean {
-  const same = state
-    .table(UrgentMessages)
-    .find('author', author)
-    .filter((row) => row.state === 'waiting' && people.every((one) => row.people.includes(one)))
-    .filter((row) => groups.every((group) => row.groups.some((one) => one.group === group)));
-  return people.length + groups.length > 0 && same.length >= MAX_CALLING;
+/** Why a card of this author cannot call now; undefined if it can. @param now the log's monotonic clock */
+export function whyHeld(state: ChatState, author: number, callees: Callees, now: number) {
+  if (callees.people.length + callees.groups.length === 0) return undefined;
+  const own = state.table(UrgentMessages).find('author', author);
+  if (own.filter((row) => row.state === 'waiting' && callsAll(row, callees)).length >= MAX_CALLING) return 'held';
+  return hasAllowance(state, (state.personNumbered(author) as Person).key, now) ? undefined : 'over-allowance';
 }
 
 /** @returns whether the card calls */
 export function callOrHold(application: Application, card: AlertCard, callees: Callees): boolean {
   const { state, monotonicTime } = application;
-  if (mustHold(state, card.author, callees)) {
-    if (!card.held) announce(application, card, { state: 'held' });
+  const why = whyHeld(state, card.author, callees, monotonicTime);
+  if (why) {
+    if (!card.held) announce(application, card, { state: why });
     state.table(AlertCards).put({ ...card, held: callees });
     return false;
   }
@@ -58,19 +58,17 @@ export function callOrHold(application: Application, card: AlertCard, callees: C
   return beginCalls(application, state.personNumbered(card.author) as Person, { ...card, root: card.index }, callees);
 }
 
-/**
- * Ends the calls of a card that is resolved. If nobody had answered them, nobody knows of the cards that were held meanwhile, so
- * the oldest of those calls instead. Whoever acknowledges a card is awake, and sees the others.
- */
 export function onCardResolved(application: Application, card: AlertCard): void {
-  const { state } = application;
-  const cards = state.table(AlertCards);
   if (card.held) {
-    cards.put({ ...card, held: undefined });
+    application.state.table(AlertCards).put({ ...card, held: undefined });
     announce(application, card, { state: 'resolved' });
   }
-  if (!endCalls(application, card)) return;
-  const held = cards.find('author', card.author).filter((one) => one.held && one.resolvedAt === undefined);
-  const [next] = held.sort((a, b) => a.position - b.position);
-  if (next?.held) callOrHold(application, next, next.held);
+  endCalls(application, card);
+}
+
+/** The held cards that can call now, because others were resolved or went unanswered, or the allowance is back. The oldest first. */
+export function dueCalls(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
+  const cards = state.table(AlertCards).find('held', 1);
+  const due = cards.filter(({ author, held }) => held && !whyHeld(state, author, held, monotonicTime));
+  return due.sort((a, b) => a.position - b.position);
 }

@@ -7,7 +7,6 @@ import { usedByBudget } from '../../rules/budgets';
 import { command, feature, listed, type Now, query, type Result, roomCommand } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
 import { mayManageBot, noSuchRoom, readableRoom, refuseInRoom, refuseResponse } from '../../rules/preconditions';
-import { UrgentMessages } from '../../rules/urgent-calls';
 import { mayRead } from '../../rules/visibility';
 import {
   type AlertCard,
@@ -39,7 +38,7 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
 import { clipped, refuseText } from '../../values/text';
 import { destinationOf } from '../messages/messages';
-import { AlertGroups } from './alert-calls';
+import { AlertGroups, callOrHold, dueCalls, isCalling } from './alert-calls';
 import { byImportance, highestSeverity, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
 import { applyReport, resolveByHand, SUMMARY_MS, usedBy } from './reports';
@@ -226,7 +225,7 @@ const cardList = query('alert-cards', {
         reports: most('reports'),
         stale: isStale(card, time - lastAt),
         firing: alerts.length,
-        calling: state.table(UrgentMessages).get(messageKey(card))?.state === 'waiting',
+        calling: isCalling(state, card),
       };
     });
     return rows.sort((a, b) => SEVERITIES.indexOf(b.severity) - SEVERITIES.indexOf(a.severity));
@@ -279,6 +278,10 @@ function runTimedWork(application: Application): void {
     if (application.work.isSpent) application.cleanUp = 'partial';
     else updateCard(application, card);
   }
+  for (const card of dueCalls(application.state, application)) {
+    if (application.work.isSpent) application.cleanUp = 'partial';
+    else if (card.held) callOrHold(application, card, card.held);
+  }
 }
 
 export const alerts = feature({
@@ -298,7 +301,7 @@ export const alerts = feature({
   },
   timedWork: {
     order: 6,
-    isDue: (state, now) => isLookDue(state, now) || dueSummaries(state, now).length > 0,
+    isDue: (state, now) => isLookDue(state, now) || dueSummaries(state, now).length + dueCalls(state, now).length > 0,
     run: runTimedWork,
   },
 });

@@ -10,13 +10,13 @@ import type { ChatState } from '../../state/state';
 import { asPerson } from '../../values/actor';
 import {
   type AlertStatus,
-  formatAlertStatus,
   formatListedAlerts,
   isAtLeast,
   MAX_LISTED_ALERTS,
   SEVERITIES,
   type Severity,
   textOfAlert,
+  titleOfAlert,
 } from '../../values/alerts';
 import type { Card } from '../../values/cards';
 import { withoutCommand } from '../../values/ids';
@@ -118,7 +118,7 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   const text = fitted(state, textOfAlert(status, content));
   application.addEvent(room, author, { kind: 'edit', target, text, cards: [content], alert: status });
 
-  const head = `[${formatAlertStatus(status)}] ${content.title ?? ''}`.trimEnd();
+  const head = titleOfAlert(status, content);
   const reply = fitted(state, [head, ...(by ? [] : formatListedAlerts(listOf(news), news.length))].join('\n'));
   const isBack = status.state === 'firing' && monotonicTime - (before.resolvedAt ?? monotonicTime) >= FORGOTTEN_MS;
   const threadOnly = !isBack && !isConversation(card.room);

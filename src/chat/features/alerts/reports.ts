@@ -4,7 +4,7 @@
  */
 
 import type { Application, Author } from '../../rules/application';
-import { usedByBudget } from '../../rules/budgets';
+import { accountsOf, usedByBudget } from '../../rules/budgets';
 import {
   type Alert,
   type AlertCard,
@@ -14,7 +14,6 @@ import {
   FLAPPING_MS,
   MAX_ALERT_CARDS,
   MAX_ALERTS,
-  REMEMBERED_MS,
   SUMMARY,
 } from '../../state/alerts';
 import type { Person } from '../../state/people';
@@ -29,11 +28,16 @@ import type { Resolution } from '../../values/notified';
 import { clipped } from '../../values/text';
 import type { Callees } from '../../values/urgency';
 import { acknowledgeFor, markUrgent } from '../notifications/urgent';
-import { callOrHold, groupToCall, isCalling, mustHold, onCardResolved } from './alert-calls';
+import { callOrHold, groupToCall, isCalling, onCardResolved, whyHeld } from './alert-calls';
 import { highestSeverity, postCard, updateCard } from './card-messages';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
 const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
+/**
+ * How late a "firing" may arrive after the end of its outage. After that it means that the end was wrong: Alertmanager resolves the
+ * alerts of a Prometheus that it has lost, and fires them with their old `startsAt` when that returns.
+ */
+const LATE_MS = 10 * MINUTE_MS;
 /** A summary card shows its changes at most this often. */
 export const SUMMARY_MS = 30_000;
 const SUMMARY_CONTENT = {
@@ -45,7 +49,7 @@ const SUMMARY_CONTENT = {
 type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
 
 /** What an event means for the alert with its key. Without `startsAt` on both sides, the order of arrival decides. */
-function changeBy(event: AlertEvent, known: Alert | undefined): Change {
+function changeBy(event: AlertEvent, known: Alert | undefined, monotonicTime: number): Change {
   const { state, startsAt, severity } = event;
   const newer = startsAt === undefined || known?.startsAt === undefined ? undefined : startsAt - known.startsAt;
   if (newer !== undefined && newer < 0) return 'ignore';
@@ -56,7 +60,8 @@ function changeBy(event: AlertEvent, known: Alert | undefined): Change {
     if (isFiring || newer || (!known && startsAt !== undefined)) return 'end';
     return known?.state === 'closed' ? 'confirm-end' : 'ignore';
   }
-  if (!isFiring) return known?.state === 'resolved' && newer === 0 ? 'ignore' : 'begin';
+  const isJustResolved = known?.state === 'resolved' && monotonicTime < (known.endedAt ?? 0) + LATE_MS;
+  if (!isFiring) return isJustResolved && newer === 0 ? 'ignore' : 'begin';
   if (newer) return 'begin';
   return isAtLeast(known.severity, severity) ? 'repeat' : 'worsen';
 }
@@ -130,13 +135,18 @@ class ReportReader {
     // A start that lies far ahead comes from a wrong clock, and would make all later outages look old.
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
     const [alerts, known] = [state.table(Alerts), this.known(event)];
-    const change = changeBy(event, known);
+    const change = changeBy(event, known, monotonicTime);
     // While one of its addresses is dead, Alertmanager repeats an end to the others. Once forgotten, that would be a new outage.
-    if (change === 'ignore' && known?.state === 'resolved' && event.startsAt !== undefined)
-      return alerts.put({ ...known, forgetAt: monotonicTime + REMEMBERED_MS });
+    if (
+      change === 'ignore' &&
+      event.state === 'resolved' &&
+      known?.state === 'resolved' &&
+      event.startsAt !== undefined
+    )
+      return alerts.put({ ...known, endedAt: monotonicTime });
     if (change === 'ignore') return;
     if (known && change === 'acknowledge') return void this.acknowledged.add(known.index);
-    if (known && change === 'confirm-end') return alerts.put({ ...known, state: 'resolved' });
+    if (known && change === 'confirm-end') return alerts.put({ ...known, state: 'resolved', endedAt: monotonicTime });
     if (known && change === 'repeat') return alerts.put({ ...known, reports: known.reports + 1, lastAt: time });
     if (!known && this.freeRows <= 0) return this.countWithoutRow(event);
     if (!known) this.freeRows -= 1;
@@ -172,7 +182,7 @@ class ReportReader {
         severity,
         reports,
         lastAt,
-        forgetAt: monotonicTime + REMEMBERED_MS,
+        endedAt: monotonicTime,
       });
     }
     alerts.put({ ...row, state: 'firing', severity: event.severity, reports: reports + 1, lastAt: time });
@@ -197,7 +207,7 @@ class ReportReader {
     return touched;
   }
 
-  /** Forgets the author's oldest ended alerts if their rows are needed. @returns how many rows the report may add */
+  /** Forgets the oldest ended alerts of the author's budget if their rows are needed. @returns how many rows the report may add */
   private makeRoom(): number {
     const { state, author, report } = this;
     const alerts = state.table(Alerts);
@@ -205,11 +215,12 @@ class ReportReader {
       Math.min(MAX_ALERTS.ofOne - usedBy(state, Alerts, author.number), MAX_ALERTS.ofAll - alerts.size);
     const needed = report.alerts.filter((event) => !this.known(event)).length - free();
     if (needed <= 0) return free();
-    const ended = alerts.find('ended', author.number);
-    this.application.work.chargeScan(state.personNumbered(author.number)?.key ?? '', ended.length);
-    const named = new Set(report.alerts.map(({ key }) => key));
+    const { key: account = '' } = state.personNumbered(author.number) ?? {};
+    const ended = accountsOf(state, account).flatMap((one) => alerts.find('ended', state.people.get(one)?.number ?? 0));
+    this.application.work.chargeScan(account, ended.length);
+    const named = new Set(report.alerts.map((event) => this.known(event)));
     const oldestFirst = ended.sort((a, b) => a.lastAt - b.lastAt || (Alerts.key(a) < Alerts.key(b) ? -1 : 1));
-    alerts.deleteAll(oldestFirst.filter(({ key }) => !named.has(key)).slice(0, needed));
+    alerts.deleteAll(oldestFirst.filter((one) => !named.has(one)).slice(0, needed));
     return free();
   }
 
@@ -326,7 +337,7 @@ function postNewCard(
   resolution: Resolution | undefined,
 ): void {
   const { state } = application;
-  const calls = callees !== undefined && !mustHold(state, author.number, callees);
+  const calls = callees !== undefined && !whyHeld(state, author.number, callees, application.monotonicTime);
   const group = calls ? groupNumbered(state, callees.groups.at(-1) ?? 0) : undefined;
   const isNamed = resolution?.mentions.some(({ person }) => person === group?.number);
   const mention = group && !isNamed ? `@${group.name}` : '';
@@ -346,7 +357,7 @@ export function resolveByHand(application: Application, card: AlertCard, { key, 
   const firing = alerts.find('firing', messageKey(card));
   work.chargeScan(key, firing.length);
   for (const alert of firing)
-    alerts.put({ ...alert, state: 'closed', lastAt: time, isNews: true, forgetAt: monotonicTime + REMEMBERED_MS });
+    alerts.put({ ...alert, state: 'closed', lastAt: time, isNews: true, endedAt: monotonicTime });
   updateCard(application, { ...card, isFull: false }, nick);
   onCardResolved(application, state.table(AlertCards).get(AlertCards.key(card)) as AlertCard);
 }

@@ -13,6 +13,7 @@ import { command, event, feature, listed, personalScope, query, type Result, roo
 import { refuseResponse } from '../../rules/preconditions';
 import { allowsUrgent, type UrgentMessage, UrgentMessages, UrgentOptOuts } from '../../rules/urgent-calls';
 import { isReachable, mayRead } from '../../rules/visibility';
+import { AlertCards } from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';
 import { partnersIn, type Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
@@ -88,6 +89,27 @@ export function beginCalls(application: Application, sender: Person, message: Me
   return typeof row !== 'string';
 }
 
+/** How many urgent messages an account's payer may send in an hour, and when it sent those of the last one. */
+function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
+  const payer = payerOf(state, sender);
+  const isTrusted = state.isAdmin(payer) || state.table(OwnBudgets).has(payer) || isExempt(state, payer);
+  const { sentAt = [] } = state.table(UrgentAllowances).get(payer) ?? {};
+  const allowance = URGENT_PER_HOUR[isTrusted ? 'trusted' : 'member'];
+  return { payer, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
+}
+
+/** @param now the log's monotonic clock */
+export function hasAllowance(state: ChatState, sender: PersonKey, now: number): boolean {
+  const { allowance, sentAt } = allowanceOf(state, sender, now);
+  return sentAt.length < allowance;
+}
+
+/** Whether an urgent message is for all of these people and groups. */
+export function callsAll(row: UrgentMessage, { people, groups }: Callees): boolean {
+  const hasGroup = (group: number) => row.groups.some((one) => one.group === group);
+  return people.every((one) => row.people.includes(one)) && groups.every(hasGroup);
+}
+
 /** Uses the sender's allowance. @returns the message's row, or why it calls nobody */
 function newRow(
   { state, time, monotonicTime: now }: Application,
@@ -96,11 +118,8 @@ function newRow(
   { people, groups: numbers }: Callees,
 ): UrgentMessage | 'no-recipient' | 'over-allowance' {
   if (people.length + numbers.length === 0) return 'no-recipient';
-  const payer = payerOf(state, sender.key);
-  const isTrusted = state.isAdmin(payer) || state.table(OwnBudgets).has(payer) || isExempt(state, payer);
-  const allowance = URGENT_PER_HOUR[isTrusted ? 'trusted' : 'member'];
+  const { payer, allowance, sentAt } = allowanceOf(state, sender.key, now);
   const [allowances, messages] = [state.table(UrgentAllowances), state.table(UrgentMessages)];
-  const sentAt = allowances.get(payer)?.sentAt.filter((at) => at > now - HOUR_MS) ?? [];
   if (sentAt.length >= allowance) return 'over-allowance';
   allowances.put({ payer, sentAt: [...sentAt, now] });
   const finished = messages.find('payer', payer).filter((row) => row.state !== 'waiting');
@@ -244,6 +263,10 @@ function recordAcknowledgement(application: Application, row: UrgentMessage, per
   save(application, { ...row, state: 'acknowledged' });
   settle(application, person, row);
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
+  // Whoever acknowledges an alert is awake, and sees the other cards in its room. A monitor that does so has not seen them.
+  const cards = application.state.table(AlertCards);
+  for (const card of isBot(person) ? [] : cards.find('author', row.author))
+    if (card.held && card.room === row.room && callsAll(row, card.held)) cards.put({ ...card, held: undefined });
 }
 
 /** Acknowledges a message for its author, as a monitor does for its alert. */
@@ -254,13 +277,12 @@ export function acknowledgeFor(application: Application, message: MessageId, aut
     recordAcknowledgement(application, row, state.personNumbered(author) as Person);
 }
 
-/** Ends the calls of an alert's message, because the alert is resolved. @returns whether they were still unacknowledged */
-export function endCalls(application: Application, message: MessageId): boolean {
+/** Ends the calls of an alert's message, because the alert is resolved. */
+export function endCalls(application: Application, message: MessageId): void {
   const row = application.state.table(UrgentMessages).get(messageKey(message));
-  if (!row || row.state === 'acknowledged') return false;
+  if (!row || row.state === 'acknowledged') return;
   save(application, { ...row, state: 'acknowledged' });
   announce(application, row, { state: 'resolved' });
-  return true;
 }
 
 /** A message acknowledges what has called its author in the same thread, or anywhere in the same conversation. */
