@@ -82,12 +82,20 @@ export type AlertStatus = Of<typeof AlertStatus>;
 export const CARD_DETAILS = { cards: optional(Cards), alert: optional(AlertStatus) };
 export type CardDetails = ValuesOf<typeof CARD_DETAILS>;
 
+/** What is left of a reply about an alert's change once its card is deleted. The reply had the card's title and labels. */
+export const DELETED_CHANGE = '(a change of a deleted alert)';
+
+/** Whether a stored message is such a reply. Quotes inside JSON strings are escaped, so no other detail can imitate it. */
+export function isAlertChange({ details }: { readonly details?: string | undefined }): boolean {
+  return details?.includes('"alertChange":') === true;
+}
+
 export function colorOfAlert({ state, severity }: Pick<AlertStatus, 'state' | 'severity'>): CardColor {
   if (state === 'resolved') return 'green';
   return isAtLeast(severity, 'error') ? 'red' : severity === 'warning' ? 'yellow' : 'blue';
 }
 
-/** Words the state, as in `FIRING 2 of 3, critical` or `RESOLVED after 12 min`. Like the two below, this text is replicated. */
+/** Words the state, as in `FIRING 2 of 3, critical` or `RESOLVED after 12 min`. Like those below, this text is replicated. */
 export function formatAlertStatus({ state, severity, since, until = since, by, firing, total }: AlertStatus): string {
   if (state === 'resolved') return `RESOLVED${by ? ` by ${by}` : ''} after ${formatDuration(until - since)}`;
   return `FIRING${total > 1 ? ` ${firing} of ${total}` : ''}, ${severity}`;
@@ -101,9 +109,13 @@ export function formatListedAlerts(listed: readonly ListedAlert[], total: number
   return total > listed.length ? [...lines, `and ${total - listed.length} more`] : lines;
 }
 
+export function titleOfAlert(status: AlertStatus, { title = '' }: Card): string {
+  return `[${formatAlertStatus(status)}] ${title}`.trimEnd();
+}
+
 /** The text of an alert's message, before it is cut to the limit. */
 export function textOfAlert(status: AlertStatus, card: Card): string {
-  const title = `[${formatAlertStatus(status)}] ${card.title ?? ''}`.trimEnd();
+  const title = titleOfAlert(status, card);
   const listed = status.listed ? formatListedAlerts(status.listed, status.total) : [];
   return textOfCards([{ ...card, color: undefined, title, text: [card.text || [], listed].flat().join('\n') }]);
 }
