@@ -1,6 +1,6 @@
 /** Groups and urgent messages in the web app, on two phones. */
 
-import { SHOWING_LOCK } from '../../src/client/text/notifications';
+import { SHOWING_LOCK } from '../../src/web/core/showing-lock';
 import { synod } from '../support/harness/cluster';
 import { until } from '../support/harness/until';
 import { cluster, enter, inspect, invite, openSettings, PHONE, press, say, sees, testPage } from './browser';

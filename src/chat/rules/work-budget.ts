@@ -20,6 +20,8 @@ const OUTCOME_BYTES = 64;
 export const COMMAND_BYTES = 2048;
 /** The cost of adding a message to one inbox. */
 const RECIPIENT_BYTES = 64;
+/** The cost of writing one table entry. */
+const ROW_BYTES = 64;
 /** The cost of scanning one table entry. */
 const SCAN_BYTES = 16;
 /** A person's commands wait for a later round once their extra events and table scans cost 1 / `SHARES` of the round's budget. */
@@ -71,6 +73,12 @@ export class WorkBudget {
   /** Charges a person for a command that scanned this many table entries. */
   chargeScan(person: PersonKey, entries: number): void {
     if (entries > 0) this.addFanOut(person, SCAN_BYTES * entries);
+  }
+
+  /** Charges a person for a command that may write this many table entries. */
+  chargeRows(person: PersonKey, rows: number): void {
+    this.total += ROW_BYTES * rows;
+    this.addFanOut(person, ROW_BYTES * rows);
   }
 
   /** Charges a person for a message that notifies this many people. */

@@ -9,6 +9,7 @@ import {
   type Of,
   oneOf,
   optional,
+  type Schema,
   text,
   textTo,
   type ValuesOf,
@@ -34,7 +35,8 @@ export const MAX_LISTED_ALERTS = 8;
 /** An open alert that was not reported for this long is shown as stale. Alertmanager repeats every four hours by default. */
 export const STALE_MS = DAY_MS;
 
-export const AlertEvent = nested({
+export interface AlertEvent extends ValuesOf<typeof EVENT_FIELDS> {}
+const EVENT_FIELDS = {
   key: textTo(MAX_ALERT_KEY_UNITS),
   state: withDefault(oneOf(['firing', 'resolved', 'acknowledged']), 'firing'),
   severity: withDefault(Severity, 'error'),
@@ -43,8 +45,8 @@ export const AlertEvent = nested({
   /** In milliseconds since the epoch. `startsAt` tells one outage from the next, and so orders the events of a key. */
   startsAt: optional(count),
   endsAt: optional(count),
-});
-export type AlertEvent = Of<typeof AlertEvent>;
+};
+export const AlertEvent: Schema<AlertEvent> = nested(EVENT_FIELDS);
 
 export const ALERT_REPORT = {
   alerts: listOf(AlertEvent, MAX_ALERTS_IN_REPORT),
@@ -61,7 +63,8 @@ const ListedAlert = nested({ label: text, isFiring: flag });
 export type ListedAlert = Of<typeof ListedAlert>;
 
 /** The state of an alert card. Times are in milliseconds since the epoch. */
-export const AlertStatus = nested({
+export interface AlertStatus extends ValuesOf<typeof STATUS_FIELDS> {}
+const STATUS_FIELDS = {
   state: oneOf(['firing', 'resolved']),
   /** The highest severity among the alerts that fire, or that fired. */
   severity: Severity,
@@ -75,8 +78,8 @@ export const AlertStatus = nested({
   reports: count,
   /** If there are several alerts, or this is a summary card: the first of them, those that fire first. */
   listed: optional(listOf(ListedAlert, MAX_LISTED_ALERTS)),
-});
-export type AlertStatus = Of<typeof AlertStatus>;
+};
+export const AlertStatus: Schema<AlertStatus> = nested(STATUS_FIELDS);
 
 /** Details of messages and edits. An alert's message has one card, whose colour follows from `alert`. */
 export const CARD_DETAILS = { cards: optional(Cards), alert: optional(AlertStatus) };

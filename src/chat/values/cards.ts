@@ -3,7 +3,7 @@
  * shows the cards and one that shows the text say the same.
  */
 
-import { listOf, nested, type Of, oneOf, optional, text } from '../../lib/schema';
+import { listOf, nested, oneOf, optional, type Schema, text, type ValuesOf } from '../../lib/schema';
 import type { ChatLimits } from './limits';
 import { type Refusal, refuse } from './refusals';
 import { refuseText } from './text';
@@ -20,7 +20,8 @@ export type CardColor = (typeof CARD_COLORS)[number];
 export const CARD_SIGNS: { readonly [Color in CardColor]?: string } = { red: '✗', yellow: '⚠', green: '✓' };
 
 /** `text`, the values of `fields` and `footer` are Markdown. `url` is the title's link. A card with only a `text` has no frame. */
-export const Card = nested({
+export interface Card extends ValuesOf<typeof CARD_FIELDS> {}
+const CARD_FIELDS = {
   color: optional(oneOf(CARD_COLORS)),
   title: optional(text),
   url: optional(text),
@@ -28,8 +29,8 @@ export const Card = nested({
   fields: optional(listOf(nested({ name: text, value: text }), MAX_CARD_FIELDS)),
   buttons: optional(listOf(nested({ label: text, url: text }), MAX_CARD_BUTTONS)),
   footer: optional(text),
-});
-export type Card = Of<typeof Card>;
+};
+export const Card: Schema<Card> = nested(CARD_FIELDS);
 export const Cards = listOf(Card, MAX_CARDS);
 
 /** Matches the links that a card may have. */

@@ -27,12 +27,6 @@ export interface Note {
   readonly isUrgent?: true;
 }
 
-/**
- * The Web Lock that the service worker holds while it shows a notification. If a tab lists the notifications meanwhile, Chromium
- * forgets the new one, which then cannot be closed.
- */
-export const SHOWING_LOCK = 'showing';
-
 /** The push payload for the service worker: a notification to show, or the tags of notifications to close. */
 export type WebAppPush = Note | { readonly close: readonly string[] };
 

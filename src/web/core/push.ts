@@ -5,13 +5,14 @@
 
 import { fold } from '../../chat/values/names';
 import type { RoomEvent } from '../../client/session/events';
-import { isSafariEndpoint, type Note, SHOWING_LOCK } from '../../client/text/notifications';
+import { isSafariEndpoint, type Note } from '../../client/text/notifications';
 import { keyText } from '../../lib/signer';
 import { dueItems } from '../../ui/inbox';
 import { errorNotice, findRoom, roomsOf } from '../../ui/rooms';
 import type { Chat } from './chat';
 import { sendAcknowledgements } from './saved-acknowledgements';
 import { INPUTS } from './screen';
+import { SHOWING_LOCK } from './showing-lock';
 import { load, save } from './storage';
 
 /** The state of the push subscription. With `failed`, notifications arrive only while the web app is open. */

@@ -3,9 +3,11 @@
  * route it arrives. Browsers revoke the subscription of a site whose pushes show nothing. So a push with nothing new silently shows an
  * existing notification again, or else briefly shows a placeholder.
  */
-import { type Note, SHOWING_LOCK, type WebAppPush } from '../../client/text/notifications';
+
+import type { Note, WebAppPush } from '../../client/text/notifications';
 import { systemClock } from '../../lib/machine';
 import { saveAcknowledgement } from '../core/saved-acknowledgements';
+import { SHOWING_LOCK } from '../core/showing-lock';
 
 declare const self: ServiceWorkerGlobalScope;
 

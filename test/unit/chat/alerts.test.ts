@@ -282,15 +282,23 @@ describe('an alert of the severity that calls a group', () => {
     expect([...states, ...urgencies(pass(world, MINUTE_MS))].filter((one) => !one.endsWith('resolved'))).toEqual([]);
   });
 
-  test('calls as soon as the allowance is back, if a flapping one has spent it', () => {
+  const script = (world: World, event: Parameters<typeof alert>[0]) =>
+    urgencies(post(world, CAROL, alert(event, { card: { title: '@bob' }, urgent: true })));
+
+  test('calls as soon as the allowance is back, if others have spent it', () => {
     const world = monitored();
-    const script = (event: Parameters<typeof alert>[0]) =>
-      post(world, CAROL, alert(event, { card: { title: '@bob' }, urgent: true }));
-    for (let flaps = 0; flaps < URGENT_PER_HOUR.member; flaps += 1)
-      for (const state of ['firing', 'resolved'] as const) script({ key: 'flapping', state });
+    for (const one of numbered(URGENT_PER_HOUR.member))
+      for (const state of ['firing', 'resolved'] as const) script(world, { ...one, state });
     pass(world, 50 * MINUTE_MS);
-    const [refused] = urgencies(script({ key: 'real' }));
-    expect([refused, ...urgencies(pass(world, 11 * MINUTE_MS))]).toEqual(['11 over-allowance', '11 waiting']);
+    const states = [...script(world, { key: 'real' }), ...urgencies(pass(world, 11 * MINUTE_MS))];
+    expect(states).toEqual(['11 over-allowance', '11 waiting']);
+  });
+
+  test('calls at once although another has been flapping', () => {
+    const world = monitored();
+    for (let flaps = 0; flaps < 10; flaps += 1)
+      for (const state of ['firing', 'resolved'] as const) script(world, { key: 'flapping', state });
+    expect(script(world, { key: 'real' })).toEqual(['21 waiting']);
   });
 
   test("calls whom it mentions if a person's script reports it as urgent", () => {
@@ -445,6 +453,13 @@ describe('a heartbeat', () => {
     expect(urgencies(world.does(HOOK, { type: 'heartbeat' }))).toEqual(['1 resolved']);
     expect(roomOf(world)).toEqual([expect.stringMatching(/^\[RESOLVED after 3 min\]/)]);
     expect(minutesLeft(world)).toBe(60);
+  });
+
+  test('fires again if its card is deleted while it is overdue', () => {
+    const world = everyHour();
+    pass(world, HOUR_MS);
+    aboutFirst(world, ALICE, { type: 'delete', room: 'lobby', index: 1 });
+    expect([isFiring(world), minutesLeft(world)]).toEqual([false, 1]);
   });
 
   test('is not given by a report that only resolves', () => {

@@ -9,6 +9,7 @@ import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { groupNumbered, type UserGroup } from '../../state/user-groups';
 import { isAtLeast, type Severity } from '../../values/alerts';
+import { HOUR_MS } from '../../values/limits';
 import type { Callees } from '../../values/urgency';
 import { announce, beginCalls, callsAll, endCalls, hasAllowance } from '../notifications/urgent';
 
@@ -25,18 +26,25 @@ export function isCalling(state: ChatState, card: AlertCard): boolean {
   return state.table(UrgentMessages).get(messageKey(card))?.state === 'waiting';
 }
 
-/** Why a card of this author cannot call now; undefined if it can. @param now the log's monotonic clock */
-export function whyHeld(state: ChatState, author: number, callees: Callees, now: number) {
+export function hasJustCalled({ calledAt }: AlertCard, monotonicTime: number): boolean {
+  return calledAt !== undefined && monotonicTime < calledAt + HOUR_MS;
+}
+
+/** Why a card cannot call now; undefined if it can. @param now the log's monotonic clock */
+export function whyHeld(state: ChatState, card: AlertCard, callees: Callees, now: number) {
+  const { author } = card;
   if (callees.people.length + callees.groups.length === 0) return undefined;
   const own = state.table(UrgentMessages).find('author', author);
   if (own.filter((row) => row.state === 'waiting' && callsAll(row, callees)).length >= MAX_CALLING) return 'held';
-  return hasAllowance(state, (state.personNumbered(author) as Person).key, now) ? undefined : 'over-allowance';
+  // A flapping alert must leave calls for the others.
+  const share = hasJustCalled(card, now) ? 0.5 : 1;
+  return hasAllowance(state, (state.personNumbered(author) as Person).key, now, share) ? undefined : 'over-allowance';
 }
 
 /** @returns whether the card calls */
 export function callOrHold(application: Application, card: AlertCard, callees: Callees): boolean {
   const { state, monotonicTime } = application;
-  const why = whyHeld(state, card.author, callees, monotonicTime);
+  const why = whyHeld(state, card, callees, monotonicTime);
   if (why) {
     if (!card.held) announce(application, card, { state: why });
     state.table(AlertCards).put({ ...card, held: callees });
@@ -57,6 +65,6 @@ export function onCardResolved(application: Application, card: AlertCard): void 
 /** The held cards that can call now, because others were resolved or went unanswered, or the allowance is back. The oldest first. */
 export function dueCalls(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
   const cards = state.table(AlertCards).find('held', 1);
-  const due = cards.filter(({ author, held }) => held && !whyHeld(state, author, held, monotonicTime));
+  const due = cards.filter((card) => card.held && !whyHeld(state, card, card.held, monotonicTime));
   return due.sort((a, b) => a.position - b.position);
 }

@@ -54,7 +54,6 @@ const report = command('alert', { room: nameOrId, ...ALERT_REPORT }, (request, {
   if (isConversation(key)) return refuse('alerts-need-room');
   const refusal = refuseInRoom(state, state.editRoom(key), actor) ?? refuseOneMoreRoom(state, person, key);
   if (refusal) return refusal;
-  application.work.chargeScan(person.key, sent.alerts.length);
   applyReport(application, author, key, sent, request.resolved[0]);
 }).publish('report that alerts fire or are resolved; each key has one card, and a repetition posts nothing');
 
@@ -253,8 +252,16 @@ const settings = query('alert-settings', {
     const bot = ownBot(context, nick);
     if ('code' in bot) return 'you have no such bot or webhook';
     const { group = 0, severity = 'critical' } = state.table(AlertGroups).get(String(bot.number)) ?? {};
-    const { seconds = 0, lastAt = 0, isOverdue = false } = state.table(Heartbeats).get(bot.key) ?? {};
-    return [{ group: groupNumbered(state, group)?.name, severity, seconds, lastAt, overdue: isOverdue }];
+    const { seconds = 0, lastAt = 0, dueAt = 0 } = state.table(Heartbeats).get(bot.key) ?? {};
+    return [
+      {
+        group: groupNumbered(state, group)?.name,
+        severity,
+        seconds,
+        lastAt,
+        overdue: seconds > 0 && dueAt <= state.monotonicTime,
+      },
+    ];
   },
   format: (rows, _, dateOf) =>
     rows.flatMap(({ group, severity, seconds, lastAt, overdue }) => [

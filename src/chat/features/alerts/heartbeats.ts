@@ -10,6 +10,7 @@ import { count, countFrom, flag, type Of, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import type { Now } from '../../rules/feature';
 import { refuseInRoom, roomOf } from '../../rules/preconditions';
+import { Alerts, alertKey } from '../../state/alerts';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
@@ -91,13 +92,21 @@ function report(application: Application, { key, seconds }: Heartbeat, alertStat
   return true;
 }
 
+/** An overdue heartbeat fires again if its alert is gone, as after its card was deleted or has expired. */
+function isWaiting(state: ChatState, { key, isOverdue }: Heartbeat): boolean {
+  const { number, rooms } = state.people.get(key) as Person;
+  return (
+    !isOverdue || ![...rooms.keys()].some((room) => state.table(Alerts).has(alertKey(number, room, HEARTBEAT_KEY)))
+  );
+}
+
 export function isLookDue(state: ChatState, { monotonicTime: now }: Now): boolean {
   const isDue = ({ dueAt, lookedAt }: Heartbeat) =>
     (lookedAt.monotonicTime < dueAt && dueAt <= now) || lookedAt.monotonicTime + LOOK_MS <= now;
   return state
     .table(Heartbeats)
     .rows()
-    .some((row) => !row.isOverdue && isDue(row));
+    .some((row) => isDue(row) && isWaiting(state, row));
 }
 
 /**
@@ -116,7 +125,7 @@ function afterLook(row: Heartbeat, { time, monotonicTime }: Now): Heartbeat {
 export function lookAtHeartbeats(application: Application): void {
   const { state, monotonicTime, work } = application;
   const heartbeats = state.table(Heartbeats);
-  for (const before of heartbeats.rows().filter(({ isOverdue }) => !isOverdue)) {
+  for (const before of heartbeats.rows().filter((one) => isWaiting(state, one))) {
     const row = afterLook(before, application);
     const isLate = row.dueAt <= monotonicTime;
     if (isLate && work.isSpent) application.cleanUp = 'partial';

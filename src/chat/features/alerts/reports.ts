@@ -28,7 +28,7 @@ import type { Resolution } from '../../values/notified';
 import { clipped } from '../../values/text';
 import type { Callees } from '../../values/urgency';
 import { acknowledgeFor, markUrgent } from '../notifications/urgent';
-import { callOrHold, groupToCall, isCalling, onCardResolved, whyHeld } from './alert-calls';
+import { callOrHold, groupToCall, hasJustCalled, isCalling, onCardResolved, whyHeld } from './alert-calls';
 import { highestSeverity, postCard, updateCard } from './card-messages';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
@@ -77,10 +77,6 @@ function isLive(card: AlertCard | undefined, monotonicTime: number): card is Ale
   return card !== undefined && monotonicTime < (card.resolvedAt ?? monotonicTime) + FLAPPING_MS;
 }
 
-function hasJustCalled({ calledAt }: AlertCard, monotonicTime: number): boolean {
-  return calledAt !== undefined && monotonicTime < calledAt + HOUR_MS;
-}
-
 /** A card that a report has changed. */
 interface Touched {
   card: AlertCard;
@@ -105,6 +101,8 @@ export function applyReport(
 ): void {
   const reader = new ReportReader(application, author, room, report);
   for (const event of report.alerts) reader.take(event);
+  // This leaves the further reports of a storm to later rounds, so that none of them stalls a server.
+  application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
   // A new card goes first, because its alerts already have its index.
   const touched = [...reader.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
   for (const one of touched) publish(application, author, one, report, resolution);
@@ -337,7 +335,7 @@ function postNewCard(
   resolution: Resolution | undefined,
 ): void {
   const { state } = application;
-  const calls = callees !== undefined && !whyHeld(state, author.number, callees, application.monotonicTime);
+  const calls = callees !== undefined && !whyHeld(state, card, callees, application.monotonicTime);
   const group = calls ? groupNumbered(state, callees.groups.at(-1) ?? 0) : undefined;
   const isNamed = resolution?.mentions.some(({ person }) => person === group?.number);
   const mention = group && !isNamed ? `@${group.name}` : '';

@@ -98,10 +98,10 @@ function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
   return { payer, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
 }
 
-/** @param now the log's monotonic clock */
-export function hasAllowance(state: ChatState, sender: PersonKey, now: number): boolean {
+/** Whether an account has used less than this share of its allowance. @param now the log's monotonic clock */
+export function hasAllowance(state: ChatState, sender: PersonKey, now: number, share: number): boolean {
   const { allowance, sentAt } = allowanceOf(state, sender, now);
-  return sentAt.length < allowance;
+  return sentAt.length < share * allowance;
 }
 
 /** Whether an urgent message is for all of these people and groups. */

@@ -197,8 +197,10 @@ test("text in a code host's webhook event cannot inject mentions, links or forma
       expect(refuseText(cut, { textBytes })).toBeUndefined();
       expect(text.split('\n').length).toBeLessThanOrEqual(4);
       const spans = blocksOf(text).flatMap(spansOf);
-      expect(spans.filter((one) => one.href || one.italic || one.strike || one.bold)).toEqual([]);
-      expect(spans.flatMap((one) => (one.code ? [] : linksIn(one.text)))).toEqual([expect.stringContaining(HOME)]);
+      expect(spans.filter((one) => (one.href && one.text) || one.italic || one.strike || one.bold)).toEqual([]);
+      expect(spans.flatMap((one) => (one.code ? [] : (one.href ?? linksIn(one.text))))).toEqual([
+        expect.stringContaining(HOME),
+      ]);
     }),
     { numRuns: 500 },
   );
