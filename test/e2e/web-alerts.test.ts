@@ -29,7 +29,7 @@ testPage('an alert is one card that counts repetitions, calls a group, and shrin
   };
   const buttons = [{ label: 'bank.example', url: 'https://bank.example@other.example/' }];
   const cards = [{ color: 'green', title: 'Deployed', text: 'for @ann', buttons }, { text: 'line\n'.repeat(20) }];
-  for (const _ of [1, 2, 3]) await send('post-cards', { cards });
+  for (const _ of [1, 2, 3]) await send('post', { cards });
   await sees(ann, 'other.example', '.framed a > small');
   await sees(ann, '@ann', '.framed .mention');
   const disks = ['db-1', 'db-2'].map((key) => ({ key, label: key, severity: 'critical' }));
