@@ -27,6 +27,9 @@ testPage('an alert is one card that counts repetitions, calls a group, and shrin
     const request = { method: 'POST', headers, body: JSON.stringify({ room: 'lobby', ...body }) };
     expect((await fetch(`http://127.0.0.1:${ports.web}/api/${command}`, request)).status).toBe(200);
   };
+  // A room opens at its first unread message, so the tab must be connected before the cards come.
+  await send('post', { text: 'ready' });
+  await sees(ann, 'ready');
   const buttons = [{ label: 'bank.example', url: 'https://bank.example@other.example/' }];
   const cards = [{ color: 'green', title: 'Deployed', text: 'for @ann', buttons }, { text: 'line\n'.repeat(20) }];
   for (const _ of [1, 2, 3]) await send('post', { cards });

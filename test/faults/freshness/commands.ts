@@ -5,10 +5,9 @@ import { type Random, randomInt } from '../../../src/lib/prng';
 import type { Schema } from '../../../src/lib/schema';
 
 export const DESCRIPTIONS = new Map<string, Schema<unknown>>(
-  [Say, ...GroupCommand.members.filter((one) => 'summary' in one || one.type === 'retain')].map((one) => [
-    one.type,
-    one,
-  ]),
+  [Say, ...GroupCommand.members.filter((one) => 'summary' in one || ['retain', 'edit'].includes(one.type))].map(
+    (one) => [one.type, one],
+  ),
 );
 
 /** The names that exist when a command is sent. */

@@ -40,9 +40,7 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
 const NEVER_APPLIED: Readonly<Record<string, string>> = {
   'accept-issuer': 'single sign-on is off',
   'confirm-mailbox': 'there is no mail server',
-  'edit-cards': 'only people send commands',
   'invite-by-mail': 'there is no mail server',
-  'post-cards': 'only people send commands',
   'remove-device': 'each person has only one device',
   'resume-device': 'nobody is suspended',
   'test-notifications': 'no device gets pushes',
