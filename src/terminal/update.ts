@@ -16,6 +16,7 @@ import { notice, roomOf } from '../ui/rooms';
 import { afterChange, type Opening, onFocus, opening } from '../ui/update';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './on-key';
 import { onMouse } from './on-mouse';
+import { type Remembered, withoutLostRooms, withRemembered } from './remembered-rooms';
 import { EMPTY_KILL_RING } from './state/editor';
 import type { Key, Mouse } from './state/keys';
 import { type DemoPanel, focusOf, type Size, type WindowState, type WindowUpdated } from './state/state';
@@ -49,8 +50,10 @@ export type WindowEvent =
   /** A notice from the code that performs effects, such as a failure to save a file. */
   | { readonly type: 'notice'; readonly text: string };
 
-export function openWindow(options: Opening, size: Size, time: number): WindowUpdated {
-  const opened = opening(options, time);
+export function openWindow(options: Opening, size: Size, time: number, remembered?: Remembered): WindowUpdated {
+  const opened = andThen(opening(options, time), (chat) =>
+    noEffects(remembered ? withRemembered(chat, remembered) : chat),
+  );
   const state: WindowState = {
     chat: opened.model,
     size,
@@ -159,6 +162,8 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
     return noEffects(onClusterAnswer(state, event));
   const { model, effects } = onEvent(chat, event);
   if (event.type === 'inbox' && !('purpose' in event)) return noEffects(openInbox({ ...state, chat: model }));
+  if (event.type === 'welcome' && chat.session === '')
+    return withChat(state, { model: withoutLostRooms(model), effects });
   const hint = keyHint(model, event);
   return withChat(forgetDeleted(state, model, event), {
     model: hint ? notice(model, hint) : model,

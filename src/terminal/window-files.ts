@@ -39,6 +39,7 @@ import {
 import { MAX_DRAFTS, mergeDrafts } from '../ui/drafts';
 import type { Drafts } from '../ui/model';
 import { fromOldDrafts, fromOldOutbox } from '../ui/old-drafts';
+import { Remembered } from './remembered-rooms';
 
 /** The version of the file format. Files of other versions are not read. */
 const VERSION = 5;
@@ -52,12 +53,15 @@ const STALE_MS = 30_000;
 /** The suffix of the temporary file that is written and then renamed. */
 const UNFINISHED = '.next';
 
-export interface FileKind<Content> {
+interface FileFormat<Content> {
   /** The first part of the file's name. */
   readonly prefix: string;
   /** A larger file is not read. */
   readonly maxBytes: number;
   readonly schema: Schema<Content>;
+}
+
+export interface FileKind<Content> extends FileFormat<Content> {
   /** Extracts the texts from the content of a file of `OLD_VERSION`. */
   readonly oldTexts: (row: unknown) => Drafts;
   /** Whether the content is worth keeping for the user. If it is not, the file may be deleted. */
@@ -118,6 +122,8 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
     notSaved: 'your drafts cannot be saved to disk',
   },
 };
+
+const ROOMS_FILE: FileFormat<Remembered> = { prefix: 'rooms', maxBytes: 1024 * 1024, schema: Remembered };
 
 /** This window's drafts file or outbox file. */
 export interface WindowFile<Content> {
@@ -216,9 +222,28 @@ export function openWindowFile<Content>(
   return { file, found, old, save: (content) => write(file, content, kind), touch: () => touch(file), warnings };
 }
 
+export type RoomsFile = Pick<WindowFile<Remembered>, 'found'> & { save(content: Remembered | undefined): void };
+
+/**
+ * The file with the user's name and rooms, which all their windows share. The servers have the same data, so a file that cannot be
+ * read or written is no error.
+ * @param isOwn whether this window may show the rooms of the user with this nick
+ */
+export function openRoomsFile(folder: string, owner: string, isOwn: (saved: Remembered) => boolean): RoomsFile {
+  const file = path.join(folder, `${ROOMS_FILE.prefix}-${owner}.json`);
+  const found = attempt(() => decodeFile(ROOMS_FILE, textIn(file, ROOMS_FILE)));
+  let saved = JSON.stringify(found);
+  const save = (content: Remembered | undefined) => {
+    const text = JSON.stringify(content);
+    if (!content || text !== saved) attempt(() => replace(file, content, ROOMS_FILE));
+    saved = text;
+  };
+  return { found: found && isOwn(found) ? found : undefined, save };
+}
+
 // ---- Content ----------------------------------------------------------------------------------------------------
 
-export function encodeFile<Content>({ schema }: FileKind<Content>, content: Content): string {
+export function encodeFile<Content>({ schema }: FileFormat<Content>, content: Content): string {
   return `${JSON.stringify({ version: VERSION, content: toRow(schema, content) })}\n`;
 }
 
@@ -226,7 +251,7 @@ export function encodeFile<Content>({ schema }: FileKind<Content>, content: Cont
 class NewerFormatError extends Error {}
 
 /** @throws SchemaError if the file is damaged or outdated; NewerFormatError */
-export function decodeFile<Content>({ schema, prefix }: FileKind<Content>, text: string): Content {
+export function decodeFile<Content>({ schema, prefix }: FileFormat<Content>, text: string): Content {
   const file = attempt<{ readonly version?: unknown; readonly content?: unknown } | null>(() => JSON.parse(text));
   if (file === undefined) throw new SchemaError('the file is not JSON');
   const version = file?.version;
@@ -266,7 +291,7 @@ function oldTextsIn<Content>(file: string, kind: FileKind<Content>): Drafts | un
   });
 }
 
-function textIn<Content>(file: string, kind: FileKind<Content>): string {
+function textIn<Content>(file: string, kind: FileFormat<Content>): string {
   if (statSync(file).size > kind.maxBytes) throw new SchemaError('the file is too large');
   return readFileSync(file, 'utf8');
 }
@@ -289,16 +314,18 @@ function claim(from: string, to: string): boolean {
 
 function write<Content>(file: string, content: Content | undefined, kind: FileKind<Content>): string {
   try {
-    if (content === undefined) rmSync(file, { force: true });
-    else {
-      const next = `${file}${UNFINISHED}`;
-      writeFileSync(next, encodeFile(kind, content), { mode: FILE_MODE });
-      renameSync(next, file);
-    }
+    replace(file, content, kind);
     return '';
   } catch (error) {
     return notSaved(file, kind, error);
   }
+}
+
+function replace<Content>(file: string, content: Content | undefined, format: FileFormat<Content>): void {
+  if (content === undefined) return rmSync(file, { force: true });
+  const next = `${file}${UNFINISHED}`;
+  writeFileSync(next, encodeFile(format, content), { mode: FILE_MODE });
+  renameSync(next, file);
 }
 
 /** Updates the file's mtime. A missing file is no error: nothing may have been saved, or another window may have taken it. */

@@ -7,7 +7,7 @@ import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { Attachment } from '../chat/values/attachments';
 import { Client, type ConnectOptions } from '../client/session/client';
-import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../client/session/events';
+import { type ClientEvent, isAccessRevoked, UNCONFIRMED, type UploadEvent } from '../client/session/events';
 import type { Transfers } from '../client/session/transfers';
 import { withEmoji } from '../client/text/emoji';
 import { sanitizeLine } from '../client/text/sanitize';
@@ -26,12 +26,14 @@ import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
+import { toRemember } from './remembered-rooms';
 import { view } from './screen';
 import { chordOf, type Key } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
 import { needsTick, openWindow, update, type WindowEvent } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { POLL_MS } from './widgets/cluster-pane';
+import type { RoomsFile } from './window-files';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
 export interface WindowClient extends SessionOfView, Pick<Client, 'savedIn' | 'active' | 'dispose'> {
@@ -39,12 +41,13 @@ export interface WindowClient extends SessionOfView, Pick<Client, 'savedIn' | 'a
   readonly transfers: Pick<Transfers, 'upload' | 'download'>;
 }
 
-/** Writes the user's local files: preferences and drafts. */
+/** Writes the user's local files: preferences, drafts and the list of their rooms. */
 export interface UserFiles {
   /** Changes a preference in the configuration file. */
   prefer(preferences: Preferences, key: string, text: string): PreferenceResult;
   /** Saves the drafts for the next window. @returns one line that says what went wrong; '' for nothing */
   keepDrafts(drafts: Drafts): string;
+  readonly roomsFile?: RoomsFile | undefined;
 }
 
 /** What `synod demo` adds to the window. */
@@ -135,12 +138,18 @@ class ChatWindow {
       onEnd: () => this.onSignal('SIGHUP'),
     });
     this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
-    const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
+    const first = openWindow(
+      { ...parts, preferences: preferencesOf(parts) },
+      this.painter.size,
+      parts.wallMs(),
+      parts.roomsFile?.found,
+    );
     this.state = first.model;
     const pauses = new Pauses(() => performance.now());
     this.client = parts.connect(
       (event) => {
         this.handle({ type: 'client', event });
+        this.saveRooms(event);
         // Remember the error for the exit message. Skip `UNCONFIRMED`, which would hide the earlier error that caused it.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
         if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
@@ -150,6 +159,14 @@ class ChatWindow {
     );
     this.client.active();
     this.execute(first.effects);
+  }
+
+  /** Saves the list of rooms after an event that may have changed it. A device that is signed out keeps none. */
+  private saveRooms(event: ClientEvent): void {
+    const isChange = event.type === 'sidebar-rows' || (event.type === 'room-event' && !event.target);
+    if (isAccessRevoked(event)) this.parts.roomsFile?.save(undefined);
+    else if (isChange && this.state.chat.connection.state === 'online')
+      this.parts.roomsFile?.save(toRemember(this.state.chat));
   }
 
   /** The demo's keys act only while the pane shows on which process. */

@@ -7,6 +7,7 @@ import type { ChatModel, Drafts, RoomDraft } from './model';
 import type { RoomModel } from './room-model';
 import {
   changeRoom,
+  chooseRoom,
   closeRoom,
   findRoom,
   NO_ROOM,
@@ -25,7 +26,8 @@ export const REPLY_PREFIX = /^\/reply #([1-9]\d{0,14}) /;
 
 /** Sets a room's draft and cursor, and closes the completion menu. */
 export function setDraft(model: ChatModel, draft: string, cursor: number, room = model.current): ChatModel {
-  return { ...replaceRoom(model, room, { ...room, draft, cursor }), menu: undefined };
+  const id = room.id || (room.rememberedId ?? 0);
+  return { ...replaceRoom(model, room, { ...room, id, draft, cursor }), menu: undefined };
 }
 
 /** A copy of the model with this text as the current room's draft. */
@@ -135,6 +137,17 @@ export function leaveRoom(model: ChatModel, name: string): ChatModel {
   const thread = model.thread?.key === room.key ? model.thread : undefined;
   const closed = closeRoom(thread ? { ...model, thread: { ...thread, draft: '' } } : model, name);
   return keepOrphanedDraft(closed, room.name, [room.draft, thread?.draft].filter(Boolean).join('\n'));
+}
+
+/**
+ * Closes a room that the user is no longer in. If they are writing in it, a placeholder stays on the screen, because the rest of
+ * their line would otherwise go to the next room.
+ * @param isChosen whether the placeholder stays even though they have typed nothing yet
+ */
+export function loseRoom(model: ChatModel, name: string, isChosen = false): ChatModel {
+  const { current, thread } = model;
+  const stays = findRoom(model, name) === current && (isChosen || current.draft || thread?.draft);
+  return stays ? chooseRoom(leaveRoom(model, name), current.name) : leaveRoom(model, name);
 }
 
 /** Moves a draft that the user typed while in no room into the room that they have joined. */

@@ -19,6 +19,7 @@ import type { RoomModel } from './room-model';
 import {
   changeCurrent,
   changeRoom,
+  chooseRoom,
   errorNotice,
   findRoom,
   hint,
@@ -79,11 +80,12 @@ function findLinkedRoom(model: ChatModel, room: string): Updated {
 export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, event: ClientEvent): Updated {
   const model = event.type === 'history' ? addPage(before, { ...event, room: purpose.room }) : before;
   const room = findRoom(model, purpose.room);
-  // If the room is not open, its join has failed, and that error is shown already.
-  if (event.type === 'error') return noEffects(room ? errorNotice(model, event.message) : model);
-  if (purpose !== before.destination?.pending) return noEffects(model);
+  const isAwaited = purpose === before.destination?.pending;
   // A duplicate answer must not scroll the view again.
-  const next = changeDestination(model, { pending: undefined });
+  const next = isAwaited ? changeDestination(model, { pending: undefined }) : model;
+  // If the room is not open, its join has failed, and that error is shown already.
+  if (event.type === 'error') return noEffects(room ? errorNotice(next, event.message) : next);
+  if (!isAwaited) return noEffects(model);
   if (event.type === 'place') return onPlace(next, event);
   if (event.type === 'answer' && event.what === 'rooms') return onLinkedRoom(next, purpose.room, event.rows[0]);
   return room && event.type === 'history' ? finishJump(next, room, event) : noEffects(model);
@@ -93,7 +95,7 @@ export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, ev
 function onLinkedRoom(before: ChatModel, linked: string, row: RowOf<'rooms'> | undefined): Updated {
   const { position = 0, from } = before.destination as Destination;
   const room = row?.name ?? linked;
-  const isPreview = row && !findRoom(before, room);
+  const isPreview = row && (findRoom(before, room)?.isPlaceholder ?? !findRoom(before, room));
   if (isPreview && before.rooms.has(from) && before.current.key !== from) return noEffects(before);
   const model = isPreview ? showPreview(before, row) : before;
   const going = changeDestination(startJump(model, position), model.rooms.has(from) ? { from } : {});
@@ -104,7 +106,10 @@ function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocat
   const target = place.type === 'time' ? { time: place.time, position: 0 } : { time: 0, position: place.position };
   const { model: going, effects } = continueWith(model, room, { type: 'place', room, ...target });
   if (findRoom(model, room)) return { model: going, effects };
-  if (!isConversation(room)) return noEffects(errorNotice(model, `there is no ${roomLabel(room)} that you can read`));
+  if (!isConversation(room)) {
+    const shown = awaitedRoom(going) ? chooseRoom(model, room) : model;
+    return noEffects(errorNotice(shown, `there is no ${roomLabel(room)} that you can read`));
+  }
   const opened = changeRoom(going, room, (same) => ({ ...same, opensAtUnread: false }));
   return { model: showRoom(opened, room), effects };
 }
@@ -155,6 +160,14 @@ function changeDestination(model: ChatModel, change: Partial<Destination>): Chat
 function continueWith(model: ChatModel, room: string, query: Query): Updated {
   const pending = { type: 'jump', room } as const;
   return { model: changeDestination(model, { pending }), effects: [queryFor(pending, query)] };
+}
+
+/** The other room that a jump will show once the servers have answered; undefined if there is none. */
+export function awaitedRoom(model: ChatModel): string | undefined {
+  const { destination, current, rooms } = model;
+  const room = destination?.pending?.room;
+  const hasMoved = destination && destination.from !== current.key && rooms.has(destination.from);
+  return !room || hasMoved || findRoom(model, room)?.key === current.key ? undefined : room;
 }
 
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */

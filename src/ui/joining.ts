@@ -1,9 +1,9 @@
 /** Which rooms the person is in, and which one is shown at the start and after a join. Pure. */
 
-import { fold, isConversation, roomLabel } from '../chat/values/names';
+import { isConversation, roomLabel } from '../chat/values/names';
 import type { RoomRef } from '../chat/values/room-address';
 import type { RoomEvent, WelcomeEvent } from '../client/session/events';
-import { leaveRoom, moveDraftToRoom } from './drafts';
+import { loseRoom, moveDraftToRoom } from './drafts';
 import { joinFirstRoom, noEffects, type Updated } from './effects';
 import { fetchFirstMessages } from './fetch-messages';
 import { isLoggedEntry, mapEntries } from './messages';
@@ -31,7 +31,7 @@ import { closeThread } from './thread';
 const MAX_LEFT_ROOMS = 256;
 
 export function onLeft(model: ChatModel, { room, roomId = 0 }: RoomRef): ChatModel {
-  return leaveRoom({ ...model, leftRooms: [...model.leftRooms, roomId].slice(-MAX_LEFT_ROOMS) }, room);
+  return loseRoom({ ...model, leftRooms: [...model.leftRooms, roomId].slice(-MAX_LEFT_ROOMS) }, room);
 }
 
 /** Reloads a room that the user returns to. The session repeats no message, and the changes in between were not delivered. */
@@ -63,9 +63,8 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
   const { current, joinedFrom } = model;
   const key = findRoom(model, room)?.key;
   const isThere = current.name === NO_ROOM || current.key === key;
-  const isRequested = session === model.session && !model.otherRooms.includes(fold(room));
-  const isWanted = isRequested && joinedFrom === current.key && current.draft === '';
-  return isThere || isWanted ? moveDraftToRoom(showRoom({ ...model, joinedFrom: key }, room), room) : undefined;
+  const isWanted = session === model.session && joinedFrom === current.key && current.draft === '';
+  return isThere || isWanted ? moveDraftToRoom(showRoom({ ...model, joinedFrom: undefined }, room), room) : undefined;
 }
 
 export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
@@ -99,7 +98,7 @@ function openJoinedRooms(model: ChatModel, places: readonly RoomRef[]): ChatMode
   let { draftIds } = model;
   const rooms = places.map(({ room: name, roomId }) => {
     const found = findRoom(model, name) ?? roomToOpen({ ...model, draftIds: draftIds++ }, name);
-    const room = { ...found, name, id: roomId ?? found.id, preview: undefined };
+    const room = { ...found, name, id: roomId ?? found.id, preview: undefined, isPlaceholder: false };
     return room.readThrough === undefined ? { ...room, readThrough: 0, awaitsMarker: true } : room;
   });
   return putRooms(model, rooms);
@@ -109,7 +108,8 @@ function openJoinedRooms(model: ChatModel, places: readonly RoomRef[]): ChatMode
 export function closeStaleRooms(model: ChatModel): ChatModel {
   const open = model.assumedRooms.flatMap((one) => findRoom(model, one) ?? []);
   const stale = open.filter(({ echoes, isKicked }) => echoes.length === 0 && !isKicked);
-  const kept = stale.reduce((next, { name }) => notice(leaveRoom(next, name), notIn(model, name)), model);
+  const isChosen = !model.connecting || model.previous > 0;
+  const kept = stale.reduce((next, { name }) => notice(loseRoom(next, name, isChosen), notIn(model, name)), model);
   return { ...kept, assumedRooms: [] };
 }
 
@@ -127,7 +127,9 @@ function orDefaultRoom(model: ChatModel): Updated {
   const first = roomsOf(model).find(({ name, readThrough }) => !isConversation(name) && readThrough !== undefined);
   if (!first) return { model: next, effects: [joinFirstRoom(room)] };
   const usual = findRoom(model, room);
-  if (!usual || usual.readThrough !== undefined) return noEffects(next);
+  // The room stays if the user has begun to write in it.
+  if (!usual || usual.readThrough !== undefined || (usual === model.current && usual.draft !== ''))
+    return noEffects(next);
   const shown = model.current === usual ? showRoom(next, first.key) : next;
   return noEffects(usual.draft === '' ? closeRoom(shown, room) : shown);
 }

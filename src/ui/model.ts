@@ -107,10 +107,8 @@ export interface ChatModel {
   readonly defaultRoom: string | undefined;
   /** The names or keys of open rooms that the user may not be in: from the web app's offline copy, or missing from a welcome. */
   readonly assumedRooms: readonly (string | number)[];
-  /** The key of the room that was shown when the person last asked to join one. */
+  /** The key of the room that was shown when the person asked to join one in a dialog of the web app. */
   readonly joinedFrom?: number | undefined;
-  /** The case-folded names of the rooms that are joined at the start without being shown. */
-  readonly otherRooms: readonly string[];
 
   // Posting (run-command.ts)
   /** A counter of posted commands, whose value is the ID of the latest one. */
@@ -267,7 +265,7 @@ export interface Candidate {
 
 export interface Destination {
   /** Identifies the pending query of this jump. Answers to earlier queries are ignored. */
-  readonly pending?: object | undefined;
+  readonly pending?: { readonly room: string } | undefined;
   /** The index of the message to show; undefined until the server has resolved it. */
   readonly index: number | undefined;
   /** Set if a room opens at its first unread message. That message is not selected. */

@@ -21,7 +21,7 @@ import { counted } from '../lib/format';
 import { onAbsent, onTyping } from './attention';
 import { onCallMessage } from './calls';
 import { onFoundRooms } from './completion';
-import { leaveRoom, rescueThreadDraft, setDraft } from './drafts';
+import { leaveRoom, loseRoom, rescueThreadDraft, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
 import { addPage, onFetched } from './fetch-messages';
@@ -212,7 +212,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
   // The initial room is shown before it is joined. Close it if the join fails, unless it has posts whose failure must be shown.
   if (id === FIRST_JOIN && JOIN_REFUSALS.includes(code) && findRoom(model, model.firstRoom)?.echoes.length === 0)
-    return errorNotice(leaveRoom(model, model.firstRoom), message);
+    return errorNotice(loseRoom(model, model.firstRoom, true), message);
   if (id === THREAD_MARKER) return model;
   const request = model.confirmation;
   if (needsConfirmation(code) && request?.id === id) {

@@ -12,7 +12,7 @@ import { sanitizeLine } from '../client/text/sanitize';
 import { counted } from '../lib/format';
 import { countsOf, onTyping } from './attention';
 import { onStep } from './calls';
-import { leaveRoom } from './drafts';
+import { loseRoom } from './drafts';
 import { andThen, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { onEntered, onLeft, onReturned, showJoined } from './joining';
@@ -154,7 +154,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   const isOwnAction = event.author === before.person;
   if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event));
   if (event.event === 'room-deleted')
-    return noEffects(notice(leaveRoom(before, event.room), `${event.nick} deleted ${roomLabel(event.room)}`));
+    return noEffects(notice(loseRoom(before, event.room), `${event.nick} deleted ${roomLabel(event.room)}`));
   const isDirect = isConversation(event.room);
   // An event such as a nick change must not open a direct conversation.
   const room = roomOf(before, event) ?? (isDirect ? undefined : roomToOpen(before, event.room, event.roomId));

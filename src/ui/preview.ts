@@ -16,14 +16,18 @@ import { aboveFloor, isIdle } from './sidebar';
 
 /** Shows a room, as a preview unless it is open already. */
 export function showPreview(model: ChatModel, { name, topic }: RowOf<'rooms'>): ChatModel {
-  if (findRoom(model, name)) return showRoom(model, name);
-  const opened = changeRoom(model, name, (room) => ({ ...room, topic, preview: { position: model.position } }));
+  const open = findRoom(model, name);
+  if (open && !open.isPlaceholder) return showRoom(model, name);
+  const preview = { position: model.position };
+  const opened = changeRoom(model, name, (room) => ({ ...room, topic, preview, isPlaceholder: false }));
   return showRoom(opened, name);
 }
 
+/** Closes the preview or placeholder that the user has just left, unless it has a text of theirs. */
 export function closeLeftPreview({ current: was }: ChatModel, model: ChatModel): ChatModel {
-  const room = was.preview && findRoom(model, was.key);
-  return room?.preview && isIdle(model, room) && room.failed.length === 0 ? closeRoom(model, room.name) : model;
+  const room = findRoom(model, was.key);
+  const isTemporary = room?.preview ?? room?.isPlaceholder;
+  return room && isTemporary && isIdle(model, room) && room.failed.length === 0 ? closeRoom(model, room.name) : model;
 }
 
 /** Fetches the latest page after any event in the previewed room, and all loaded pages after an edit or a deletion. */

@@ -12,6 +12,8 @@ export interface RoomModel {
   readonly key: number;
   /** The room's ID on the servers; 0 until they have sent it. */
   readonly id: number;
+  /** The ID that the room had in the client's last run. It becomes `id` if the user writes here before the servers answer. */
+  readonly rememberedId?: number | undefined;
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
   /** The room's last known name, if that may now mean another room or person. `name` is then only a label. */
@@ -38,6 +40,8 @@ export interface RoomModel {
   readonly isKicked: boolean;
   /** Set while the user reads the room without being in it (preview.ts). `position`: up to which its events were fetched. */
   readonly preview?: { readonly position: number } | undefined;
+  /** Set while the room is open only because the user has chosen it, and is not in it. It closes when they go elsewhere. */
+  readonly isPlaceholder?: boolean;
   readonly level: Level;
   /** The indexes of the long messages that the user has expanded. */
   readonly unfolded: readonly number[];

@@ -106,7 +106,7 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   const readThrough = next.readThrough || event.index;
   // The session has fetched the latest messages as part of the join.
   const earlier = next.earlier === 'unrequested' ? 'maybe' : next.earlier;
-  return updateUnread({ ...next, readThrough, earlier, preview: undefined }, viewer);
+  return updateUnread({ ...next, readThrough, earlier, preview: undefined, isPlaceholder: false }, viewer);
 }
 
 /** Whether the servers have confirmed that the user is in the room, and the user has not been kicked since. */

@@ -200,6 +200,13 @@ export function showRoom(model: ChatModel, which: number | string): ChatModel {
   return { ...left, current: room, previous: key };
 }
 
+/** Shows the room that the user has chosen without waiting for the servers, so that their next line cannot go to another one. */
+export function chooseRoom(model: ChatModel, name: string): ChatModel {
+  const isPlaceholder = !isConversation(name);
+  const open = findRoom(model, name) ? model : changeRoom(model, name, (room) => ({ ...room, isPlaceholder }));
+  return showRoom(open, name);
+}
+
 export function notice(model: ChatModel, ...lines: readonly string[]): ChatModel {
   return lines.length === 0 ? model : addNotice(model, 'info', lines.join('\n'));
 }

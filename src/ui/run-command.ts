@@ -41,7 +41,7 @@ import {
   sendQuery,
   type Updated,
 } from './effects';
-import { goToPlace } from './goto';
+import { awaitedRoom, goToPlace } from './goto';
 import { laterConfirmation } from './inbox';
 import { List } from './list';
 import {
@@ -64,12 +64,12 @@ import type { DisplayedMessage, RoomModel } from './room-model';
 import {
   changeCurrent,
   changeRoom,
+  chooseRoom,
   errorNotice,
   findRoom,
   hint,
   notIn,
   notice,
-  openRoom,
   requestedRoom,
   roomAsCurrent,
   showRoom,
@@ -116,11 +116,18 @@ export function promptFirst(model: ChatModel, action: Action, typed = model.curr
     ? `Notify ${audience}? Press Enter again to confirm.`
     : callsNobody(addresseesOf(model, action))
       ? 'Not sent yet: mention whom to call, or send it again to post it anyway'
-      : privateRoomConfirmation(model, action);
+      : privateRoomConfirmation(model, action) || pendingJumpConfirmation(model, action);
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
   const next = { ...model, confirmation: { typed, room, id: '', isWarned: true, audience } };
   // The web app has a button for this at its input.
   return audience && model.hasButtons ? next : notice(next, prompt);
+}
+
+/** The question to ask before a message is posted in the room that a slow jump is about to leave; otherwise ''. */
+function pendingJumpConfirmation(model: ChatModel, action: Action): string {
+  const [room, here] = [awaitedRoom(model), model.current.name];
+  if (!room || addresseesOf(model, action)?.room !== here) return '';
+  return `${roomLabel(room)} is not open yet. Send it again to post in ${roomLabel(here)}.`;
 }
 
 /** The question to ask before a new guest, bot or webhook gets into a private room only because that is open; otherwise ''. */
@@ -215,9 +222,8 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
 
 function runCommand(model: ChatModel, command: ByName<Command>): Updated {
   if (command.type === 'join') {
-    const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
     const joining = { room: command.room, id: nextPostId(model) };
-    const next = showRoom({ ...model, joinedFrom: model.current.key, otherRooms, joining }, command.room);
+    const next = chooseRoom({ ...model, joining }, command.room);
     // Do not create a missing room unless the user said so: the name may be a typo.
     return post(next, { ...command, create: command.create ?? false });
   }
@@ -304,9 +310,12 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const effects: Effect[] = [...join, sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
-    effects.unshift(joinFirstRoom(name));
+    // A room with an ID is a remembered one, which a join would create again if it has been deleted.
+    if (!findRoom(model, name)?.id) effects.unshift(joinFirstRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
+  // The user has chosen to stay in this room, so a slow jump must not take them elsewhere.
+  if (awaitedRoom(model) && name === model.current.name) next = { ...next, destination: undefined };
   const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, whoOf(model), message, 'queued')));
   if (fold(name) === fold(model.current.name)) return { model: echoed, effects };
   // Do not switch to the conversation of a `/msg`: the user's next message is meant for the current room.
@@ -385,9 +394,10 @@ function closeConversation(model: ChatModel, name: string): Updated {
 
 function switchTo(model: ChatModel, room: string): Updated {
   if (room === '@') return noEffects(errorNotice(model, notIn(model, room)));
-  if (findRoom(model, room)) return noEffects(showRoom(model, room));
-  if (isConversation(room)) return noEffects(showRoom(openRoom(model, room), room));
-  return { model, effects: [queryFor({ type: 'preview', room, key: model.current.key }, queryOf('rooms', { room }))] };
+  const next = chooseRoom(model, room);
+  const { key, isPlaceholder } = next.current;
+  const preview = queryFor({ type: 'preview', room, key }, queryOf('rooms', { room }));
+  return { model: next, effects: isPlaceholder ? [preview] : [] };
 }
 
 /** Sends a query that the user entered. The answer is printed. */

@@ -6,7 +6,7 @@
 
 import { DEFAULT_SETTINGS } from '../chat/features/settings/settings';
 import { MAX_STRING_BYTES } from '../chat/values/limits';
-import { fold, isConversation } from '../chat/values/names';
+import { isConversation } from '../chat/values/names';
 import type { ClientEvent } from '../client/session/events';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../config/preferences';
 import { tellTyping } from './attention';
@@ -72,7 +72,7 @@ export function opening(options: Opening, time: number): Updated {
 }
 
 function emptyModel(options: Opening, time: number): ChatModel {
-  const { nick, room, preferences = DEFAULT_PREFERENCES, drafts = [], otherRooms = [] } = options;
+  const { nick, room, preferences = DEFAULT_PREFERENCES, drafts = [] } = options;
   return {
     connection: { type: 'status', state: 'connecting', server: 0, reason: 'looking for the cluster' },
     troubleSince: time,
@@ -97,7 +97,6 @@ function emptyModel(options: Opening, time: number): ChatModel {
     leftRooms: [],
     defaultRoom: options.isDefaultRoom ? room : undefined,
     assumedRooms: [],
-    otherRooms: otherRooms.map(fold),
     drafts,
     draftIds: 1,
     maxTextBytes: options.textBytes ?? MAX_STRING_BYTES,
@@ -139,7 +138,8 @@ export function afterChange(
   const threaded = andThen(updateThread(before, readable, visible), (model) => subscribe(before, model, cause));
   const { current, connection } = threaded.model;
   const mayLackMessages =
-    connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
+    connection.state === 'online' &&
+    (current.name !== before.current.name || before.current.isPlaceholder || before.connection.state !== 'online');
   const fetched = mayLackMessages ? andThen(threaded, fetchFirstMessages) : threaded;
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;

@@ -5,7 +5,6 @@ import path from 'node:path';
 import { DEFAULT_ROOM, fold } from '../../chat/values/names';
 import type { Mode } from '../../client/commands/entry';
 import type { ConnectOptions } from '../../client/session/client';
-import type { SavedSession } from '../../client/session/saved-session';
 import { parseLink } from '../../client/text/history-location';
 import { beside, dropIdentityForLink } from '../../config/keys/identity';
 import { type Invitation, joinedKeyFile, parseInvitation, readJoinedKey } from '../../config/keys/invitation-link';
@@ -23,7 +22,7 @@ import { fileProblem } from '../../lib/system-errors';
 import { jsonFormat, plainFormat } from '../../terminal/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../terminal/headless/headless';
 import type { Demo } from '../../terminal/window';
-import { openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../terminal/window-files';
+import { openRoomsFile, openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../terminal/window-files';
 import { tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { defaultNicks, identityFilesOf, nickOf, signerFor, signersFor } from './identity';
@@ -95,7 +94,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
   try {
     if (mode === 'window') {
       const { runWindow } = await import('../../terminal/window');
-      const { outbox, drafts } = isTemporary ? {} : openSavedState(target, flags, nick);
+      const { outbox, drafts, roomsFile } = isTemporary ? {} : openSavedState(target, flags, nick);
       const warned = [...(outbox?.warnings ?? []), ...(drafts?.warnings ?? []), ...ignored];
       const stopTouching = thisMachine.timers.every(TOUCH_MS, () => {
         outbox?.touch();
@@ -107,6 +106,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
         textBytes: limits.client.textBytes,
         drafts: drafts?.found ?? [],
         keepDrafts: (now) => drafts?.save(now.length === 0 ? undefined : now) ?? '',
+        roomsFile,
         ...rooms,
         link: flags.link,
         startsCluster: isDemo,
@@ -151,8 +151,10 @@ function openSavedState(target: Target, flags: ChatFlags, nick: string) {
   const owner = ownerOf(target.cluster, where, signerFor({ identity: files.at(-1) as string }).key);
   const devices = files.map((identity) => keyText(signerFor({ identity }, target).key));
   // People may share this device, so with --nick, resume a saved session and its unsent messages only if the nick matches.
-  const isOwn = ({ nick: left }: SavedSession) => flags.nick === undefined || fold(left) === fold(nick);
-  return openWindowFiles(stateFolder(), owner, devices, isOwn);
+  const isOwn = ({ nick: left }: { nick: string }) => flags.nick === undefined || fold(left) === fold(nick);
+  // An invitation may be for another account.
+  const roomsFile = openRoomsFile(stateFolder(), owner, (saved) => flags.join === undefined && isOwn(saved));
+  return { ...openWindowFiles(stateFolder(), owner, devices, isOwn), roomsFile };
 }
 
 /** Turns an invitation link, or the chat's URL after signing in there, into flags and the client key. @throws ExitError */

@@ -232,6 +232,13 @@ export const LOG_ROLLED_BACK = 'log-rolled-back';
 /** After these errors the client starts a new session. */
 export const SESSION_GONE: readonly string[] = ['session-gone', OTHER_LOG, LOG_ROLLED_BACK];
 
+const REVOKED_CODES = ['removed', 'suspended', 'device-removed', 'not-invited'];
+
+/** Whether the event means that this device has no access to the chat, for example because it was signed out. */
+export function isAccessRevoked(event: ClientEvent): boolean {
+  return event.type === 'error' && event.id === undefined && REVOKED_CODES.includes(event.code);
+}
+
 /** Whether the error means that the log was replaced or rolled back, so that old positions are invalid. */
 export function isOtherLog(code: string): boolean {
   return code === OTHER_LOG || code === LOG_ROLLED_BACK;

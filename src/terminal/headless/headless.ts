@@ -89,7 +89,8 @@ export function runHeadless(options: HeadlessOptions): Promise<number> {
 class Headless {
   private readonly client: Client;
   private readonly output: Output;
-  private readonly currentRoom: CurrentRoom;
+  /** The room to which input is posted. After a refused /join it is the refused room: later lines were not meant for the previous one. */
+  private room: string;
   private readonly calls: Calls | undefined;
   private readonly errors = new ErrorCounts();
   private readonly recent = new RecentMessages(RECENT_MESSAGES);
@@ -120,7 +121,7 @@ class Headless {
 
   constructor(private readonly options: HeadlessOptions) {
     const { room, nick, output, readsAllRooms } = options;
-    this.currentRoom = new CurrentRoom(room);
+    this.room = room;
     this.nick = nick;
     this.inputMs = options.machine.clock.monotonicMs();
     this.output = new Output(output, (error) => this.onOutputError(error));
@@ -170,7 +171,7 @@ class Headless {
     const origin = { id, line };
     const review = this.options.input.isTTY && this.confirming?.typed !== text ? reviewBefore(action) : undefined;
     if (review) {
-      this.confirming = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
+      this.confirming = { typed: text, room: this.room, line, hasWarned: true };
       this.complain(review.advice);
       for (const query of review.queries) this.client.sendQuery(query, origin);
       return;
@@ -187,7 +188,7 @@ class Headless {
         for (const command of action.commands) this.post(command, origin);
         return;
       case 'switch':
-        this.currentRoom.room = action.room;
+        this.room = action.room;
         return this.output.write(this.options.format.switched(action.room));
       case 'query':
         return this.client.sendQuery(action.query, origin);
@@ -210,7 +211,7 @@ class Headless {
 
   private read(text: string, line: number): ReturnType<LineFormat['parse']> {
     const { format, commands, machine } = this.options;
-    const { room } = this.currentRoom;
+    const { room } = this;
     if (commands || !text.startsWith('/')) {
       const { action, id } = format.parse(text, room);
       const timed = withStatusEnd(action, machine.clock.wallMs());
@@ -235,7 +236,7 @@ class Headless {
     const before = this.confirming;
     this.confirming = undefined;
     if (!('confirmed' in command) || !this.options.input.isTTY) return command;
-    const { room } = this.currentRoom;
+    const { room } = this;
     const confirmed = before?.hasWarned === true && before.typed === typed && before.room === room;
     if (!confirmed) this.confirming = { typed, room, line, hasWarned: false };
     return { ...command, confirmed };
@@ -253,8 +254,7 @@ class Headless {
   }
 
   private post(command: Command, { id, line }: Origin): void {
-    // Record the join before posting it, because the command may be refused synchronously.
-    if (command.type === 'join') this.currentRoom.join(command.room, line);
+    if (command.type === 'join') this.room = command.room;
     this.client.post(command, id, line);
     if (this.client.state.unconfirmed >= MAX_UNCONFIRMED) this.options.input.pause();
   }
@@ -273,7 +273,6 @@ class Headless {
     if (event.type === 'ack') this.timeoutTimer?.refresh();
     if (event.type === 'error') this.onError(event);
     else this.print(event);
-    if (this.client.state.unconfirmed === 0) this.currentRoom.onSettled();
     if (this.options.input.isPaused() && this.client.state.unconfirmed < MAX_UNCONFIRMED / 2)
       this.options.input.resume();
     this.maybeClose();
@@ -300,13 +299,17 @@ class Headless {
   }
 
   private noteState(event: ClientEvent): void {
-    if (event.type === 'room-event' && event.former) this.currentRoom.onRenamed(event.former, event.room);
-    if (event.type === 'room-event' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
+    if (event.type === 'room-event' && event.former) this.onRenamed(event.former, event.room);
+    if (event.type === 'room-event' && event.event === 'renamed') this.onRenamed(event.room, event.text);
     if (event.type === 'room-event' && event.event === 'join' && event.author === this.client.state.person)
       this.hasJoined = true;
     if (event.type !== 'status' || event.state === 'connecting') return;
     this.hasFoundBalancer = true;
     if (event.server !== 0 || (event.connected ?? 0) > 0) this.hasFoundServer = true;
+  }
+
+  private onRenamed(before: string, name: string): void {
+    if (fold(this.room) === fold(before)) this.room = name;
   }
 
   private onError(error: ErrorEvent): void {
@@ -317,7 +320,6 @@ class Headless {
       return this.options.format.errorsAreEvents ? this.print({ ...error, message }) : this.complain(message);
     }
     this.errors.onError(error);
-    this.currentRoom.onRefused(error.line ?? 0);
     if (this.options.format.errorsAreEvents) this.print(error);
     // Unconfirmed posts are not reported one by one, but as a count at exit.
     else if (error.code !== UNCONFIRMED) this.complain(formatError(error));
@@ -449,49 +451,6 @@ class Headless {
     const timer = setTimeout(then, ms);
     this.timers.push(timer);
     return timer;
-  }
-}
-
-interface PendingJoin {
-  /** The number of the input line that requested the join. */
-  readonly line: number;
-  readonly room: string;
-  /** The room to return to if the join is refused. */
-  before: string;
-}
-
-/**
- * The room to which input is posted. A /join switches it at once, so that the lines after it in a pipe go to the new room. If the
- * join is refused, later lines go to the previous room.
- */
-class CurrentRoom {
-  /** Joins without an outcome, in the order of the input. */
-  private pending: PendingJoin[] = [];
-
-  constructor(public room: string) {}
-
-  onRenamed(before: string, name: string): void {
-    if (fold(this.room) === fold(before)) this.room = name;
-  }
-
-  join(room: string, line: number): void {
-    this.pending.push({ line, room, before: this.room });
-    this.room = room;
-  }
-
-  /** Rolls back the join from this input line, if there was one, because it was refused. */
-  onRefused(line: number): void {
-    const refused = this.pending.find((join) => join.line === line);
-    if (!refused) return;
-    const { room, before } = refused;
-    this.pending = this.pending.filter((join) => join !== refused);
-    for (const later of this.pending) if (later.before === room) later.before = before;
-    if (this.room === room) this.room = before;
-  }
-
-  /** Called when no command is outstanding, so that no join can be refused any more. */
-  onSettled(): void {
-    this.pending = [];
   }
 }
 

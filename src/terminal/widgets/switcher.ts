@@ -134,7 +134,10 @@ export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly C
   const all = [...places, ...messageActions(chat).filter(isNamed), ...generalActions(chat).filter(isNamed)];
   const found = fuzzyFilter(all, typed, ({ label }) => label);
   const search: Choice = { label: `Search for "${typed}"`, note: '', act: (now) => startSearch(now, typed) };
-  return typed === '' ? found : [...found, search];
+  // Without a server the list may lack the room that the user means. If Enter only searched, their next line would stay here.
+  const isUnlisted = chat.connection.state !== 'online' && /^[#@]?[^\s#@]+$/.test(typed) && found.length === 0;
+  const named = isUnlisted ? [placeChoice(chat, typed.replace(/^#/, ''), '')] : [];
+  return typed === '' ? found : [...found, ...named, search];
 }
 
 function placeChoice(chat: ChatModel, name: string, displayName: string): Choice {

@@ -12,6 +12,7 @@ import {
   type ClientEvent,
   type ErrorEvent,
   errorEvent,
+  isAccessRevoked,
   UNCONFIRMED,
 } from '../../client/session/events';
 import type { Greeting } from '../../client/session/gateway-dealer';
@@ -46,7 +47,7 @@ import { downloadLink } from './file-login';
 import { focusInput } from './focus';
 import { Navigation } from './navigation';
 import { sentence } from './notice-text';
-import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
+import { OfflineCopyStore } from './offline-copy-store';
 import { INPUTS, isTouch } from './screen';
 import { clientOptions, type GatewaySockets } from './socket';
 import { load, save } from './storage';

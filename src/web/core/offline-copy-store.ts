@@ -1,5 +1,5 @@
 /** Stores the offline copy of recent messages (offline-copy.ts) in the browser, and shows it until the room's history has arrived. */
-import type { ClientEvent } from '../../client/session/events';
+import { type ClientEvent, isAccessRevoked } from '../../client/session/events';
 import type { Chat } from './chat';
 import { type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from './offline-copy';
 import { load, save } from './storage';
@@ -7,15 +7,9 @@ import { load, save } from './storage';
 /** The storage key. Increment its number when `OfflineCopy` changes, because a new version may find data saved by an old one. */
 const NAME = 'last seen 3';
 const SAVE_AFTER_MS = 5000;
-const REVOKED_CODES = ['removed', 'suspended', 'device-removed', 'not-invited'];
 /** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
 const CHANGES = ['welcome', 'message', 'history', 'sidebar-rows'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
-
-/** Whether the event means that this browser has no access to the chat, for example because its device was removed. */
-export function isAccessRevoked(event: ClientEvent): boolean {
-  return event.type === 'error' && event.id === undefined && REVOKED_CODES.includes(event.code);
-}
 
 export class OfflineCopyStore {
   private isShown = false;

@@ -19,7 +19,7 @@ const MAX_UNITS = 400_000;
 /** The estimated size of a stored message without its text, in UTF-16 units. */
 const MESSAGE_UNITS = 100;
 
-interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'level'> {
+interface SeenRoom extends Pick<RoomModel, 'name' | 'rememberedId' | 'topic' | 'isPrivate' | 'level'> {
   readonly entries: readonly RoomEntry[];
 }
 
@@ -33,8 +33,9 @@ export interface OfflineCopy {
 export function offlineCopyOf(model: ChatModel): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
   const loaded = joined.filter(({ entries }) => entries.length > 0).length;
-  const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => ({
+  const rooms = joined.map(({ name, id, topic, isPrivate, level, entries }) => ({
     name,
+    rememberedId: id,
     topic,
     isPrivate,
     level,

@@ -3,10 +3,10 @@
 import { ChatSession } from '../../client/session/chat-session';
 import { Client, type ConnectOptions } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
+import { isAccessRevoked } from '../../client/session/events';
 import type { Greeting } from '../../client/session/gateway-dealer';
 import type { DeviceKey } from '../../client/session/identity';
 import { deferred } from '../../lib/deferred';
-import { isAccessRevoked } from '../core/offline-copy-store';
 import { clientOptions, GatewaySockets } from '../core/socket';
 import { deviceKey, GATEWAYS, GREETING, load, PENDING_SIGN_INS } from '../core/storage';
 

@@ -8,9 +8,10 @@ import { Icon } from '../core/icon';
 
 /** The introduction above a room's first message, or the placeholder for a user who is in no room. */
 export function RoomIntro({ chat }: { chat: Chat }) {
-  const { name, isPrivate } = chat.model.current;
+  const { name, isPrivate, isPlaceholder } = chat.model.current;
   const { profiles, nick } = chat.model;
   const isOwn = fold(name) === fold(`@${nick}`);
+  if (isPlaceholder) return null;
   if (name === NO_ROOM)
     return (
       <div class="beginning empty">

@@ -32,7 +32,7 @@ function lastNotice(story: Story): string {
 function two(): Story {
   const story = Story.online()
     .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
-    .press('M-1');
+    .change({ notices: [] });
   story.effects();
   return story;
 }
@@ -137,7 +137,7 @@ describe('an external editor', () => {
 
   test('returns its text to the kill ring when the room was closed meanwhile', () => {
     const story = composing();
-    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 })).press('M-1');
     story.happen({ ...composed, text: 'written' });
     expect(rooms(story)).toEqual(['1 #dev']);
     expect(input(story.press('C-y'))).toEqual(['-- your draft in #lobby is saved: Ctrl-Y inserts it', '> written']);
@@ -148,7 +148,7 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
   const story = Story.online();
   story.change({ drafts: [{ name: 'dev', text: 'precious' }] });
   story.enter('/leave').hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 1, position: 3 }));
-  story.enter('/join dev').type('nowhere');
+  story.type('nowhere');
   story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
   expect(input(story)).toEqual(['-- your draft is saved: Ctrl-Y inserts it', '> precious']);
   expect(input(story.press('escape', 'C-y'))).toEqual(['> preciousnowhere']);

@@ -23,7 +23,7 @@ function inLobby(): Story {
     message({ index: 2, text: 'a question' }),
     message({ index: 3, text: 'old', nick: 'alice', author: 1 }),
   );
-  story.press('M-1').effects();
+  story.change({ notices: [] }).effects();
   return story;
 }
 

@@ -72,7 +72,7 @@ test('/join of an unknown room does not create it, and suggests similar names', 
   expect(client.notices.join('\n')).toMatch(
     /there is no #carol; did you mean \/msg carol or \/join carols\?\n.*\/create carol /,
   );
-  expect(client.rooms).toHaveLength(1);
+  expect(client.show(1).rooms).toHaveLength(1);
   expect(client.enter('/create carol').effects()).toMatchObject([{ command: { room: 'carol', create: true } }]);
 });
 
@@ -123,8 +123,8 @@ test('a deleted room closes with a notice, and its draft is kept', () => {
   const client = TestClient.online().hear(message({ room: 'dev' }));
   client.show(2).type('a draft');
   client.hear(roomEvent({ room: 'dev', event: 'room-deleted', position: 2 }));
-  expect([client.current, client.rooms.length]).toEqual(['lobby', 1]);
   expect(client.notices.join('\n')).toMatch(/your draft in #dev is saved.*\n.*bob deleted #dev/);
+  expect([client.show(1).current, client.rooms.length]).toEqual(['lobby', 1]);
 });
 
 test('a generated IRC password is printed on a line of its own', () => {

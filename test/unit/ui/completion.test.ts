@@ -18,7 +18,7 @@ function candidates(client: TestClient): readonly string[] {
 function among(): TestClient {
   const client = TestClient.online();
   for (const [at, nick] of ['bob', 'Bobby', 'carla'].entries()) client.hear(roomEvent({ nick, index: 2 + at }));
-  return client.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 })).show(1);
+  return client.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 })).change({ notices: [] });
 }
 
 function tab(text: string): TestClient {

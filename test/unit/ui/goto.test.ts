@@ -117,9 +117,9 @@ describe('/goto', () => {
     expect(told(TestClient.online().enter('/goto synod://bob+eve/7'))).toMatch(/between other people/);
   });
 
-  test("closes the client's initial room and shows the error if joining it is refused", () => {
+  test("keeps only a placeholder of the client's initial room and shows the error if joining it is refused", () => {
     const client = new TestClient();
     client.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: FIRST_JOIN });
-    expect([client.rooms.map(({ name }) => name), told(client)]).toEqual([[], 'it is private']);
+    expect([client.rooms.map(({ isPlaceholder }) => isPlaceholder), told(client)]).toEqual([[true], 'it is private']);
   });
 });

@@ -133,9 +133,9 @@ describe("in the client's room list,", () => {
       .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
   }
 
-  test('a room is shown once the log confirms the join', () => {
+  test('a room is shown before the log confirms the join, and stays', () => {
     const client = TestClient.online().enter('/join dev');
-    expect(client.current).toBe('lobby');
+    expect(client.current).toBe('dev');
     expect(two().current).toBe('dev');
   });
 

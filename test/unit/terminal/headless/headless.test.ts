@@ -334,17 +334,17 @@ test('only rooms that this client has joined are printed, and each of their mess
 });
 
 describe('/join', () => {
-  test('sends later lines to the new room, and returns to the previous room if refused', async () => {
+  test('sends later lines to the new room, and never to the previous room if it is refused', async () => {
     const model = new ModelTransport();
     const input = new PassThrough();
     const running = run(input, {}, model);
     input.write('/join attic\nin the attic\n/join !\nnowhere\n');
     await settle();
-    input.end('in the attic again\n');
+    input.end('still nowhere\n/join attic\nin the attic again\n');
     const { status, complaints } = await running;
     expect(status).toBe(1);
     expect(said(model)).toEqual(['attic: in the attic', 'attic: in the attic again']);
-    expect(complaints).toEqual([expect.stringMatching(/^line 3: /), expect.stringMatching(/^line 4: /)]);
+    expect(complaints).toEqual([3, 4, 5].map((line) => expect.stringMatching(`^line ${line}: `)));
   });
 });
 

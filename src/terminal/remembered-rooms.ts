@@ -1,0 +1,58 @@
+/** The user's name and rooms from the last run, which the window shows until the servers answer (ADR 89). Pure. */
+
+import { isConversation } from '../chat/values/names';
+import { MAX_NAME_UNITS } from '../config/client-limits';
+import { count, flag, listOf, type Of, record, textTo } from '../lib/schema';
+import { draftOf } from '../ui/drafts';
+import type { ChatModel } from '../ui/model';
+import { isJoined } from '../ui/room';
+import type { RoomModel } from '../ui/room-model';
+import { changeRoom, closeRoom, findRoom, notIn, notice, putRooms, roomsOf, roomToOpen, showRoom } from '../ui/rooms';
+
+const MAX_ROOMS = 4096;
+const Name = textTo(MAX_NAME_UNITS);
+
+export const Remembered = record({
+  nick: Name,
+  rooms: listOf(record({ name: Name, rememberedId: count, isPrivate: flag }), MAX_ROOMS),
+});
+export type Remembered = Of<typeof Remembered>;
+
+export function toRemember(model: ChatModel): Remembered {
+  const joined = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name) && !room.lostName);
+  return { nick: model.nick, rooms: joined.map(({ name, id, isPrivate }) => ({ name, rememberedId: id, isPrivate })) };
+}
+
+/** Opens the remembered rooms in a new model. If the user has chosen none and is not in the default room, shows the first. */
+export function withRemembered(model: ChatModel, { nick, rooms }: Remembered): ChatModel {
+  let { draftIds } = model;
+  const opened = rooms.map((room) => ({
+    ...(findRoom(model, room.name) ?? roomToOpen({ ...model, draftIds: draftIds++ }, room.name)),
+    ...room,
+  }));
+  const next = putRooms({ ...model, nick }, opened);
+  const { current, defaultRoom, destination } = next;
+  if (!opened[0] || current.rememberedId || !defaultRoom || destination) return next;
+  return closeQuietly({ ...showRoom(next, opened[0].key), previous: 0 }, current);
+}
+
+/** After the first welcome: closes the remembered rooms that the user is no longer in, unless they have begun to use one. */
+export function withoutLostRooms(welcomed: ChatModel): ChatModel {
+  const { current, previous, firstRoom } = welcomed;
+  // The room of `--room` is being joined.
+  const isLost = (room: RoomModel) => room.rememberedId && !isJoined(room) && room !== findRoom(welcomed, firstRoom);
+  return roomsOf(welcomed)
+    .filter(isLost)
+    .reduce((model, room) => {
+      const isInUse = room.echoes.length > 0 || (room === current && (previous > 0 || room.id > 0));
+      if (!isInUse) return closeQuietly(model, room);
+      const marked = changeRoom(model, room.name, (same) => ({ ...same, isPlaceholder: true }));
+      return notice(marked, notIn(model, room.name));
+    }, welcomed);
+}
+
+/** Closes a room, and keeps its draft among the saved ones. */
+function closeQuietly(model: ChatModel, room: RoomModel): ChatModel {
+  const drafts = room.draft === '' ? model.drafts : [...model.drafts, draftOf(room, room.draft)];
+  return { ...closeRoom(model, room.name), drafts };
+}

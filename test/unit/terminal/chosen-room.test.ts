@@ -1,0 +1,178 @@
+/** A line goes to the room that its writer chose, or nowhere: during an outage, and after a slow or refused join. */
+
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import type { Command } from '../../../src/chat/api/commands';
+import { draftsToSave } from '../../../src/terminal/draft-saver';
+import { type Remembered, toRemember } from '../../../src/terminal/remembered-rooms';
+import { openRoomsFile } from '../../../src/terminal/window-files';
+import { FIRST_JOIN, passToSession, type SessionOfView } from '../../../src/ui/effects';
+import { offlineCopyOf, withOfflineCopy } from '../../../src/web/core/offline-copy';
+import { OWN, roomEvent, TIME } from '../client/events';
+import { idOfRoom } from '../client/rows';
+import { Story } from './window-model';
+
+const [LOBBY, INCIDENT, OTHER_ID] = [idOfRoom('lobby'), idOfRoom('incident'), 987_654];
+const REMEMBERED: Remembered = {
+  nick: 'alice',
+  rooms: [
+    { name: 'lobby', rememberedId: LOBBY, isPrivate: false },
+    { name: 'incident', rememberedId: INCIDENT, isPrivate: true },
+  ],
+};
+
+const offline = (start: ConstructorParameters<typeof Story>[2] = {}) =>
+  new Story(undefined, 'login-name', { isDefaultRoom: true, ...start });
+const names = (story: Story) => story.rooms.map(({ name }) => name);
+const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
+
+/** The chat returns. @param rooms the IDs of Alice's rooms, by name */
+function welcome(story: Story, rooms: Record<string, number>): Story {
+  const listed = { rooms: Object.keys(rooms), roomIds: Object.values(rooms) };
+  return story.hear(
+    { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 0, ...listed },
+    { type: 'status', state: 'online', server: 2, reason: '' },
+  );
+}
+
+/** Enters a line. @returns the commands that the session gets for it, and its uploads, each with its room's name or ID */
+function sent(story: Story, line: string): readonly string[] {
+  story.effects();
+  const commands: string[] = [];
+  const post = (command: Command) => void commands.push(`${command.type} ${'room' in command && command.room}`);
+  for (const effect of story.type(line).press('return').effects()) {
+    if (effect.type === 'post') passToSession({ post } as unknown as SessionOfView, effect, story.chat);
+    if (effect.type === 'upload') commands.push(`upload ${effect.room}`);
+  }
+  return commands;
+}
+
+describe.each<[string, (story: Story) => Story]>([
+  ['/join', (story) => story.enter('/join incident')],
+  ['/create', (story) => story.enter('/create incident')],
+  ['Ctrl-K', (story) => story.press('C-k').type('incident').press('return')],
+])('after %s during an outage,', (_, choose) => {
+  const interrupted = () => Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' });
+
+  test.each([
+    ['a first start', offline],
+    ['an open window', interrupted],
+  ])('%s sends lines, actions, files and options to the named room', (_, start) => {
+    const story = choose(start());
+    const lines = ['secret', '/me whispers', '/upload notes.txt', '/private on'];
+    expect(lines.flatMap((line) => sent(story, line))).toEqual(
+      ['say', 'say', 'upload', 'set-room-option'].map((type) => `${type} incident`),
+    );
+  });
+
+  test('a window that remembers the room sends a line to its ID', () => {
+    expect(sent(choose(offline({ remembered: REMEMBERED })), 'secret')).toEqual([`say ${INCIDENT}`]);
+  });
+
+  test('the room stays on the screen if the user turns out to be removed from it', () => {
+    const story = welcome(choose(offline({ remembered: REMEMBERED })), { lobby: LOBBY });
+    expect(story.notices).toContain('you are not in incident; /join incident');
+    expect(sent(story, 'secret')).toEqual([`say ${INCIDENT}`]);
+  });
+});
+
+describe('while online,', () => {
+  test('a line after a refused /join does not go to the previous room, and the refused room closes when it is left', () => {
+    const story = Story.online().enter('/join incident');
+    story.hear({ type: 'error', code: 'invite-only', message: 'no', id: '1' });
+    expect(story.current).toBe('incident');
+    expect(names(story.press('M-1'))).toEqual(['lobby']);
+  });
+
+  test('a line after a refused --room does not go to another room', () => {
+    const story = welcome(offline({ room: 'incident', isDefaultRoom: false }), { lobby: LOBBY });
+    story.hear({ type: 'error', code: 'invite-only', message: 'no', id: FIRST_JOIN });
+    expect(sent(story, 'secret')).toEqual(['say incident']);
+  });
+
+  test('the confirmation of an earlier /join does not take the user from the room of a later one', () => {
+    const story = Story.online().enter('/join dev').enter('/join incident').hear(joinOf('dev'));
+    expect(sent(story, 'secret')).toEqual(['say incident']);
+  });
+
+  test('the rest of a line does not go to the next room when its room is deleted', () => {
+    const story = Story.online().enter('/join incident').hear(joinOf('incident')).type('the password is');
+    story.hear(roomEvent({ room: 'incident', event: 'room-deleted', position: 91 }));
+    expect(sent(story, ' tulip')).toEqual(['say incident']);
+  });
+
+  test('a line waits while a link is being opened, and confirming it ends the jump', () => {
+    const story = Story.online().enter('/goto synod://incident/7');
+    expect(sent(story, 'secret')).toEqual([]);
+    expect(story.notices.at(-1)).toBe('#incident is not open yet. Send it again to post in #lobby.');
+    expect(sent(story, '')).toEqual([`say ${LOBBY}`]);
+    const rows = [{ name: 'incident', topic: '', members: 1, private: false }];
+    expect(story.answer('jump', { type: 'answer', what: 'rooms', args: {}, rows }).current).toBe('lobby');
+  });
+
+  test('a line after a link that cannot be opened does not go to the previous room', () => {
+    const story = Story.online().enter('/goto synod://incident/7');
+    story.answer('jump', { type: 'answer', what: 'rooms', args: {}, rows: [] });
+    expect(sent(story, 'secret')).toEqual(['say incident']);
+  });
+});
+
+describe('a window that remembers its rooms', () => {
+  const opened = (start = {}) => offline({ remembered: REMEMBERED, ...start });
+
+  test('shows them and the username before a server answers, and remembers what the welcome says', () => {
+    const story = opened();
+    expect([story.chat.nick, story.current, names(story)]).toEqual(['alice', 'lobby', ['lobby', 'incident']]);
+    expect(toRemember(welcome(story, { lobby: LOBBY, incident: INCIDENT }).chat)).toEqual(REMEMBERED);
+  });
+
+  test('starts in the first of them if the default room is not among them', () => {
+    expect(names(offline({ remembered: { ...REMEMBERED, rooms: REMEMBERED.rooms.slice(1) } }))).toEqual(['incident']);
+  });
+
+  test('does not create the default room again by posting in it', () => {
+    expect(sent(opened(), 'hello')).toEqual([`say ${LOBBY}`]);
+  });
+
+  test('finishes a line in the same room, though another one has taken its name', () => {
+    const story = opened().press('M-2').type('the password is');
+    welcome(story, { lobby: LOBBY, renamed: INCIDENT, incident: OTHER_ID });
+    expect([story.current, ...sent(story, ' tulip')]).toEqual(['renamed', `say ${INCIDENT}`]);
+  });
+
+  test('closes a room that is gone without a notice, and keeps its saved draft', () => {
+    const drafts = [{ name: 'incident', text: 'half a thought' }];
+    const story = welcome(opened({ drafts }), { lobby: LOBBY });
+    expect([names(story), story.notices, draftsToSave(story.state)]).toEqual([['lobby'], [], drafts]);
+  });
+
+  test('takes the new IDs of an imported chat', () => {
+    const story = welcome(opened(), { lobby: OTHER_ID, incident: OTHER_ID + 1 });
+    expect([names(story), story.notices, sent(story, 'hi')]).toEqual([['lobby', 'incident'], [], [`say ${OTHER_ID}`]]);
+  });
+});
+
+test("a line that is written in the web app's offline copy goes to the room's ID", () => {
+  const copy = offlineCopyOf(Story.online().chat);
+  const story = offline();
+  story.change({ ...withOfflineCopy(story.chat, copy), time: TIME });
+  expect(sent(story, 'hello')).toEqual([`say ${LOBBY}`]);
+});
+
+test('the file of rooms is private, is shared by all windows of its user, and may be damaged or deleted', () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'synod-rooms-'));
+  const file = path.join(folder, 'rooms-owner.json');
+  const open = (isOwn = true) => openRoomsFile(folder, 'owner', () => isOwn);
+  try {
+    open().save(REMEMBERED);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect([open().found, open().found, open(false).found]).toEqual([REMEMBERED, REMEMBERED, undefined]);
+    writeFileSync(file, '{');
+    expect(open().found).toBeUndefined();
+    open().save(undefined);
+    expect(readdirSync(folder)).toEqual([]);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
