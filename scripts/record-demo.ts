@@ -8,9 +8,9 @@ import { type Frame, recordingSvg, rowsOf } from './screen-svg';
 
 const FRAME_MS = 100;
 /** How long the user looks at each hint. */
-const READING_MS = 3000;
-/** The recording ends when the waiting message has arrived. */
-const STEPS = 8;
+const READING_MS = 2000;
+/** How long the summary stays at the end. */
+const SUMMARY_MS = 4000;
 const MAX_MS = 30_000;
 const MAX_BYTES = 500_000;
 
@@ -26,9 +26,9 @@ export async function recordDemo(): Promise<string> {
     const addFrame = () => frames.push({ atMs: performance.now() - startMs, rows: rowsOf(window.terminal) });
     addFrame();
     timer = setInterval(addFrame, FRAME_MS);
-    for (const [shown, keys] of TOUR.slice(0, STEPS)) {
+    for (const [shown, keys] of TOUR) {
       await window.until(shown);
-      await sleep(READING_MS);
+      await sleep(keys === '' ? SUMMARY_MS : READING_MS);
       window.write(keys);
     }
     const ms = Math.round(performance.now() - startMs);

@@ -7,7 +7,7 @@ import { draftOf } from '../ui/drafts';
 import type { ChatModel } from '../ui/model';
 import { isJoined } from '../ui/room';
 import type { RoomModel } from '../ui/room-model';
-import { changeRoom, closeRoom, findRoom, notIn, notice, putRooms, roomsOf, roomToOpen, showRoom } from '../ui/rooms';
+import { changeRoom, closeRoom, findRoom, notIn, notice, roomsOf, showRoom } from '../ui/rooms';
 
 const MAX_ROOMS = 4096;
 const Name = textTo(MAX_NAME_UNITS);
@@ -25,15 +25,11 @@ export function toRemember(model: ChatModel): Remembered {
 
 /** Opens the remembered rooms in a new model. If the user has chosen none and is not in the default room, shows the first. */
 export function withRemembered(model: ChatModel, { nick, rooms }: Remembered): ChatModel {
-  let { draftIds } = model;
-  const opened = rooms.map((room) => ({
-    ...(findRoom(model, room.name) ?? roomToOpen({ ...model, draftIds: draftIds++ }, room.name)),
-    ...room,
-  }));
-  const next = putRooms({ ...model, nick }, opened);
+  let next = { ...model, nick };
+  for (const room of rooms) next = changeRoom(next, room.name, (same) => ({ ...same, ...room }));
   const { current, defaultRoom, destination } = next;
-  if (!opened[0] || current.rememberedId || !defaultRoom || destination) return next;
-  return closeQuietly({ ...showRoom(next, opened[0].key), previous: 0 }, current);
+  if (!rooms[0] || current.rememberedId || !defaultRoom || destination) return next;
+  return closeQuietly({ ...showRoom(next, rooms[0].name), previous: 0 }, current);
 }
 
 /** After the first welcome: closes the remembered rooms that the user is no longer in, unless they have begun to use one. */

@@ -7,7 +7,13 @@ import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { Attachment } from '../chat/values/attachments';
 import { Client, type ConnectOptions } from '../client/session/client';
-import { type ClientEvent, isAccessRevoked, UNCONFIRMED, type UploadEvent } from '../client/session/events';
+import {
+  type ClientEvent,
+  isAccessRevoked,
+  type OutageEvent,
+  UNCONFIRMED,
+  type UploadEvent,
+} from '../client/session/events';
 import type { Transfers } from '../client/session/transfers';
 import { withEmoji } from '../client/text/emoji';
 import { sanitizeLine } from '../client/text/sanitize';
@@ -54,6 +60,8 @@ export interface UserFiles {
 export interface Demo {
   /** @returns undefined if the key is not one of the demo's. Rejects with a message for the user if its action is refused */
   onKey(chord: string): Promise<unknown> | undefined;
+  /** The window adds each of its outages to this list. */
+  readonly outages: OutageEvent[];
   /** Called every `POLL_MS`. */
   panelFor(state: WindowState): DemoPanel;
 }
@@ -150,6 +158,7 @@ class ChatWindow {
       (event) => {
         this.handle({ type: 'client', event });
         this.saveRooms(event);
+        if (event.type === 'outage') parts.demo?.outages.push(event);
         // Remember the error for the exit message. Skip `UNCONFIRMED`, which would hide the earlier error that caused it.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
         if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);

@@ -18,7 +18,6 @@ import { isJoined } from './room';
 import type { RoomModel } from './room-model';
 import {
   changeCurrent,
-  changeRoom,
   chooseRoom,
   errorNotice,
   findRoom,
@@ -95,9 +94,10 @@ export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, ev
 function onLinkedRoom(before: ChatModel, linked: string, row: RowOf<'rooms'> | undefined): Updated {
   const { position = 0, from } = before.destination as Destination;
   const room = row?.name ?? linked;
-  const isPreview = row && (findRoom(before, room)?.isPlaceholder ?? !findRoom(before, room));
-  if (isPreview && before.rooms.has(from) && before.current.key !== from) return noEffects(before);
-  const model = isPreview ? showPreview(before, row) : before;
+  const open = findRoom(before, room);
+  const isMissing = !open || open.isPlaceholder;
+  if (isMissing && before.rooms.has(from) && before.current.key !== from) return noEffects(before);
+  const model = row && isMissing ? showPreview(before, row) : before;
   const going = changeDestination(startJump(model, position), model.rooms.has(from) ? { from } : {});
   return goToPlaceIn(going, room, { type: 'position', position });
 }
@@ -106,12 +106,9 @@ function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocat
   const target = place.type === 'time' ? { time: place.time, position: 0 } : { time: 0, position: place.position };
   const { model: going, effects } = continueWith(model, room, { type: 'place', room, ...target });
   if (findRoom(model, room)) return { model: going, effects };
-  if (!isConversation(room)) {
-    const shown = awaitedRoom(going) ? chooseRoom(model, room) : model;
-    return noEffects(errorNotice(shown, `there is no ${roomLabel(room)} that you can read`));
-  }
-  const opened = changeRoom(going, room, (same) => ({ ...same, opensAtUnread: false }));
-  return { model: showRoom(opened, room), effects };
+  if (!isConversation(room))
+    return noEffects(errorNotice(chooseRoom(model, room), `there is no ${roomLabel(room)} that you can read`));
+  return { model: changeCurrent(chooseRoom(going, room), (same) => ({ ...same, opensAtUnread: false })), effects };
 }
 
 /** The destination's room: the one that a link names, that of the search result at this position, or else the current room. */

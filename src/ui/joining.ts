@@ -127,9 +127,6 @@ function orDefaultRoom(model: ChatModel): Updated {
   const first = roomsOf(model).find(({ name, readThrough }) => !isConversation(name) && readThrough !== undefined);
   if (!first) return { model: next, effects: [joinFirstRoom(room)] };
   const usual = findRoom(model, room);
-  // The room stays if the user has begun to write in it.
-  if (!usual || usual.readThrough !== undefined || (usual === model.current && usual.draft !== ''))
-    return noEffects(next);
-  const shown = model.current === usual ? showRoom(next, first.key) : next;
-  return noEffects(usual.draft === '' ? closeRoom(shown, room) : shown);
+  if (!usual || usual.readThrough !== undefined || usual.draft !== '') return noEffects(next);
+  return noEffects(closeRoom(model.current === usual ? showRoom(next, first.key) : next, room));
 }

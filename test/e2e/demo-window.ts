@@ -24,7 +24,7 @@ export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/Your message waits.*1 not confirmed/s, KEYS.restart],
   [/2 of 3 servers are up.*what has waited arrives once/s, KEYS.restart],
   [/all 3 servers are up.*▸ balancer \d up, you/s, KEYS.kill],
-  [/balancer \d up, you.*That is the design/s, ''],
+  [/balancer \d up, you.*Nothing was lost.*Next, freeze/s, ''],
 ];
 
 /** @param options `folder` gets the user's home folder and the demo's temporary one */

@@ -25,7 +25,7 @@ export function* conversation(user: string, link: string): Generator<Line> {
   yield [ADA, `Welcome, @${user}. Break what you like, we keep talking.`];
   yield [LIN, 'All that we need is a majority:\n```\nconst quorum = Math.floor(n / 2) + 1;\n```'];
   yield [ADA, 'So of our three servers, one may fail.', 'reply'];
-  yield [LIN, `You can be somebody else in a browser: ${link}`];
+  yield [LIN, `You can be somebody else in a browser:\n${link}`];
   for (let build = 1; build <= BUILDS; build += 1) {
     const [author, reviewer] = build % 2 === 0 ? [ADA, LIN] : [LIN, ADA];
     yield [author, `Build ${build} has ${CHANGES[build % CHANGES.length]}.`];

@@ -1,5 +1,6 @@
 /** Connects the demo to its window: keys act on the processes, and the cluster pane shows the hints and the tally. */
 
+import type { OutageEvent } from '../../client/session/events';
 import { deferred } from '../../lib/deferred';
 import type { DemoPanel, WindowState } from '../../terminal/state/state';
 import { unconfirmedIn } from '../../terminal/view/status';
@@ -7,9 +8,11 @@ import type { Demo } from '../../terminal/window';
 import { currentCall } from '../../ui/calls';
 import { nextHint } from './hints';
 import type { DemoProcesses } from './processes';
+import { summaryOf } from './summary';
 import { Tally } from './tally';
 
 export class DemoControls implements Demo {
+  readonly outages: OutageEvent[] = [];
   private readonly tally = new Tally();
   /** Resolves with the user's nick once they are in a room. */
   private readonly joined = deferred<string>();
@@ -71,6 +74,10 @@ export class DemoControls implements Demo {
     return { hint, counter, selected: this.selected, faults: new Map(this.processes.faults) };
   }
 
+  get summary(): readonly string[] {
+    return summaryOf([...this.processes.actions], this.outages, this.tally);
+  }
+
   /** Goes on to the hint that applies now, and selects its process. @returns its text */
   private advance(): string {
     if (!this.isReady) return 'Starting three servers, two balancers and three bots.';
@@ -78,7 +85,8 @@ export class DemoControls implements Demo {
     if (!this.state || !report || !this.showsHints) return '';
     const isWaiting = unconfirmedIn(this.state.chat) > 0;
     const isCalled = currentCall(this.state.chat)?.message?.alert !== undefined;
-    const { step, hint } = nextHint(this.step, { report, faults: this.processes.faults, isWaiting, isCalled });
+    const situation = { report, faults: this.processes.faults, isWaiting, isCalled, summary: this.summary };
+    const { step, hint } = nextHint(this.step, situation);
     const [text, target] = hint;
     if (target && (target !== this.suggested || step !== this.step)) this.selected = this.suggested = target;
     this.step = step;

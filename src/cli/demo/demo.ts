@@ -14,7 +14,7 @@ import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { type ChatFlags, chat, settingsOf } from '../chat/chat';
 import { signerFor } from '../chat/identity';
-import { configOf } from '../common/context';
+import { configOf, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { rescue } from '../common/rescue';
 import { init } from '../install/init';
@@ -73,7 +73,10 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
       return (tally) =>
         Promise.all([talk(bots, room, conversation(user, link), tally), monitor(bots, room, user, processes.faults)]);
     });
-    return await chat({ ...chatFlags, url }, { greeting: [`in a browser: ${link}`], controls });
+    const status = await chat({ ...chatFlags, url }, { greeting: [`in a browser: ${link}`], controls });
+    const farewell = [...controls.summary, 'For a chat that stays: npm start, as in docs/tutorial.md.'];
+    if (status === EXIT.ok) for (const line of farewell) tell(line);
+    return status;
   } finally {
     await processes.stop();
   }

@@ -10,6 +10,8 @@ export interface Situation {
   readonly isWaiting: boolean;
   /** Whether an alert calls the user. */
   readonly isCalled: boolean;
+  /** What has happened so far, which the last hint shows. */
+  readonly summary: readonly string[];
 }
 
 /** `target` is the process to select for the key that the text names. */
@@ -21,9 +23,9 @@ type Step = (situation: Situation, down: readonly string[]) => Hint | undefined;
 const killLeader: Step = ({ report: { leader, server } }, down) => {
   if (down.length > 0) return undefined;
   if (leader === 0) return ['The servers are electing a leader.'];
-  const role = leader === server ? 'is the leader, and serves you' : 'is the leader';
+  const role = leader === server ? 'leads, and serves you' : 'leads';
   return [
-    `Three real processes agree on each message. Server ${leader} ${role}. Press F5 to kill it.`,
+    `Three real processes agree on each message: a leader proposes it, and followers keep copies. Server ${leader} ${role}. Press F5 to kill it.`,
     `server ${leader}`,
   ];
 };
@@ -43,7 +45,7 @@ const wipe: Step = ({ report: { leader, server, servers }, faults }, [victim, se
 const restartEmpty: Step = ({ report, faults }, [victim]) => {
   if (victim)
     return [`Press F8 to bring ${victim} back${faults.get(victim) === 'wiped' ? ' with an empty disk' : ''}.`, victim];
-  return report.servers.every(isInStep) ? undefined : ['It learns what it lacks of the log from the others.'];
+  return report.servers.every(isInStep) ? undefined : ['It copies the messages that it lacks from the others.'];
 };
 
 const killTwo: Step = ({ report, faults }, down) => {
@@ -51,14 +53,14 @@ const killTwo: Step = ({ report, faults }, down) => {
   // The user's own server is spared, so that the pane still gets reports.
   const next = report.servers.find(({ id }) => id !== report.server && !faults.has(`server ${id}`));
   const text =
-    down.length === 0 ? 'All three have the whole log again. Now kill two: press F5 twice.' : 'Press F5 once more.';
+    down.length === 0 ? 'All three have all messages again. Now kill two: press F5 twice.' : 'Press F5 once more.';
   return [text, next && `server ${next.id}`];
 };
 
 const post: Step = ({ isWaiting }, down) =>
   isWaiting || down.length < 2
     ? undefined
-    : ['Without a majority, nothing is confirmed. Type a message, and press Enter.'];
+    : ['One of three is no majority, so nothing is confirmed. Type a message, and press Enter.'];
 
 const restoreMajority: Step = ({ isWaiting }, down) => {
   if (down.length >= 2) return [`Your message waits, and so do the bots. Press F8 to restart ${down[0]}.`, down[0]];
@@ -71,13 +73,11 @@ const restartLast: Step = (_, [last]) =>
 const killBalancer: Step = ({ report: { balancers }, faults }) => {
   if (balancers.some(({ name }) => faults.has(name))) return undefined;
   const own = balancers.find(({ isOwn }) => isOwn)?.name;
-  return [`You reach your server through ${own}. Press F5 to kill that.`, own];
+  return [`A balancer finds each client a working server. Yours is ${own}. Press F5 to kill it.`, own];
 };
 
 const STEPS = [killLeader, wipe, restartEmpty, killTwo, post, restoreMajority, restartLast, killBalancer];
-const LAST: Hint = [
-  'That is the design. Go on: select a server with F9, and freeze it with F6. /quit ends the demo, and deletes everything.',
-];
+const NEXT = 'Next, freeze a server with F9 and F6, or open the browser link. Or /quit.';
 
 /** Skips the steps that are done. @param step where the user was, from 0 */
 export function nextHint(step: number, situation: Situation): { readonly step: number; readonly hint: Hint } {
@@ -95,6 +95,7 @@ export function nextHint(step: number, situation: Situation): { readonly step: n
       step,
       hint: [`An alert calls you. Press Ctrl-O to acknowledge it. Its card turns green when ${down[0]} is back.`],
     };
-  const hint = step < STEPS.length ? STEPS[step]?.(situation, down) : LAST;
+  const hint: Hint | undefined =
+    step < STEPS.length ? STEPS[step]?.(situation, down) : [[...situation.summary, NEXT].join('\n')];
   return hint ? { step, hint } : nextHint(step + 1, situation);
 }

@@ -23,6 +23,8 @@ rm -rf "$FOLDER" || { sleep 1; rm -rf "$FOLDER"; }`;
 /** Processes are named `server 1`, `balancer 2` or `gateway`. */
 export class DemoProcesses {
   readonly faults = new Map<string, Fault>();
+  /** What the user has done, such as `killed server 1`. */
+  readonly actions = new Set<string>();
   private readonly children = new Map<string, ChildProcess>();
   private readonly cleanup;
   private readonly cleanedUp: Promise<unknown>;
@@ -55,11 +57,15 @@ export class DemoProcesses {
 
   async kill(name: string): Promise<void> {
     const child = this.children.get(name);
-    if (child?.kill('SIGKILL')) await once(child, 'exit');
+    if (!child?.kill('SIGKILL')) return;
+    this.actions.add(`killed ${name}`);
+    await once(child, 'exit');
   }
 
   freeze(name: string): void {
-    if (this.children.get(name)?.kill('SIGSTOP')) this.faults.set(name, 'frozen');
+    if (!this.children.get(name)?.kill('SIGSTOP')) return;
+    this.faults.set(name, 'frozen');
+    this.actions.add(`froze ${name}`);
   }
 
   /** Kills a server and deletes its data. @throws Error unless both other servers say now that they are healthy */
@@ -77,6 +83,7 @@ export class DemoProcesses {
     await this.kill(name);
     await rm(server.dataDir, { recursive: true, force: true });
     this.faults.set(name, 'wiped');
+    this.actions.add(`wiped ${name}`);
   }
 
   /** Resolves when all processes have ended and the folder is gone. */

@@ -8,6 +8,8 @@ interface Sent {
 }
 
 export class Tally {
+  /** The longest time from sending a message to its confirmation. */
+  longestWaitMs = 0;
   /** By text, which no two of the bots' messages share. */
   private readonly sent = new Map<string, Sent>();
   /** The position of the last message that each bot received. */
@@ -17,8 +19,10 @@ export class Tally {
   async track<Posted extends { readonly position: number }>(text: string, posting: Promise<Posted>) {
     const sent: Sent = { position: undefined, receivers: [] };
     this.sent.set(text, sent);
+    const sentMs = performance.now();
     const posted = await posting.catch(() => void this.sent.delete(text));
     sent.position = posted?.position;
+    if (posted) this.longestWaitMs = Math.max(this.longestWaitMs, performance.now() - sentMs);
     return posted;
   }
 
@@ -27,12 +31,17 @@ export class Tally {
     this.latest.set(bot, position);
   }
 
-  toString(): string {
+  get counts() {
     const all = [...this.sent.values()];
     const confirmed = all.filter(({ position }) => position !== undefined).length;
     const lost = all.filter((sent) => this.isLost(sent)).length;
     const doubled = all.filter(({ receivers }) => new Set(receivers).size < receivers.length).length;
-    return `${all.length} sent, ${confirmed} confirmed, ${lost} lost, ${doubled} doubled`;
+    return { sent: all.length, confirmed, lost, doubled };
+  }
+
+  toString(): string {
+    const { sent, confirmed, lost, doubled } = this.counts;
+    return `${sent} sent, ${confirmed} confirmed, ${lost} lost, ${doubled} doubled`;
   }
 
   /** Messages arrive in order, so a bot that has a later one will never get this one. A bot that only lags has lost nothing. */

@@ -17,6 +17,17 @@ const MAX_ROUNDS = 16;
 const HINT_ROWS = 2;
 const DEMO_KEYS = '  F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  F2 close';
 
+/** The pane's words for a newcomer. The passing states come first, as a narrow window has no room for all. */
+const MEANINGS = [
+  'candidate: asks for votes to become leader',
+  'recovering: lost its disk, may not vote yet',
+  'restoring: loads a copy of the chat',
+  'catching-up: fetches what it has missed',
+  'leader N.S: server S won election N',
+  'rounds: batches of messages',
+  'follower: keeps a copy',
+];
+
 const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
   online: '',
   connecting: 'not connected',
@@ -58,7 +69,7 @@ function hasFreshReport({ cluster, chat }: WindowState): boolean {
 /** The last rows of the cluster pane: the connection's problem, if any, and the demo's panel. */
 function footerRows(state: WindowState, glyphs: Glyphs): readonly string[] {
   const { connection, troubleSince, time } = state.chat;
-  const panel = state.demo ? demoRows(state.demo, state.size.columns, glyphs) : [];
+  const panel = state.demo ? [...legendRows(state), ...demoRows(state.demo, state.size.columns, glyphs)] : [];
   if (troubleSince === undefined || hasFreshReport(state)) return panel;
   const problem = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}`;
   return [...wrap(`  ${problem}: ${printableLine(connection.reason)}`, state.size.columns, '  '), ...panel];
@@ -130,8 +141,21 @@ function balancersText({ balancers }: ClusterEvent, demo: DemoPanel | undefined,
   return texts.join('  ');
 }
 
+/** One row that explains the words in the pane, while the demo shows hints. */
+function legendRows({ cluster, demo, size }: WindowState): readonly string[] {
+  const report = cluster?.reports.at(-1);
+  if (!report || !demo?.hint) return [];
+  const shown = ['rounds', ...report.servers.map((server) => withFault(server, demo).state)];
+  const [election = '', leader = ''] = report.ballot.split('.');
+  const meanings = MEANINGS.filter((text) => shown.some((word) => text.startsWith(word))).map((text) =>
+    text.replaceAll('N', election).replaceAll('S', leader),
+  );
+  const add = (row: string, text: string) => (cellsOf(`${row}  ${text}.`) > size.columns ? row : `${row}  ${text}.`);
+  return [SGR.dim + meanings.reduce(add, '') + SGR.reset];
+}
+
 function demoRows({ counter, hint }: DemoPanel, width: number, glyphs: Glyphs): readonly string[] {
-  const hintRows = hint === '' ? [] : [...wrap(`  ${hint}`, width, '  ')];
+  const hintRows = hint === '' ? [] : hint.split('\n').flatMap((line) => wrap(`  ${line}`, width, '  '));
   while (hint !== '' && hintRows.length < HINT_ROWS) hintRows.push('');
   return [
     rule(printableLine(counter), width, glyphs),

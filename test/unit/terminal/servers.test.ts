@@ -85,6 +85,14 @@ test('the cluster pane says so if the gateway of the demo has exited', () => {
   expect(rows.at(-1)).toMatch(/F2 close$/);
 });
 
+test('at 80 columns the demo explains the leader and the rounds, or a candidate while there is one', () => {
+  const demo = { selected: '', faults: new Map(), counter: '', hint: 'a hint' };
+  const legendOf = (report: ClusterEvent) => paneOf(open().hear(report).happen({ type: 'poll', time: TIME, demo }))[5];
+  expect(legendOf(CLUSTER)).toMatch(/leader 3\.1: server 1 won election 3.*rounds: \w/);
+  const servers = CLUSTER.servers.map((one) => (one.id === 1 ? { ...one, state: 'candidate' as const } : one));
+  expect(legendOf({ ...CLUSTER, leader: 0, servers })).toMatch(/candidate: \w.*rounds: \w/);
+});
+
 test('a server that has been silent since the answering one started is not shown as empty', () => {
   const servers = CLUSTER.servers.map((one) => (one.id === 3 ? { ...one, committed: 0, lag: 40 } : one));
   expect(paneOf(open().hear({ ...CLUSTER, servers }))[3]).toMatch(/rounds unknown$/);

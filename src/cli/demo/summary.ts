@@ -1,0 +1,22 @@
+/** What the demo says at its end. It has only what has happened and was counted. Pure. */
+import type { OutageEvent } from '../../client/session/events';
+import { counted } from '../../lib/format';
+import type { Tally } from './tally';
+
+const MAX_LISTED_PAUSES = 6;
+const seconds = (ms: number) => `${(ms / 1000).toFixed(2)} s`;
+
+/** @param outages those of the user's window. It stays connected without a majority, so that pause shows only as a bot's wait */
+export function summaryOf(actions: readonly string[], outages: readonly OutageEvent[], tally: Tally): string[] {
+  const { counts, longestWaitMs } = tally;
+  const pauses = outages.slice(-MAX_LISTED_PAUSES).map(({ afterMs }) => seconds(afterMs));
+  const lost = outages.reduce((sum, outage) => sum + outage.lost, counts.lost);
+  const doubled = outages.reduce((sum, outage) => sum + outage.doubled, counts.doubled);
+  const verdict = lost + doubled === 0 ? 'Nothing was lost or doubled' : `${lost} lost, ${doubled} doubled`;
+  const checked = `Of ${counted(counts.confirmed, 'bot message')}, the slowest waited ${seconds(longestWaitMs)}`;
+  return [
+    actions.length > 0 && `You ${actions.join(', ')}.`,
+    pauses.length > 0 && `Your window paused to reconnect for ${pauses.join(', ')}.`,
+    counts.confirmed > 0 && `${verdict}. ${checked}.`,
+  ].filter((line) => line !== false);
+}
