@@ -5,7 +5,7 @@
 import type { EventRun } from '../../chat/values/events';
 import { Texts } from '../../chat/values/text';
 import { call, unlessDamaged, type Work } from '../journal/file-tasks';
-import { CHUNK_EXTRA_BYTES } from '../journal/storage';
+import { CHUNK_EXTRA_BYTES, TRAILER_BYTES } from '../journal/storage';
 import { type Block, blocksIn, readBlock } from './block';
 import { ByteReader, HistoryError } from './bytes';
 import {
@@ -79,7 +79,7 @@ function* readInSteps(
 }
 
 /** Reads up to the first damaged chunk. A chunk's length is found by trying block boundaries until the checksum matches. */
-function* readWithoutDirectory({ name }: SegmentInfo, onBlock: (block: Block) => void): Work<void> {
+function* readWithoutDirectory({ name, bytes: size }: SegmentInfo, onBlock: (block: Block) => void): Work<void> {
   for (let offset = 0, chunk: Uint8Array | undefined; ; offset += CHUNK_EXTRA_BYTES + chunk.length) {
     const bytes = yield* unlessDamaged(call('readRange', name, offset + CHUNK_EXTRA_BYTES, MAX_CHUNK_BYTES));
     chunk = undefined;
@@ -87,7 +87,8 @@ function* readWithoutDirectory({ name }: SegmentInfo, onBlock: (block: Block) =>
       chunk = (yield* unlessDamaged(call('read', name, offset, [length])))?.[0];
       if (chunk) break;
     }
-    if (!chunk) return;
+    // If only the trailer is damaged, the directory has a valid checksum, and may happen to decode as blocks.
+    if (!chunk || offset + CHUNK_EXTRA_BYTES + chunk.length + TRAILER_BYTES === size) return;
     blocksIn(chunk).forEach(onBlock);
   }
 }

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf } from '../../../../src/chat/values/events';
 import { checkHistory, type RoomMessages } from '../../../../src/store/history/check';
-import { readBlocks, withoutDamage } from '../../../../src/store/history/damage';
+import { readBlocks, rebuildDirectory, withoutDamage } from '../../../../src/store/history/damage';
 import { History } from '../../../../src/store/history/history';
 import { isMessage, readMissed, readPage, readPageWithLater } from '../../../../src/store/history/reading';
 import { type Events, type SegmentInfo, writeSegment } from '../../../../src/store/history/segment';
@@ -92,6 +92,19 @@ test('corruption in one chunk loses only that chunk, not the others in the same 
   );
   expect(isWhole).toBe(false);
   expect(found).toEqual(events.map(({ index }) => index).filter((index) => index !== 3));
+});
+
+test('a segment whose trailer is damaged is rebuilt, also if its directory happens to decode as blocks', async () => {
+  for (let number = 0; number < 500; number += 1) {
+    const disk = new MemoryDisk();
+    const storage = memoryStorage(disk);
+    const history = new History([], 0);
+    const events = eventsFrom([0, 1, 2].map((room) => ({ room, kind: 0, text: 'hello' })));
+    history.append(runsFrom(events.map((event) => ({ ...event, room: `${event.room}${number}` }))));
+    const { info } = await finish(writeSegment(history.takeSegment() as Events), storage);
+    await (await disk.open(info.name, false)).write(info.bytes - 1, [Uint8Array.of(0)]);
+    expect({ number, isRebuilt: await finish(rebuildDirectory(info), storage) }).toEqual({ number, isRebuilt: true });
+  }
 });
 
 test('a message whose edit may be in a damaged file is marked as incomplete', async () => {
