@@ -3,7 +3,6 @@
 import type { RowOf } from '../chat/api/queries';
 import { type AlertStatus, colorOfAlert } from '../chat/values/alerts';
 import type { Card, CardColor } from '../chat/values/cards';
-import { NO_KEYWORDS } from '../chat/values/mentions';
 import { formatDuration } from '../lib/format';
 import type { DisplayedMessage } from './room-model';
 
@@ -52,9 +51,8 @@ export function isTextOnly({ text, ...parts }: Card): boolean {
 /** A part of a card that is Markdown, as a text with those of the message's mentions that lie in it. */
 export function partOf(
   message: DisplayedMessage,
-  part: string,
+  text: string,
 ): Pick<DisplayedMessage, 'text' | 'mentions' | 'groups'> {
-  const text = part.replaceAll(NO_KEYWORDS, '');
   const start = message.text.indexOf(text);
   const inPart = <Range extends { readonly from: number; readonly to: number }>(ranges: readonly Range[] = []) =>
     ranges

@@ -62,6 +62,12 @@ export function readableRoom({ state, actor }: Pick<Request, 'state' | 'actor'>,
   return key !== undefined && mayRead(state, actor, key) ? state.roomsByKey.get(key) : undefined;
 }
 
+/** The scope of a query about a room. Other spellings of its name have none: each would be one more list to keep up to date. */
+export function roomScope(request: Pick<Request, 'state' | 'actor'>, args: { readonly room: WhichRoom }) {
+  const room = readableRoom(request, args.room);
+  return room && !isConversation(room.key) && nameIn(args.room, room.name) === room.name ? `#${room.key}` : undefined;
+}
+
 export function noSuchRoom(name: WhichRoom): string {
   return `there is no room ${excerpt(nameIn(name, 'of yours that matches'))}`;
 }

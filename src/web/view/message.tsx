@@ -113,7 +113,7 @@ export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry
   const isMessage = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
     !('type' in one) || one.type === 'message' || one.type === 'past';
   if (!before || !isMessage(before) || !isMessage(entry)) return false;
-  // Alerts have frames, and show their times. Any other urgent message is a box of its own.
+  // An urgent message always gets a heading. Alert cards need none, because each shows its own time.
   const areAlerts = before.alert !== undefined && entry.alert !== undefined;
   if (!areAlerts && [before, entry].some((one: DisplayedMessage) => one.urgent || one.urgency)) return false;
   const isSoon = areAlerts || !('time' in before) || time - before.time < GROUP_MS;

@@ -2,7 +2,6 @@
 
 import { queryOf } from '../../../src/chat/api/queries';
 import { DELETED_CHANGE } from '../../../src/chat/values/alerts';
-import { NO_KEYWORDS } from '../../../src/chat/values/mentions';
 import { parseInput } from '../../../src/client/commands/input';
 import { NO_ALERT } from '../../../src/client/commands/target-message';
 import type { ClientEvent } from '../../../src/client/session/events';
@@ -52,7 +51,7 @@ test.each([
 
 test("a card's part has the mentions that lie in it, and not those that its text resembles", () => {
   const card = message({ text: 'Down\nask @bob\nto: ops@bob.example', mentions: [{ person: 2, from: 9, to: 13 }] });
-  expect(partOf(card, `ask ${NO_KEYWORDS}@bob`)).toMatchObject({ text: 'ask @bob', mentions: [{ from: 4, to: 8 }] });
+  expect(partOf(card, 'ask @bob')).toMatchObject({ text: 'ask @bob', mentions: [{ from: 4, to: 8 }] });
   expect(partOf(card, 'ops@bob.example').mentions).toEqual([]);
 });
 

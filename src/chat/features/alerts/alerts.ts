@@ -6,7 +6,14 @@ import type { Application, Request } from '../../rules/application';
 import { usedByBudget } from '../../rules/budgets';
 import { command, feature, listed, type Now, query, type Result, roomCommand } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
-import { mayManageBot, noSuchRoom, readableRoom, refuseInRoom, refuseResponse } from '../../rules/preconditions';
+import {
+  mayManageBot,
+  noSuchRoom,
+  readableRoom,
+  refuseInRoom,
+  refuseResponse,
+  roomScope,
+} from '../../rules/preconditions';
 import { mayRead } from '../../rules/visibility';
 import {
   type AlertCard,
@@ -230,10 +237,7 @@ const cardList = query('alert-cards', {
     });
     return rows.sort((a, b) => SEVERITIES.indexOf(b.severity) - SEVERITIES.indexOf(a.severity));
   },
-  scope: (context, { room: name }) => {
-    const room = readableRoom(context, name);
-    return room && !isConversation(room.key) && nameIn(name, room.name) === room.name ? `#${room.key}` : undefined;
-  },
+  scope: roomScope,
   format: (rows, { room }, dateOf) =>
     listed(`open alerts in ${roomLabel(nameIn(room))}`, rows, (row) => {
       const notes = [row.firing > 1 ? counted(row.firing, 'alert') : [], row.stale ? 'stale' : []].flat();

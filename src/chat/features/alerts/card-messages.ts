@@ -40,7 +40,7 @@ export function byImportance(a: Alert, b: Alert): number {
 }
 
 /** A card's alerts as they are now, and what has changed since it was last shown. */
-interface Picture {
+interface Changes {
   readonly card: AlertCard;
   readonly content: Card;
   readonly status: AlertStatus;
@@ -48,7 +48,7 @@ interface Picture {
 }
 
 /** Reads a card's alerts, and marks their changes as shown. @param by the nick of the person who resolves the card */
-function takePicture({ state, time, monotonicTime, work }: Application, before: AlertCard, by?: string): Picture {
+function takeChanges({ state, time, monotonicTime, work }: Application, before: AlertCard, by?: string): Changes {
   const all = state.table(Alerts).ofMessage(before).sort(byImportance);
   work.chargeScan(state.personNumbered(before.author)?.key ?? '', all.length);
   const news = all.filter(({ isNews }) => isNews);
@@ -93,7 +93,7 @@ function botDetail(state: ChatState, author: number): true | undefined {
 /** Posts the message of a new card, which must be the room's next one. @param end a last line for its text @returns the text */
 export function postCard(application: Application, draft: AlertCard, author: Author, end: string): string {
   const { state } = application;
-  const { card, content, status } = takePicture(application, draft);
+  const { card, content, status } = takeChanges(application, draft);
   const text = fitted(state, textOfAlert(status, content), end);
   const message = {
     kind: 'message',
@@ -107,10 +107,10 @@ export function postCard(application: Application, draft: AlertCard, author: Aut
   return text;
 }
 
-/** Shows the changes of a card. Its earlier texts stay in the history until the message is deleted. @param by as in `takePicture` */
+/** Shows the changes of a card. Its earlier texts stay in the history until the message is deleted. @param by as in `takeChanges` */
 export function updateCard(application: Application, before: AlertCard, by?: string): void {
   const { state, monotonicTime } = application;
-  const { card, content, status, news } = takePicture(application, before, by);
+  const { card, content, status, news } = takeChanges(application, before, by);
   state.table(AlertCards).put(card);
   const [room, target] = [state.editRoom(card.room), card.index];
   const sender = state.personNumbered(card.author);

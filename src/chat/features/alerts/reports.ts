@@ -103,7 +103,7 @@ export function applyReport(
   for (const event of report.alerts) reader.take(event);
   // This leaves the further reports of a storm to later rounds, so that none of them stalls a server.
   application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
-  // A new card goes first, because its alerts already have its index.
+  // A new card has reserved the room's next message index, so it is posted before the replies to other cards can take that.
   const touched = [...reader.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
   for (const one of touched) publish(application, author, one, report, resolution);
   for (const index of reader.acknowledged) acknowledgeFor(application, { room, index }, author.number);

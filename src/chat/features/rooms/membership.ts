@@ -23,6 +23,7 @@ import {
   refuseInRoom,
   refuseRoom,
   refuseTakeover,
+  roomScope,
 } from '../../rules/preconditions';
 import { forget } from '../../rules/temporary-accounts';
 import { mayRead } from '../../rules/visibility';
@@ -155,11 +156,7 @@ const names = query('names', {
       .filter((key) => context.state.people.has(key))
       .map((key) => memberRow(context.state, key, room.moderators.includes(key)));
   },
-  scope: (context, { room: name }) => {
-    const room = readableRoom(context, name);
-    // Each other spelling would be one more list to keep up to date, at nobody's expense.
-    return room && !isConversation(room.key) && nameIn(name, room.name) === room.name ? `#${room.key}` : undefined;
-  },
+  scope: roomScope,
   format: (rows, { room }) => listed(`in ${roomLabel(nameIn(room))}`, rows, formatPerson),
 });
 
