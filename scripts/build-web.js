@@ -74,6 +74,9 @@ const ENTRIES_OF_SERVERS = /(?<=const Entry = union\(\s+Group,).*?(?=\n\);)/s;
 const EMPTIED_PROPERTIES =
   /\b(?:summary|advice|answer|scope|abridged|tables|triggers|access|timedWork):(?:undefined|\{\}),?/g;
 
+/** What `--plain` and `--json` say about a command that they lack. */
+const PLAIN_ADVICE = /^ +onlyInWindow: '.*',$/gm;
+
 /** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
 const withoutRules = {
   name: 'without the rules of the chat',
@@ -88,6 +91,7 @@ const withoutRules = {
           .replaceAll(/\.publish\(undefined,?\s*\)/g, '')
           .replace(ENTRIES_OF_SERVERS, '')
           .replace(EMPTIED_PROPERTIES, '')
+          .replace(PLAIN_ADVICE, '')
           .replace(SCHEMA_CALL, '/* @__PURE__ */ $&'),
         loader: 'ts',
       };

@@ -56,8 +56,10 @@ test('messages typed while no server runs survive a killed window, and are poste
   await shell.until(/half a tho/, true);
   shell.write('\u0015/quit\r');
   await shell.until(/prompt\$\s*$/, false);
-  // Nothing is left of a session that was closed.
-  expect(outboxes('')).toEqual([]);
+  // Only the list of rooms is left of a session that was closed.
+  const [rooms = '', ...others] = outboxes('');
+  expect([rooms.split('-')[0], others]).toEqual(['rooms', []]);
+  expect(readFileSync(path.join(state, 'synod', rooms), 'utf8')).toMatch(/alice.*lobby/);
   const history = await synod(['history', '--config', cluster.config, '--room', 'lobby', '--json']);
   const said = history.stdout.trim().split('\n');
   expect(said.map((line) => (JSON.parse(line) as { text: string }).text)).toEqual(TEXTS);

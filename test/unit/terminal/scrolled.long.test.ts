@@ -172,13 +172,13 @@ test('a message counts as read if and only if it has been on screen', () => {
 describe('a room whose join is confirmed late', () => {
   const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
-  test('is not switched to if the user has moved to another room or is typing', () => {
-    const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');
+  test('is not switched to if the user has moved to another room, and keeps what they have typed in it', () => {
+    const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-3');
     story.hear(joinOf('dev'));
     expect(story.current).toBe('@bob');
     expect(inputRows(story)[0]).toBe('-- you joined #dev: /join dev shows it');
     const typing = Story.online().enter('/join dev').type('secr').hear(joinOf('dev'));
-    expect(typing.current).toBe('lobby');
+    expect([typing.current, typing.room.draft]).toEqual(['dev', 'secr']);
   });
 });
 

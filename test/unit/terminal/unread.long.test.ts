@@ -57,6 +57,7 @@ class Reader {
     for (const room of ROOMS) for (let index = 1; index <= BEFORE; index += 1) this.say(room, 'bob');
     const { story } = this;
     for (const room of ROOMS) {
+      story.enter(`/join ${room}`);
       story.hear(...this.said[room].slice(-20).map((message): MessageEvent => ({ ...message, earlier: true })));
       story.hear(roomEvent({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
     }
