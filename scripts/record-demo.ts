@@ -7,8 +7,10 @@ import { openDemo, TOUR } from '../test/e2e/demo-window';
 import { type Frame, recordingSvg, rowsOf } from './screen-svg';
 
 const FRAME_MS = 100;
-/** How long the user looks at each hint. */
-const READING_MS = 2000;
+/** The user presses a key this often, so that the cluster's own delays do not add to the recording's length. */
+const STEP_MS = 2700;
+/** The user looks at a hint for at least this long. */
+const READING_MS = 1200;
 /** How long the summary stays at the end. */
 const SUMMARY_MS = 4000;
 const MAX_MS = 30_000;
@@ -26,9 +28,10 @@ export async function recordDemo(): Promise<string> {
     const addFrame = () => frames.push({ atMs: performance.now() - startMs, rows: rowsOf(window.terminal) });
     addFrame();
     timer = setInterval(addFrame, FRAME_MS);
-    for (const [shown, keys] of TOUR) {
+    for (const [step, [shown, keys]] of TOUR.entries()) {
       await window.until(shown);
-      await sleep(keys === '' ? SUMMARY_MS : READING_MS);
+      const leftMs = startMs + (step + 1) * STEP_MS - performance.now();
+      await sleep(keys === '' ? SUMMARY_MS : Math.max(READING_MS, leftMs));
       window.write(keys);
     }
     const ms = Math.round(performance.now() - startMs);
