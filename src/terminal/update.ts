@@ -50,7 +50,10 @@ export type WindowEvent =
   /** A notice from the code that performs effects, such as a failure to save a file. */
   | { readonly type: 'notice'; readonly text: string };
 
-export function openWindow(options: Opening, size: Size, time: number, remembered?: Remembered): WindowUpdated {
+export type WindowOpening = Opening & { readonly remembered?: Remembered | undefined };
+
+export function openWindow(options: WindowOpening, size: Size, time: number): WindowUpdated {
+  const { remembered } = options;
   const opened = andThen(opening(options, time), (chat) =>
     noEffects(remembered ? withRemembered(chat, remembered) : chat),
   );

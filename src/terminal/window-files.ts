@@ -222,14 +222,12 @@ export function openWindowFile<Content>(
   return { file, found, old, save: (content) => write(file, content, kind), touch: () => touch(file), warnings };
 }
 
-export type RoomsFile = Pick<WindowFile<Remembered>, 'found'> & { save(content: Remembered | undefined): void };
-
 /**
  * The file with the user's name and rooms, which all their windows share. The servers have the same data, so a file that cannot be
  * read or written is no error.
  * @param isOwn whether this window may show the rooms of the user with this nick
  */
-export function openRoomsFile(folder: string, owner: string, isOwn: (saved: Remembered) => boolean): RoomsFile {
+export function openRoomsFile(folder: string, owner: string, isOwn: (saved: Remembered) => boolean) {
   const file = path.join(folder, `${ROOMS_FILE.prefix}-${owner}.json`);
   const found = attempt(() => decodeFile(ROOMS_FILE, textIn(file, ROOMS_FILE)));
   let saved = JSON.stringify(found);

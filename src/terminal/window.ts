@@ -25,21 +25,19 @@ import { passToSession, type SessionOfView } from '../ui/effects';
 import type { Drafts } from '../ui/model';
 import type { PreferenceResult } from '../ui/preferences';
 import { idOrName, recipientsOf } from '../ui/rooms';
-import type { Opening } from '../ui/update';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
-import { toRemember } from './remembered-rooms';
+import { type Remembered, toRemember } from './remembered-rooms';
 import { view } from './screen';
 import { chordOf, type Key } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
-import { needsTick, openWindow, update, type WindowEvent } from './update';
+import { needsTick, openWindow, update, type WindowEvent, type WindowOpening } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { POLL_MS } from './widgets/cluster-pane';
-import type { RoomsFile } from './window-files';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
 export interface WindowClient extends SessionOfView, Pick<Client, 'savedIn' | 'active' | 'dispose'> {
@@ -53,7 +51,8 @@ export interface UserFiles {
   prefer(preferences: Preferences, key: string, text: string): PreferenceResult;
   /** Saves the drafts for the next window. @returns one line that says what went wrong; '' for nothing */
   keepDrafts(drafts: Drafts): string;
-  readonly roomsFile?: RoomsFile | undefined;
+  /** Saves the user's name and rooms for the next window; undefined deletes them. */
+  readonly keepRooms?: ((remembered: Remembered | undefined) => void) | undefined;
 }
 
 /** What `synod demo` adds to the window. */
@@ -66,7 +65,7 @@ export interface Demo {
   panelFor(state: WindowState): DemoPanel;
 }
 
-export interface WindowParts extends Opening, UserFiles {
+export interface WindowParts extends WindowOpening, UserFiles {
   readonly demo?: Demo | undefined;
   readonly wallMs: () => number;
   readonly connect: (
@@ -146,12 +145,7 @@ class ChatWindow {
       onEnd: () => this.onSignal('SIGHUP'),
     });
     this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
-    const first = openWindow(
-      { ...parts, preferences: preferencesOf(parts) },
-      this.painter.size,
-      parts.wallMs(),
-      parts.roomsFile?.found,
-    );
+    const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
     this.state = first.model;
     const pauses = new Pauses(() => performance.now());
     this.client = parts.connect(
@@ -173,9 +167,9 @@ class ChatWindow {
   /** Saves the list of rooms after an event that may have changed it. A device that is signed out keeps none. */
   private saveRooms(event: ClientEvent): void {
     const isChange = event.type === 'sidebar-rows' || (event.type === 'room-event' && !event.target);
-    if (isAccessRevoked(event)) this.parts.roomsFile?.save(undefined);
+    if (isAccessRevoked(event)) this.parts.keepRooms?.(undefined);
     else if (isChange && this.state.chat.connection.state === 'online')
-      this.parts.roomsFile?.save(toRemember(this.state.chat));
+      this.parts.keepRooms?.(toRemember(this.state.chat));
   }
 
   /** The demo's keys act only while the pane shows on which process. */

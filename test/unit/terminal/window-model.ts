@@ -2,13 +2,11 @@
 
 import type { ClientEvent } from '../../../src/client/session/events';
 import { DEFAULT_PREFERENCES } from '../../../src/config/preferences';
-import type { Remembered } from '../../../src/terminal/remembered-rooms';
 import { view } from '../../../src/terminal/screen';
 import type { Size, WindowEffect, WindowState } from '../../../src/terminal/state/state';
-import { openWindow, update, type WindowEvent } from '../../../src/terminal/update';
+import { openWindow, update, type WindowEvent, type WindowOpening } from '../../../src/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import type { ChatModel } from '../../../src/ui/model';
-import type { Opening } from '../../../src/ui/update';
 import { TIME } from '../client/events';
 import { Driver } from '../ui/driver';
 
@@ -22,22 +20,15 @@ export const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversa
 /** The rows below the status line, as plain text: notices, notes and the draft. */
 export const inputRows = (story: Story) => view(story.state, UNICODE_GLYPHS).input.map(bare);
 
-type Start = Partial<Opening> & { readonly remembered?: Remembered };
-
 export class Story extends Driver<WindowEffect> {
   state: WindowState;
   private entered = '';
 
-  constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice', start: Start = {}) {
+  constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice', start: Partial<WindowOpening> = {}) {
     super();
     // Joins are shown, so that the screens cover how room events are drawn.
     const preferences = { ...DEFAULT_PREFERENCES, joins: 'on' } as const;
-    const { model, effects } = openWindow(
-      { nick, room: 'lobby', greeting: [], preferences, ...start },
-      size,
-      0,
-      start.remembered,
-    );
+    const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [], preferences, ...start }, size, 0);
     this.state = { ...model, chat: { ...model.chat, inputAt: TIME } };
     this.record(effects);
   }
