@@ -8,7 +8,7 @@ import { type Frame, recordingSvg, rowsOf } from './screen-svg';
 
 const FRAME_MS = 100;
 /** The user presses a key this often, so that the cluster's own delays do not add to the recording's length. */
-const STEP_MS = 2700;
+const STEP_MS = 2400;
 /** The user looks at a hint for at least this long. */
 const READING_MS = 1200;
 /** How long the summary stays at the end. */
