@@ -24,7 +24,7 @@ export const DEFAULT_PREFERENCES: Preferences = {
   timestamps: 'time',
   panes: 'on',
   joins: 'off',
-  mouse: 'off',
+  mouse: 'on',
   notify: 'bell',
 };
 

@@ -1,15 +1,17 @@
 /**
- * Reads the terminal: key presses, which Node decodes, and each paste as one text. neo-blessed gets a dummy stream instead,
- * because two decoders on one stream would take bytes from each other.
+ * Reads the terminal, and splits its input into keys, mouse events, pastes and reports, wherever a read happens to end.
+ * neo-blessed gets a dummy stream instead, because two decoders on one stream would take bytes from each other.
  */
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: escape sequences consist of control characters
-import { emitKeypressEvents } from 'node:readline';
-import { PassThrough } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
 import type { ReadStream } from 'node:tty';
+import { keyOf } from './key-sequences';
 import type { Key, Mouse } from './state/keys';
 
 /** If no input follows an ESC byte within this many milliseconds, it is the Escape key and not the start of a sequence. */
 const ESCAPE_MS = 50;
+/** How long to wait for the rest of a sequence that has clearly begun, in milliseconds. */
+const SEQUENCE_MS = 1000;
 /** The escape sequences that a terminal sends when it gains (true) or loses (false) the focus. */
 const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O': false };
 /** A paste is truncated at this length, which is more than any message may have. */
@@ -22,20 +24,39 @@ const [PASTE_START, PASTE_END] = ['\u001b[200~', '\u001b[201~'];
 const FIVE_LINES = /^\r*(?:[^\r]+\r+){5}/;
 const PAUSE_MS = 50;
 
-/** Matches a terminal's control strings (OSC, DCS and the like), such as title and colour reports, with their terminator. */
-const STRINGS = /\u001b[\]P^_X][^\u0007\u001b]*(?:\u0007|\u001b\\)/g;
-const SEQUENCES = /\u001b\[(?!\[)[0-?]*[ -/]*[@-~]/g;
-/** The escape sequences that Node's key decoder recognizes. It would report the tail of any other as typed text. */
-const KNOWN = /^\u001b\[(?:\d\d?(?:;\d)?[~^$]|\d{3}~|(?:(?:\d;)?\d)?[A-Za-z])$/;
-/** Enter with Shift or Alt, from terminals that distinguish it from Enter. */
-const LINE_BREAK = /^\u001b\[(?:27;[234];13~|13;[234]u)$/;
+/** The parts of the input, each matched at its start. The input is decoded as Latin-1, one character per byte. */
+const PART = anyOf(
+  // A control string (OSC, DCS and the like), such as a report of the title or of a colour.
+  /\u001b(?:\]\d|P[!>\d]|_G)[ -\u00ff]*(?:\u0007|\u001b\\)/,
+  // A mouse report in the X10 encoding, and the Linux console's function keys.
+  /\u001b\[(?:M[^\u001b]{3}|\[[A-E])/,
+  // rxvt's keys with Shift or Alt. Any other sequence after ESC follows a press of Esc.
+  /\u001b\[\d\$|\u001b\u001b(?:[[O][A-D]|\[\d~)/,
+  // Any other control sequence, including one that a control character cuts short.
+  /\u001b(?:\[[ -?]*[@-~]?|O[0-?]*[@-~]?)/,
+  // A character, with or without Alt.
+  /\u001b?(?:[\u00c2-\u00f4][\u0080-\u00bf]{0,3}|[^\u001b])|\u001b/,
+);
+/** Input that is either a whole key (Esc, Alt-_) or the start of a sequence. */
+const AMBIGUOUS = /^\u001b[\u001b_]?$/;
+/** The beginnings of the sequences in `PART`. */
+const UNFINISHED = anyOf(
+  /\u001b(?:[\]P]|(?:\]\d|P[!>\d]|_G)[ -\u00ff]*\u001b?)$/,
+  /\u001b\[(?:M[^\u001b]{0,2}|\[)$/,
+  /\u001b\u001b?(?:\[[ -?]*|O[0-?]*)$/,
+);
+/** The rest of a report whose ESC came so much earlier that it was taken for the Escape key. Nobody types this in one read. */
+const LATE_REPORT = /^(?:\[(?:[<?>\d][\d;:]*\$?[A-Za-z~])|(?:\[[ABIO]|O[AB])(?:$|\u001b)|\]\d+;|P>\|)/;
+/** What a terminal that ignores the request for mouse reports sends for one notch of the wheel. */
+const WHEEL_AS_ARROWS = /^(\u001b[[O][AB])\1{2,}/;
 /** Matches a mouse report with its button, column and row: in SGR encoding, or as three characters in the older X10 encoding. */
-const MOUSE = /\u001b\[(?:<(\d+);(\d+);(\d+)([Mm])|M([\s\S]{3}))/g;
+const MOUSE = /^\u001b\[(?:<(\d+);(\d+);(\d+)([Mm])|M(.{3}))$/s;
 const WHEEL: Readonly<Record<number, Mouse['type']>> = { 64: 'wheel-up', 65: 'wheel-down' };
+/** The bits that Shift, Alt and Ctrl add to a mouse button's number. */
+const MODIFIERS = 4 | 8 | 16;
 const LEFT = 0;
 /** The button number with which the X10 mouse encoding reports the release of any button. */
 const RELEASED = 3;
-const ALT_ENTER = '\u001b\r';
 
 export interface KeyboardHandlers {
   onKey(key: Key): void;
@@ -49,7 +70,12 @@ export interface KeyboardHandlers {
 
 /** Reads keys, mouse events and pastes from the terminal, which is in raw mode between `start` and `stop`. */
 export class Keyboard {
-  private readonly keys = new PassThrough();
+  private readonly utf8 = new StringDecoder();
+  /** The start of a sequence whose rest has not arrived, and the timer that ends the wait for it. */
+  private unread = '';
+  private waiting: NodeJS.Timeout | undefined;
+  /** Whether the last read ended with an ESC that was taken for the Escape key. */
+  private wasEscape = false;
   /** The paste that is being read. */
   private pasted: string | undefined;
   private reading = false;
@@ -62,14 +88,6 @@ export class Keyboard {
     private readonly input: ReadStream,
     private readonly handlers: KeyboardHandlers,
   ) {
-    // Pass a stand-in for a readline interface: the key decoder reads only this option from it.
-    emitKeypressEvents(this.keys, { escapeCodeTimeout: ESCAPE_MS } as never);
-    this.keys.on('keypress', (_: string | undefined, key: Key) => {
-      if (key.name === 'paste-start') this.pasted = '';
-      else if (key.name === 'paste-end') this.endPaste();
-      else if (this.pasted === undefined) this.onKey(key);
-      else if (this.pasted.length < MAX_PASTE) this.pasted += key.sequence ?? '';
-    });
     // Never remove these listeners: a closed terminal emits an error for every operation, even for leaving raw mode.
     input.on('error', this.onEnd);
     input.on('end', this.onEnd);
@@ -94,52 +112,75 @@ export class Keyboard {
    */
   abandon(): void {
     this.reading = false;
+    this.unread = '';
+    clearTimeout(this.waiting);
     this.input.off('data', this.onData);
     this.input.pause();
   }
 
-  private onKey(key: Key): void {
-    const focused = FOCUS[key.sequence ?? ''];
-    if (focused === undefined) this.handlers.onKey(key);
-    else this.handlers.onFocus(focused);
-  }
-
   private readonly onData = (chunk: Buffer) => {
-    const text = keysIn(this.withoutMouse(chunk.toString('latin1')));
+    const text = chunk.toString('latin1');
     if (this.pause) this.pause.refresh();
     else if (this.pasted === undefined && !text.includes('\u001b') && FIVE_LINES.test(text)) {
-      this.keys.write(PASTE_START);
-      this.pause = setTimeout(this.onPause, PAUSE_MS);
+      this.pasted = '';
+      this.pause = setTimeout(() => this.endPaste(), PAUSE_MS);
     }
-    this.keys.write(Buffer.from(text, 'latin1'));
+    clearTimeout(this.waiting);
+    this.unread += this.wasEscape && LATE_REPORT.test(text) ? `\u001b${text}` : text;
+    this.wasEscape = false;
+    while (this.unread !== '' && !AMBIGUOUS.test(this.unread) && !UNFINISHED.test(this.unread)) this.readPart();
+    if (this.unread !== '' && this.pasted === undefined)
+      this.waiting = setTimeout(this.onSilence, AMBIGUOUS.test(this.unread) ? ESCAPE_MS : SEQUENCE_MS);
   };
 
-  /** Passes the mouse reports in the input to `onMouse` and removes them. Input within a paste is left unchanged. */
-  private withoutMouse(chunk: string): string {
-    if (this.pasted !== undefined || chunk.includes(PASTE_START)) return chunk;
-    return chunk.replace(MOUSE, (_, ...[button, column, row, end, short]: string[]) => {
-      const codes = short
-        ? [...short].map((character) => character.charCodeAt(0) - 32)
-        : [button, column, row].map(Number);
-      const [what = 0, x = 1, y = 1] = codes;
-      const wheel = WHEEL[what];
-      const at = { row: y - 1, column: x - 1 };
-      const { pressed } = this;
-      if (wheel) this.handlers.onMouse({ type: wheel, ...at });
-      else if (end === 'm' || what === RELEASED) {
-        // Still a click if the pointer moved by one column between press and release.
-        const isClick = pressed?.row === at.row && Math.abs(pressed.column - at.column) <= 1;
-        if (pressed) this.handlers.onMouse({ type: isClick ? 'click' : 'drag', ...pressed });
-        this.pressed = undefined;
-      } else this.pressed = what === LEFT ? at : undefined;
-      return '';
-    });
+  private readonly onSilence = () => {
+    // Two bytes are a key with Alt, but more are a sequence that was cut short.
+    if (this.unread.length > 2) this.unread = '';
+    this.wasEscape = this.unread.endsWith('\u001b');
+    while (this.unread !== '') this.readPart();
+  };
+
+  private readPart(): void {
+    const arrows = WHEEL_AS_ARROWS.exec(this.unread)?.[0];
+    const part = arrows ?? (PART.exec(this.unread)?.[0] as string);
+    this.unread = this.unread.slice(part.length);
+    const [mouse, focused] = [MOUSE.exec(part), FOCUS[part]];
+    if (part === PASTE_START) this.pasted ??= '';
+    else if (part === PASTE_END) this.endPaste();
+    else if (this.pasted !== undefined) {
+      if (this.pasted.length < MAX_PASTE && !part.startsWith('\u001b')) this.pasted += this.decode(part);
+    } else if (arrows)
+      this.handlers.onMouse({ type: part.endsWith('A') ? 'wheel-up' : 'wheel-down', row: 0, column: Infinity });
+    else if (mouse) this.onMouse(mouse);
+    else if (focused !== undefined) this.handlers.onFocus(focused);
+    else {
+      const text = this.decode(part);
+      const key = text && keyOf(text);
+      if (key) this.handlers.onKey(key);
+    }
   }
 
-  private readonly onPause = () => {
-    this.pause = undefined;
-    this.keys.write(PASTE_END);
-  };
+  /** @returns '' for the first bytes of a character whose rest comes with the next read */
+  private decode(part: string): string {
+    return this.utf8.write(Buffer.from(part, 'latin1'));
+  }
+
+  private onMouse([, button, column, row, end, short]: RegExpExecArray): void {
+    const codes = short
+      ? [...short].map((character) => character.charCodeAt(0) - 32)
+      : [button, column, row].map(Number);
+    const [what = 0, x = 1, y = 1] = codes;
+    const wheel = WHEEL[what & ~MODIFIERS];
+    const at = { row: y - 1, column: x - 1 };
+    const { pressed } = this;
+    if (wheel) this.handlers.onMouse({ type: wheel, ...at });
+    else if (end === 'm' || what === RELEASED) {
+      // Still a click if the pointer moved by one column between press and release.
+      const isClick = pressed?.row === at.row && Math.abs(pressed.column - at.column) <= 1;
+      if (pressed) this.handlers.onMouse({ type: isClick ? 'click' : 'drag', ...pressed });
+      this.pressed = undefined;
+    } else this.pressed = what === LEFT ? at : undefined;
+  }
 
   private readonly onEnd = () => {
     if (this.reading) this.handlers.onEnd();
@@ -148,17 +189,11 @@ export class Keyboard {
   private endPaste(): void {
     const text = this.pasted;
     this.pasted = undefined;
+    this.pause = undefined;
     if (text) this.handlers.onPaste(text);
   }
 }
 
-/**
- * Removes escape sequences that are not known keys, such as terminal reports. A sequence split across two reads is kept.
- * @param chunk raw bytes, decoded as Latin-1
- */
-export function keysIn(chunk: string): string {
-  if (!chunk.includes('\u001b')) return chunk;
-  return chunk
-    .replace(STRINGS, '')
-    .replace(SEQUENCES, (sequence) => (LINE_BREAK.test(sequence) ? ALT_ENTER : KNOWN.test(sequence) ? sequence : ''));
+function anyOf(...patterns: readonly RegExp[]): RegExp {
+  return new RegExp(`^(?:${patterns.map(({ source }) => source).join('|')})`);
 }

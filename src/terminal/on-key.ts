@@ -7,7 +7,7 @@ import { isInCodeBlock } from '../client/text/code';
 import { addOutsiders, countsOf } from '../ui/attention';
 import { currentCall } from '../ui/calls';
 import { keepOrphanedDraft } from '../ui/drafts';
-import { andThen, noEffects, type Updated } from '../ui/effects';
+import { noEffects, type Updated } from '../ui/effects';
 import { fetchNearestGap } from '../ui/fetch-messages';
 import { goToFirstUnread } from '../ui/goto';
 import { lastEditableOf } from '../ui/messages';
@@ -21,7 +21,7 @@ import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } fro
 import { hasUnread } from '../ui/unread';
 import { MAX_DRAFT_UNITS, textOf } from './state/draft';
 import { cleanText, edit, endAction, enterLine, paste, replaceDraft } from './state/editor';
-import { chordOf, type Key } from './state/keys';
+import { chordOf, type Key, withoutPrefix } from './state/keys';
 import { splitCaption } from './state/paths';
 import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from './state/state';
 import { inputWidth } from './view/input-view';
@@ -32,7 +32,7 @@ import { toggleCluster } from './widgets/cluster-pane';
 import { cancelEdit, submitEdit } from './widgets/edit-mode';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from './widgets/model-adapter';
 import { dropOldNotices, onNoticeKey } from './widgets/notices';
-import { onOverlayKey, uncover } from './widgets/overlay';
+import { onOverlayKey, scrollFocused, uncover } from './widgets/overlay';
 import { onCompletionKey } from './widgets/suggestions';
 import { openSwitcher, setTyped } from './widgets/switcher';
 
@@ -46,23 +46,27 @@ export interface EditedDraft {
 }
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
+  const chord = chordOf(key);
+  if (state.isPrefixed) {
+    const ready = { ...state, isPrefixed: false };
+    return chord === 'escape' ? noEffects(ready) : onPlainKey(ready, withoutPrefix(key));
+  }
+  if (chord === 'C-x') return noEffects({ ...state, isPrefixed: true });
+  if (state.bareRoom || state.chat.preferences.mouse === 'on' || !/^(C-)?(up|down)$/.test(chord) || key.shift)
+    return onPlainKey(state, key);
+  // Without mouse reports, terminals send Up and Down for the wheel. So these only scroll, and need Ctrl for their usual effect.
+  return key.ctrl ? onPlainKey(state, { ...key, ctrl: false }) : scrollFocused(state, chord === 'up' ? 1 : -1);
+}
+
+function onPlainKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
   if (!state.bareRoom) return dispatchKey(state, key);
   // In the copy view (F3), Up and Down scroll too, because many terminals send them for the mouse wheel.
   const rows = { pageup: pageOf(state), pagedown: -pageOf(state), up: 1, down: -1 }[name];
-  if (rows !== undefined)
-    return andThen(
-      inFocus(state, (focused) => scroll(focused, rows)),
-      (next) => noEffects(showCopyView(next)),
-    );
+  if (rows !== undefined) return scrollFocused(state, rows);
   // Any other key leaves the copy view (F3) and then has its usual effect, so that the user sees the result.
   const back = { ...state, bareRoom: undefined };
   return name === 'f3' || name === 'escape' ? noEffects(back) : dispatchKey(back, key);
-}
-
-/** F3: shows only the room's messages, without panes, so that they can be selected with the mouse. */
-function showCopyView(state: WindowState): WindowState {
-  return { ...state, bareRoom: focusOf(state.chat) };
 }
 
 /** Passes a key to the first handler that uses it: an overlay, completion, the window, or the draft's editor. */
@@ -96,7 +100,7 @@ function onCtrlC(state: WindowState): WindowUpdated {
 /** Ctrl-X Ctrl-E: opens the draft in the person's own editor. */
 function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const editor = editorOf(state);
-  if (editor.lastAction.type !== 'ctrl-x' || chordOf(key) !== 'C-e') return undefined;
+  if (chordOf(key) !== 'C-M-e') return undefined;
   return {
     model: withEditor(state, endAction(editor)),
     effects: [{ type: 'edit-draft', room: state.chat.current.name, text: textOf(editor) }],
@@ -208,7 +212,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'f4':
       return withChat(state, run(chat, sendQuery({ type: 'inbox' })));
     case 'f3':
-      return noEffects(showCopyView(state));
+      return noEffects({ ...state, bareRoom: focusOf(chat) });
     default:
       return undefined;
   }
@@ -275,13 +279,13 @@ function showNextUnread(state: WindowState): WindowUpdated {
 
 function onDraftKey(state: WindowState, key: Key): WindowState {
   const editor = editorOf(state);
-  const edited = edit(editor, state.kills, key, inputWidth(state.size));
-  return edited ? { ...withEditor(state, edited.editor), kills: edited.kills } : withEditor(state, endAction(editor));
+  const edited = edit(editor, state.cut, key, inputWidth(state.size));
+  return edited ? { ...withEditor(state, edited.editor), cut: edited.cut } : withEditor(state, endAction(editor));
 }
 
 /** Inserts a paste. However many lines it has, it is one undo step and posts nothing. */
 export function onPaste(before: WindowState, text: string): WindowUpdated {
-  const state = { ...before, quitWarned: false, bareRoom: undefined };
+  const state = { ...before, quitWarned: false, isPrefixed: false, bareRoom: undefined };
   const pasted = cleanText(text);
   if (state.overlay?.type === 'switcher') return setTyped(state, state.overlay, state.overlay.typed + pasted);
   const editor = editorOf(state);

@@ -12,24 +12,22 @@ import type { WindowState, WindowUpdated } from './state/state';
 import { layoutOf } from './view/layout';
 import { CODES } from './view/links';
 import { ASCII_GLYPHS } from './view/style';
-import { inFocus, scroll, withChat, withNotice } from './widgets/model-adapter';
-import { openListed, scrollOverlay } from './widgets/overlay';
+import { scroll, withChat, withNotice } from './widgets/model-adapter';
+import { openListed, scrollFocused } from './widgets/overlay';
 
 const WHEEL_ROWS = 3;
 
 export function onMouse(state: WindowState, { type, row, column }: Mouse): WindowUpdated {
-  const { overlay } = state;
   switch (type) {
     case 'wheel-up':
     case 'wheel-down': {
       const up = type === 'wheel-up' ? WHEEL_ROWS : -WHEEL_ROWS;
-      if (overlay) return scrollOverlay(state, overlay, -up);
       const { thread } = layoutOf(state);
-      const isBesideThread = thread > 0 && column < state.size.columns - thread;
-      return isBesideThread ? scroll(state, up) : inFocus(state, (focused) => scroll(focused, up));
+      const isBesideThread = thread > 0 && !state.overlay && column < state.size.columns - thread;
+      return isBesideThread ? scroll(state, up) : scrollFocused(state, up);
     }
     case 'drag':
-      return withNotice(state, 'to select text, hold Shift (on a Mac, Option) or press F3');
+      return withNotice(state, 'to select text, hold Shift (on a Mac, Option or Fn) or press F3');
     case 'click':
       return onClick(state, row, column);
   }

@@ -34,9 +34,19 @@ interface Internals {
   readonly program: { _write(text: string): void };
 }
 
-/** Turns on bracketed paste and reports of the focus, and saves the title of the terminal's window. */
-const MODES_ON = '\u001b[?2004h\u001b[?1004h\u001b[22;2t';
-const MODES_OFF = '\u001b[?2004l\u001b[?1004l\u001b[23;2t';
+/** The modes that the window needs: the sequence that sets each, and the one that restores it. */
+const MODES = [
+  // Bracketed paste, reports of the focus, and a saved title.
+  ['\u001b[?2004h\u001b[?1004h\u001b[22;2t', '\u001b[?2004l\u001b[?1004l\u001b[23;2t'],
+  // The keypad types characters. Blessed has just switched it to application mode.
+  ['\u001b>', ''],
+  // xterm sends Alt as ESC. The mode is saved and restored, because other terminals have it on already.
+  ['\u001b[?1036s\u001b[?1036h', '\u001b[?1036r'],
+  // xterm's modifyOtherKeys and kitty's keyboard protocol tell Shift-Enter from Enter. Old terminals take the first for a style.
+  ['\u001b[>4;1m\u001b[m\u001b[>5u', '\u001b[>4m\u001b[m\u001b[<u'],
+];
+const MODES_ON = MODES.map(([on]) => on).join('');
+const MODES_OFF = MODES.map(([, off]) => off).join('');
 /** Enables click and wheel reports, in SGR encoding to support over 223 columns. Shift-drag still selects text. */
 const MOUSE_ON = '\u001b[?1000h\u001b[?1006h';
 const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
@@ -115,7 +125,7 @@ export class Painter {
     canvas.render = () => this.fill() as never;
     this.suppressRepaints();
     this.replaceCodes();
-    this.write(MODES_ON);
+    this.setModes();
   }
 
   get size(): Size {
@@ -178,7 +188,7 @@ export class Painter {
     this.isReleased = false;
     this.screen.enter();
     this.forget();
-    this.write(MODES_ON);
+    this.setModes();
   }
 
   destroy(): void {
@@ -337,6 +347,12 @@ export class Painter {
     if (terminalName() !== 'linux') this.write(`\u001b]2;${title}\u0007`);
   }
 
+  /** Blessed's own modes must arrive first: it sets the keypad, and kitty keeps the keyboard's mode for each screen. */
+  private setModes(): void {
+    this.screen.program.flush();
+    this.write(MODES_ON);
+  }
+
   private setMouse(on: boolean): void {
     if (this.isReleased || on === this.hasMouse) return;
     this.hasMouse = on;
@@ -387,14 +403,11 @@ export function clipboardSequence(text: string): string {
 const BELL = '\u0007';
 
 /**
- * The escape sequence for a notification: the bell, or a desktop notification. The latter uses OSC 777 for terminals that support
- * only that, and OSC 9 otherwise. Sending both would show two notifications in some terminals.
+ * The escape sequence for a notification: the bell, and for `desktop` also OSC 777 for terminals that support
+ * only that, or else OSC 9. Sending both would show two notifications in some terminals.
  * @param environment used to identify the terminal
  */
-export function notificationSequence(
-  { how, title, text, isCall }: Notification,
-  environment: NodeJS.ProcessEnv,
-): string {
+export function notificationSequence({ how, title, text }: Notification, environment: NodeJS.ProcessEnv): string {
   if (how === 'off') return '';
   if (how === 'bell') return BELL;
   const { TERM = '', TMUX, VTE_VERSION } = environment;
@@ -404,6 +417,6 @@ export function notificationSequence(
   const sequence = `\u001b]${description}${BELL}`;
   // tmux forwards sequences that it does not support only if they are wrapped in its passthrough sequence.
   const passed = TMUX ? `\u001bPtmux;${sequence.replaceAll('\u001b', '\u001b\u001b')}\u001b\\` : sequence;
-  // Many terminals drop desktop notifications, which a call cannot risk.
-  return isCall ? passed + BELL : passed;
+  // Most terminals drop desktop notifications without a sign, so the bell rings too.
+  return passed + BELL;
 }

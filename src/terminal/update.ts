@@ -16,7 +16,6 @@ import { notice, roomOf } from '../ui/rooms';
 import { afterChange, type Opening, onFocus, opening } from '../ui/update';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './on-key';
 import { onMouse } from './on-mouse';
-import { EMPTY_KILL_RING } from './state/editor';
 import type { Key, Mouse } from './state/keys';
 import { type DemoPanel, focusOf, type Size, type WindowState, type WindowUpdated } from './state/state';
 import { hasConnectionProblem } from './view/status';
@@ -57,7 +56,7 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     editors: new Map(),
     edits: [],
     sentEdits: [],
-    kills: EMPTY_KILL_RING,
+    cut: '',
     overlay: undefined,
     foundAt: 0,
     noticeTicks: 0,

@@ -27,7 +27,7 @@ import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import { view } from './screen';
-import { chordOf, type Key } from './state/keys';
+import { chordOf, type Key, withoutPrefix } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
 import { needsTick, openWindow, update, type WindowEvent } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
@@ -154,8 +154,9 @@ class ChatWindow {
 
   /** The demo's keys act only while the pane shows on which process. */
   private onKey(key: Key): void {
-    const { cluster, overlay, bareRoom } = this.state;
-    if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chordOf(key))?.catch(this.onLocalError);
+    const { cluster, overlay, bareRoom, isPrefixed } = this.state;
+    const chord = chordOf(isPrefixed ? withoutPrefix(key) : key);
+    if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chord)?.catch(this.onLocalError);
     this.onInput({ type: 'key', key });
   }
 
@@ -409,9 +410,14 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
   return savedIn === '' ? posts : `${posts}. Start synod chat again to send them from ${savedIn}`;
 }
 
-/** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */
+/**
+ * The preferences, adapted to the environment; `/set` can override that. NO_COLOR turns colours off (no-color.org). GNU screen
+ * gets no mouse, because it would hold back Esc until the next key (findings/screen-holds-escape.sh).
+ */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
-  return process.env.NO_COLOR ? { ...preferences, theme: 'none' } : preferences;
+  const { NO_COLOR, STY, TERM } = process.env;
+  const isScreen = STY || TERM?.startsWith('screen.');
+  return { ...preferences, ...(NO_COLOR && { theme: 'none' }), ...(isScreen && { mouse: 'off' }) };
 }
 
 function printError(message: string): void {

@@ -4,7 +4,8 @@ import { ChatWindow, type ChatWindowOptions } from '../support/harness/chat-wind
 export const KEYS = {
   kill: '\u001b[15~',
   freeze: '\u001b[17~',
-  wipe: '\u001b[18~',
+  // Ctrl-X 7, so that the tour also covers the replacement for function keys.
+  wipe: '\u00187',
   restart: '\u001b[19~',
   select: '\u001b[20~',
   acknowledge: '\u000f',

@@ -71,21 +71,11 @@ export function lineEnd({ before, after }: Draft): number {
   return before.length + (at < 0 ? after.length : at);
 }
 
-/** Swaps the graphemes before and after the cursor; at the end of a line, the two before it. */
-export function transpose(draft: Draft): Draft {
-  const { before, after } = draft;
-  const end = before.length < lineEnd(draft) ? before.length + 1 : before.length;
-  if (end - 2 < lineStart(draft)) return draft;
-  const all = [...before, ...after];
-  const [one = '', other = ''] = all.slice(end - 2, end);
-  return replaceRange(draft, end - 2, end, other + one);
-}
-
-/** Changes the word after the cursor and moves the cursor behind it. */
-export function changeWord(draft: Draft, change: (word: string) => string): Draft {
+/** Makes the word after the cursor upper case, and moves the cursor behind it. */
+export function upperCaseWord(draft: Draft): Draft {
   const end = wordEnd(draft);
   const word = draft.after.slice(0, end - draft.before.length).join('');
-  return replaceRange(draft, draft.before.length, end, change(word));
+  return replaceRange(draft, draft.before.length, end, word.toUpperCase());
 }
 
 /** Replaces some graphemes with a text, and puts the cursor behind it. */

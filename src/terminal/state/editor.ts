@@ -4,7 +4,6 @@
  */
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import {
-  changeWord,
   cutTo,
   type Draft,
   draftOf,
@@ -17,7 +16,7 @@ import {
   positionAt,
   rowsOfText,
   textOf,
-  transpose,
+  upperCaseWord,
   wordEnd,
   wordStart,
 } from './draft';
@@ -44,17 +43,13 @@ export interface Step extends Draft {
 /** The last editing action. The next key may extend it: consecutive cuts merge, and typed characters form one undo step. */
 export type LastAction =
   | { readonly type: 'none' | 'typing' | 'erasing' | 'killing' }
-  /** Ctrl-X was pressed, which gives the next key another meaning. */
-  | { readonly type: 'ctrl-x' }
-  /** Cut text was inserted with Ctrl-Y. `from` is the draft before that, so that Alt-Y can insert an older cut instead. */
-  | { readonly type: 'yank'; readonly from: Draft }
   /** The cursor moved up or down. It tries to stay in `column`, even across shorter rows. */
   | { readonly type: 'vertical-move'; readonly column: number };
 
-/** The result of a key press: the new editor state and kill ring (the list of cut texts). */
+/** The result of a key press: the new editor state and the text that was cut last. */
 export interface Edited {
   readonly editor: Editor;
-  readonly kills: KillRing;
+  readonly cut: string;
 }
 
 const MAX_HISTORY = 500;
@@ -124,31 +119,24 @@ const ERASURES: ReadonlyMap<string, Target> = keyTable([
   [['delete', 'C-d'], forward],
 ]);
 const KILLS: ReadonlyMap<string, Target> = keyTable([
-  [['C-w', 'M-backspace'], wordStart],
+  [['C-w', 'C-backspace', 'M-backspace'], wordStart],
   [['M-d', 'M-delete', 'C-delete'], wordEnd],
   [['C-u'], toLineStart],
   [['C-k'], toLineEnd],
 ]);
 const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = keyTable([
   [['M-return'], (draft) => insertText(draft, '\n')],
-  [['C-t'], transpose],
-  [['M-u'], (draft) => changeWord(draft, (word) => word.toUpperCase())],
-  [['M-l'], (draft) => changeWord(draft, (word) => word.toLowerCase())],
-  [['M-c'], (draft) => changeWord(draft, capitalize)],
+  [['M-u'], upperCaseWord],
 ]);
 
 /** Applies an editing key. @param width the input's width in cells @returns undefined if the key is not an editing key */
-export function edit(editor: Editor, kills: KillRing, key: Key, width: number): Edited | undefined {
+export function edit(editor: Editor, cut: string, key: Key, width: number): Edited | undefined {
   const chord = chordOf(key);
-  const { lastAction } = editor;
-  if (lastAction.type === 'ctrl-x') return { editor: endAction(editor), kills };
   const killed = KILLS.get(chord);
-  if (killed) return kill(editor, kills, killed(editor));
-  if (chord === 'C-y') return yank(editor, kills, editor);
-  if (chord === 'M-y')
-    return lastAction.type === 'yank' ? yank(editor, rotateKillRing(kills), lastAction.from) : undefined;
+  if (killed) return kill(editor, cut, killed(editor));
+  if (chord === 'C-y') return { editor: changeDraft(editor, insertText(editor, cut)), cut };
   const edited = editWithoutKills(editor, chord, key, width);
-  return edited && { editor: edited, kills };
+  return edited && { editor: edited, cut };
 }
 
 function editWithoutKills(editor: Editor, chord: string, key: Key, width: number): Editor | undefined {
@@ -165,8 +153,6 @@ function editWithoutKills(editor: Editor, chord: string, key: Key, width: number
       return restoreStep(editor, 'undos');
     case 'M-_':
       return restoreStep(editor, 'redos');
-    case 'C-x':
-      return { ...editor, lastAction: { type: 'ctrl-x' } };
     default: {
       const text = typedBy(key);
       return text === '' ? undefined : changeDraft(editor, insertText(editor, text), { type: 'typing' });
@@ -212,22 +198,13 @@ function recallLine(editor: Editor, at: number): Editor {
   return { ...changeDraft(editor, draftOf(text)), historyAt: at, unsent };
 }
 
-function kill(editor: Editor, kills: KillRing, position: number): Edited {
+/** Cuts from the cursor to a position. Consecutive cuts form one text. */
+function kill(editor: Editor, last: string, position: number): Edited {
   const { draft, text } = cutTo(editor, position);
-  if (text === '') return { editor, kills };
-  const side = position < editor.before.length ? 'before' : 'after';
-  const isConsecutive = editor.lastAction.type === 'killing';
-  return {
-    editor: changeDraft(editor, draft, { type: 'killing' }),
-    kills: isConsecutive ? extendKill(kills, text, side) : addKill(kills, text),
-  };
-}
-
-/** Inserts the kill ring's current text (Emacs "yank"). @param from the draft to insert it into */
-function yank(editor: Editor, kills: KillRing, from: Draft): Edited {
-  const text = kills.texts[kills.at] ?? '';
-  const action: LastAction = { type: 'yank', from: { before: from.before, after: from.after } };
-  return { editor: text === '' ? endAction(editor) : changeDraft(editor, insertText(from, text), action), kills };
+  if (text === '') return { editor, cut: last };
+  const kept = editor.lastAction.type === 'killing' ? last : '';
+  const cut = position < editor.before.length ? text + kept : kept + text;
+  return { editor: changeDraft(editor, draft, { type: 'killing' }), cut };
 }
 
 /** Moves the cursor a row up or down in the draft. Beyond the first or last row, moves through the history. */
@@ -253,10 +230,6 @@ function withStep(steps: readonly Step[], { before, after, historyAt }: Editor):
   return newest([...steps, { before, after, historyAt }], MAX_STEPS, MAX_STEP_UNITS, (step) => textOf(step).length);
 }
 
-function capitalize(word: string): string {
-  return word.toLowerCase().replace(/[\p{L}\p{N}]/u, (first) => first.toUpperCase());
-}
-
 function keyTable<T>(rows: readonly (readonly [chords: readonly string[], what: T])[]): ReadonlyMap<string, T> {
   return new Map(rows.flatMap(([chords, what]) => chords.map((chord): [string, T] => [chord, what])));
 }
@@ -269,37 +242,6 @@ function newest<T>(all: readonly T[], max: number, maxUnits: number, unitsOf: (i
     if (units > maxUnits) break;
   }
   return all.slice(first);
-}
-
-// The kill ring, as in Emacs: cut texts that can be inserted again. It is shared by all rooms.
-
-export interface KillRing {
-  /** The cut texts, oldest first. */
-  readonly texts: readonly string[];
-  /** The index of the text that Ctrl-Y inserts. */
-  readonly at: number;
-}
-
-const MAX_KILLS = 32;
-/** Max total length of the cut texts that are kept for Ctrl-Y, in UTF-16 units. */
-const MAX_KILL_UNITS = 262_144;
-
-export const EMPTY_KILL_RING: KillRing = { texts: [], at: 0 };
-
-export function addKill({ texts }: KillRing, text: string): KillRing {
-  const kept = newest([...texts, text], MAX_KILLS, MAX_KILL_UNITS, ({ length }) => length);
-  return { texts: kept, at: kept.length - 1 };
-}
-
-/** Merges a cut into the newest entry, as consecutive cuts form one text. @param side which side of the cursor it was cut from */
-function extendKill({ texts }: KillRing, text: string, side: 'before' | 'after'): KillRing {
-  const last = texts.at(-1) ?? '';
-  return addKill({ texts: texts.slice(0, -1), at: 0 }, side === 'before' ? text + last : last + text);
-}
-
-/** Selects the next older cut text for pasting (Alt-Y), wrapping around from the oldest to the newest. */
-function rotateKillRing({ texts, at }: KillRing): KillRing {
-  return { texts, at: at > 0 ? at - 1 : texts.length - 1 };
 }
 
 /** Sanitizes pasted or externally edited text: normalizes line breaks, and removes colours and control characters except tabs. */

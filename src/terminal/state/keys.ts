@@ -1,6 +1,6 @@
 /** Types for key presses and mouse events, and the Emacs-style key names that the key bindings use. */
 
-/** A key press as Node's readline reports it. */
+/** A key press. Letters, digits and special keys have a name. */
 export interface Key {
   readonly name?: string;
   readonly sequence?: string;
@@ -16,17 +16,23 @@ export interface Mouse {
   readonly column: number;
 }
 
-/** The byte that Ctrl-_ sends, and in many terminals Ctrl-/ too. Node's key decoder has no name for it. */
+/** The byte that Ctrl-_ sends, and in many terminals Ctrl-/ too. */
 const CTRL_UNDERSCORE = '\u001f';
 
 /** The key's name with `C-` for Ctrl and `M-` for Alt: `C-a`, `M-b`, `C-left`, `up`; '' for a key that only types. */
 export function chordOf({ name, sequence = '', ctrl, meta }: Key): string {
   if (sequence === CTRL_UNDERSCORE) return 'C-_';
-  // Node's key decoder reports a lone Escape with `meta` set, so ignore the modifiers.
   if (name === 'escape') return name;
-  // Node calls a line feed `enter`, and a carriage return `return`. Both are the Enter key.
+  // A line feed is named `enter`, and a carriage return `return`. Both are the Enter key.
   const bare = name === 'enter' ? 'return' : (name ?? (meta ? sequence.slice(1) : ''));
   return bare === '' ? '' : `${ctrl ? 'C-' : ''}${meta ? 'M-' : ''}${bare}`;
+}
+
+/** What a key means after Ctrl-X, which stands in for keys that a terminal may lack: 1 to 9 are F1 to F9, 0 is F12, others get Alt. */
+export function withoutPrefix(key: Key): Key {
+  const { sequence = '' } = key;
+  if (/^\d$/.test(sequence)) return { name: sequence === '0' ? 'f12' : `f${sequence}` };
+  return { ...key, sequence: `\u001b${sequence}`, meta: true };
 }
 
 /** The text that a key types; '' for control characters and escape sequences. */

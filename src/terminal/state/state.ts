@@ -9,7 +9,7 @@ import { roomAsCurrent, roomsOf } from '../../ui/rooms';
 import { inThread } from '../../ui/thread';
 import type { Choice } from './actions';
 import { textOf } from './draft';
-import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './editor';
+import { cursorIn, type Editor, editorWith, followDraft } from './editor';
 
 export interface Size {
   readonly columns: number;
@@ -21,7 +21,8 @@ export interface WindowState {
   readonly size: Size;
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
-  readonly kills: KillRing;
+  /** The text that was cut last, in any room. Ctrl-Y inserts it. */
+  readonly cut: string;
   /** The unfinished edits, at most one for each room or thread. */
   readonly edits: readonly Edit[];
   /** The edits that are not confirmed yet, with the IDs of their commands. */
@@ -39,6 +40,8 @@ export interface WindowState {
   /** Undefined while the cluster pane (F2) is closed. */
   readonly cluster: ClusterPane | undefined;
   readonly demo?: DemoPanel | undefined;
+  /** True after Ctrl-X, which changes the meaning of the next key. */
+  readonly isPrefixed?: boolean;
   /** True after a first Ctrl-C, so that a second one quits. */
   readonly quitWarned: boolean;
 }

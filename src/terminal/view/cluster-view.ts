@@ -15,7 +15,7 @@ const CELLS = { name: 11, role: 13, clients: 22, remark: 12 };
 const MAX_ROUNDS = 16;
 /** A hint takes at least this many rows, so that the conversation does not jump when the hint changes. */
 const HINT_ROWS = 2;
-const DEMO_KEYS = '  F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  F2 close';
+const DEMO_KEYS = '  F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  Ctrl-X 5 = F5';
 
 const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
   online: '',

@@ -20,7 +20,7 @@ type Sections = Readonly<Record<string, readonly HelpRow[]>>;
 /** The most common tasks. They fit two screens of an 80x24 terminal, and the first three sections fill the first. */
 const COMMON_TASKS: Sections = {
   Write: [
-    ['Enter, Alt-Enter', 'send the message; insert a line break'],
+    ['Enter, Alt-Enter', 'send; insert a line break (often Shift-Enter too)'],
     ['Tab', 'complete a username, room, command, :emoji: or path'],
     ['Up', 'edit your last message; Esc cancels'],
     ['Shift-Up, Enter', 'select a message; open its thread to reply'],
@@ -36,8 +36,8 @@ const COMMON_TASKS: Sections = {
   'Get around': [
     ['Ctrl-K', 'find a room, a person or an action'],
     ['Ctrl-N Ctrl-P', 'go to the next or previous room'],
-    ['/rooms', 'list all rooms'],
-    ['/join ROOM', 'join a room'],
+    ['/rooms, /join', 'list all rooms; join one'],
+    ['Ctrl-X', 'then A is Alt-A, and 4 is F4, in any terminal'],
     ['/quit', 'quit'],
   ],
   More: [
@@ -65,7 +65,8 @@ export const KEYS: Sections = {
     ['F2', 'the state of your connection and of the servers'],
     ['F3', 'plain view of the messages, to select and copy text'],
     ['F4', 'your inbox: mentions, unread threads and direct messages'],
-    ['mouse', 'after /set mouse on: scroll, open a room or link; Shift selects text'],
+    ['Ctrl-X', 'the next key acts as with Alt; 1 to 9 as F1 to F9, 0 as F12'],
+    ['mouse', 'scroll, open a room or link; Shift selects text'],
   ],
   'Keys: messages': [
     ['PgUp PgDn', 'scroll, loading earlier messages as needed'],
@@ -95,15 +96,15 @@ export const KEYS: Sections = {
   'Keys: editing': [
     ['Tab Shift-Tab', 'complete a command, username, room, :emoji: or path'],
     ['Up Down', 'edit your last message; move through rows, suggestions or your input history'],
-    ['Alt-Enter', 'insert a line break; so does Enter after ```'],
+    ['Alt-Enter Shift-Enter', 'insert a line break; so does Enter after ```'],
     ['Ctrl-X Ctrl-E', 'edit the draft in $VISUAL or $EDITOR'],
     ['Ctrl-A Ctrl-E, Alt-< Alt->', 'go to the start, end of the line; of the draft'],
     ['Ctrl-B Ctrl-F, Alt-B Alt-F', 'go back, forward by a character; by a word'],
     ['Ctrl-H Ctrl-D', 'delete the character before, after the cursor'],
     ['Ctrl-W Alt-D Ctrl-U Ctrl-K', 'cut the word before, after; to the line start, end'],
-    ['Ctrl-Y Alt-Y', 'insert what was cut last; what was cut before it'],
+    ['Ctrl-Y', 'insert what was cut last'],
     ['Ctrl-_ Alt-_', 'undo, redo'],
-    ['Ctrl-T, Alt-U Alt-L Alt-C', 'swap characters; make a word UPPER, lower, Capital'],
+    ['Alt-U', 'make a word upper case'],
   ],
   'Keys: window': [
     ['Ctrl-L', 'redraw the screen'],

@@ -82,6 +82,8 @@ function promptRows(state: WindowState): readonly string[] {
 /** The prompt's text in several lengths, longest first. The first one that fits is shown. */
 function promptTexts(state: WindowState): readonly string[] {
   const { overlay, chat } = state;
+  if (state.isPrefixed)
+    return [' Ctrl-X: a key acts as with Alt, 1 to 9 as F1 to F9 | Ctrl-E: editor | Esc', ' Ctrl-X'];
   if (overlay?.type === 'switcher' && overlay.listing) return [' Type to filter the list'];
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
   const edit = editOf(state);

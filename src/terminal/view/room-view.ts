@@ -180,7 +180,7 @@ function scrollUp(room: RoomModel, by: number, pane: Pane): Scrolled | undefined
   const { entries, echoes } = room;
   let { below, hidden } = room.scrolled ?? { below: 0, hidden: 0 };
   const echoed = room.scrolled ? 0 : echoes.reduce((sum, echo) => sum + echoRows(echo, pane).length, 0);
-  hidden += Math.max(0, by - echoed);
+  hidden += Math.max(1, by - echoed);
   for (;;) {
     const high = entries.length > below ? heightOf(room, entries.length - 1 - below, pane) : 0;
     if (hidden < high) return scrolledOrEnd(below, hidden);

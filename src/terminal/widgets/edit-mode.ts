@@ -7,7 +7,7 @@ import { noEffects } from '../../ui/effects';
 import { changesOf, isRemovedBy } from '../../ui/message-changes';
 import { enter } from '../../ui/run-command';
 import { textOf } from '../state/draft';
-import { addKill, EMPTY_EDITOR } from '../state/editor';
+import { EMPTY_EDITOR } from '../state/editor';
 import { type Edit, type WindowState, type WindowUpdated, withEdit } from '../state/state';
 import { withChat, withNotice } from './model-adapter';
 import { dropOldNotices } from './notices';
@@ -35,8 +35,8 @@ export function submitEdit(state: WindowState, edit: Edit): WindowUpdated {
 /** Esc: ends the edit, together with any question or error about it. Ctrl-Y inserts its text. */
 export function cancelEdit(state: WindowState, edit: Edit): WindowState {
   const chat = { ...dropOldNotices(state.chat, state.chat), confirmation: undefined };
-  const kills = asCommand(edit) ? addKill(state.kills, textOf(edit.editor)) : state.kills;
-  return withEdit({ ...state, chat, kills }, undefined);
+  const cut = asCommand(edit) ? textOf(edit.editor) : state.cut;
+  return withEdit({ ...state, chat, cut }, undefined);
 }
 
 /** Applies a session event. The edit of a deleted message stays open, or the user's next keys would send a new message. */

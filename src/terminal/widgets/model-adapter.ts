@@ -10,7 +10,7 @@ import type { RoomEntry } from '../../ui/room-model';
 import { changeRoom, notice } from '../../ui/rooms';
 import { pick } from '../../ui/run-command';
 import { closeThread, inThread } from '../../ui/thread';
-import { addKill, editorWith } from '../state/editor';
+import { editorWith } from '../state/editor';
 import {
   draftEditorOf,
   editOf,
@@ -89,7 +89,7 @@ function followDrafts(before: ChatModel, state: WindowState): WindowState {
   const { orphanedDraft } = state.chat;
   const current = focusOf(state.chat);
   const isOrphaned = orphanedDraft && orphanedDraft !== before.orphanedDraft;
-  const next = isOrphaned ? { ...state, kills: addKill(state.kills, orphanedDraft.text) } : state;
+  const next = isOrphaned ? { ...state, cut: orphanedDraft.text } : state;
   if (current.draft === focusOf(before).draft) return next;
   return { ...next, editors: new Map(state.editors).set(current.draftId, draftEditorOf(state, current)) };
 }

@@ -19,7 +19,7 @@ import { editOf, focusOf, type Overlay, type Switcher, type WindowState, type Wi
 import { HELP_TITLES, helpRows } from '../view/help';
 import { type Layout, layoutOf, pageOf } from '../view/layout';
 import { SGR } from '../view/style';
-import { withChat } from './model-adapter';
+import { inFocus, scroll, withChat } from './model-adapter';
 import { onSwitcherKey, switcherChoices } from './switcher';
 
 /** The indent for the continuation rows of a wrapped line. */
@@ -99,8 +99,15 @@ export function keepSelection(before: WindowState, state: WindowState): WindowSt
   return { ...state, overlay: { ...overlay, at, top: Math.max(0, overlay.top + at - overlay.at) } };
 }
 
+/** Scrolls what has the keyboard: the copy view (F3), an overlay, the thread or the room. @param rows positive: up */
+export function scrollFocused(state: WindowState, rows: number): WindowUpdated {
+  if (state.overlay && !state.bareRoom) return scrollOverlay(state, state.overlay, -rows);
+  const { model, effects } = inFocus(state, (focused) => scroll(focused, rows));
+  return { model: { ...model, bareRoom: model.bareRoom && focusOf(model.chat) }, effects };
+}
+
 /** Scrolls an overlay, or moves its selection if it is a list. @param by a number of rows; positive for down */
-export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
+function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
   const layout = layoutOf(state);
   if ('at' in overlay) {
     const { chat } = state;

@@ -80,17 +80,17 @@ test('saving a preference keeps unknown keys, and changes made by another client
   written('{"of-tomorrow":[1],"theme":"16"}');
   const before = readPreferences(file).preferences;
   writeFileSync(file, '{"of-tomorrow":[1],"theme":"16","notify":"off"}');
-  changePreference(file, before, 'mouse', 'on');
+  changePreference(file, before, 'mouse', 'off');
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
     'of-tomorrow': [1],
     theme: '16',
     notify: 'off',
-    mouse: 'on',
+    mouse: 'off',
   });
 });
 
 test('setting a preference to "-" restores its default', () => {
-  written('{"theme":"16","mouse":"on"}');
+  written('{"theme":"16","mouse":"off"}');
   expect(changed('mouse', '-')).toEqual({ ...DEFAULT_PREFERENCES, theme: '16' });
   expect(changed('theme', '-')).toMatchObject({ theme: 'dark' });
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({});

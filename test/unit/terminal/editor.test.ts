@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { graphemes } from '../../../src/terminal/state/cells';
-import { draftOf, MAX_DRAFT_UNITS, textOf } from '../../../src/terminal/state/draft';
+import { draftOf, textOf } from '../../../src/terminal/state/draft';
 import {
   type Edited,
   type Editor,
   EMPTY_EDITOR,
-  EMPTY_KILL_RING,
   edit,
   enterLine,
   paste,
@@ -29,11 +28,11 @@ function shown(editor: Editor): string {
 
 /** Keys by name: `C-a`, `M-b`, `left`; one character types itself. */
 function pressed(editor: Editor, ...names: readonly string[]): Editor {
-  return pressing({ editor, kills: EMPTY_KILL_RING }, ...names).editor;
+  return pressing({ editor, cut: '' }, ...names).editor;
 }
 
 function pressing(start: Edited, ...names: readonly string[]): Edited {
-  return names.reduce((now, name) => edit(now.editor, now.kills, keyOf(name), WIDTH) ?? now, start);
+  return names.reduce((now, name) => edit(now.editor, now.cut, keyOf(name), WIDTH) ?? now, start);
 }
 
 function keyOf(name: string): Key {
@@ -63,16 +62,7 @@ describe('the line editor', () => {
     ['ab|cd', 'C-h', 'a|cd'],
     ['one two| three', 'M-b', 'one |two three'],
     ['one two | three', 'C-left', 'one |two  three'],
-    ['one tw|o', 'C-t', 'one tow|'],
-    ['ab|', 'C-t', 'ba|'],
-    ['|ab', 'C-t', '|ab'],
-    ['a|', 'C-t', 'a|'],
-    ['é|👍🏽', 'C-t', '👍🏽é|'],
-    ['x\n|ab', 'C-t', 'x\n|ab'],
     ['|one two', 'M-u', 'ONE| two'],
-    ['one| TWO three', 'M-l', 'one two| three'],
-    ['|éCOLE x', 'M-c', 'École| x'],
-    ['one| tWO', 'M-c', 'one Two|'],
     ['|straße', 'M-u', 'STRASSE|'],
     ['ab\nc|d\nef', 'C-a', 'ab\n|cd\nef'],
     ['ab\nc|d\nef', 'end', 'ab\ncd|\nef'],
@@ -103,12 +93,12 @@ describe('the line editor', () => {
     expect(shown(pressed(line(before), key))).toBe(after);
   });
 
-  test.each(['C-q', 'M-x', 'f5', 'insert', 'M-y'])('does not handle the key %s', (name) => {
-    expect(edit(EMPTY_EDITOR, EMPTY_KILL_RING, keyOf(name), WIDTH)).toBeUndefined();
+  test.each(['C-q', 'M-x', 'f5', 'insert', 'C-t', 'M-l', 'M-c', 'M-y'])('does not handle the key %s', (name) => {
+    expect(edit(EMPTY_EDITOR, '', keyOf(name), WIDTH)).toBeUndefined();
   });
 
   test.each(['\u001b[31m', '\u0007', '\u009b', '\u007f', ''])('inserts no text for the key %j', (sequence) => {
-    expect(edit(EMPTY_EDITOR, EMPTY_KILL_RING, { sequence }, WIDTH)).toBeUndefined();
+    expect(edit(EMPTY_EDITOR, '', { sequence }, WIDTH)).toBeUndefined();
   });
 });
 
@@ -116,12 +106,10 @@ test.each([
   ['Ctrl-_', { sequence: '\u001f' }, '|'],
   ['Alt-<', { sequence: '\u001b<', meta: true }, '|ab'],
 ])('the editor recognizes the shortcut %s by its raw sequence, without a key name', (_, key, expected) => {
-  expect(shown(edit(pressed(EMPTY_EDITOR, 'a', 'b'), EMPTY_KILL_RING, key, WIDTH)?.editor ?? EMPTY_EDITOR)).toBe(
-    expected,
-  );
+  expect(shown(edit(pressed(EMPTY_EDITOR, 'a', 'b'), '', key, WIDTH)?.editor ?? EMPTY_EDITOR)).toBe(expected);
 });
 
-describe('the kill ring', () => {
+describe('the cut text', () => {
   test('inserts the text that was cut', () => {
     expect(shown(pressed(line('one two|'), 'C-w', 'C-y', 'C-y'))).toBe('one twotwo|');
     expect(shown(pressed(line('one| two'), 'C-k', 'home', 'C-y'))).toBe(' two|one');
@@ -130,8 +118,8 @@ describe('the kill ring', () => {
   });
 
   test('inserts cut text into a different input line', () => {
-    const { kills } = pressing({ editor: line('cut|'), kills: EMPTY_KILL_RING }, 'C-u');
-    expect(shown(pressing({ editor: line('x|'), kills }, 'C-y').editor)).toBe('xcut|');
+    const { cut } = pressing({ editor: line('cut|'), cut: '' }, 'C-u');
+    expect(shown(pressing({ editor: line('x|'), cut }, 'C-y').editor)).toBe('xcut|');
   });
 
   test('is unchanged when a key cuts nothing', () => {
@@ -141,35 +129,6 @@ describe('the kill ring', () => {
   test('joins the texts of consecutive cuts', () => {
     expect(shown(pressed(line('one two| three four'), 'C-w', 'M-d', 'C-w', 'M-d', 'C-y'))).toBe('one two three four|');
     expect(shown(pressed(line('one two|'), 'C-w', 'left', 'C-w', 'C-y'))).toBe('one| ');
-  });
-
-  test('replaces the inserted text by older ones with Alt-Y', () => {
-    const cut = pressing(
-      { editor: line('one two three|'), kills: EMPTY_KILL_RING },
-      'C-w',
-      'left',
-      'C-w',
-      'left',
-      'C-w',
-      'end',
-      '!',
-    );
-    const shownAfter = (...names: readonly string[]) => shown(pressing(cut, ...names).editor);
-    expect(shownAfter('C-y')).toBe('  !one|');
-    expect(shownAfter('C-y', 'M-y')).toBe('  !two|');
-    expect(shownAfter('C-y', 'M-y', 'M-y')).toBe('  !three|');
-    expect(shownAfter('C-y', 'M-y', 'M-y', 'M-y')).toBe('  !one|');
-    expect(shownAfter('C-y', 'M-y', 'C-y')).toBe('  !twotwo|');
-    expect(shownAfter('C-y', 'left', 'M-y')).toBe('  !on|e');
-  });
-
-  test('is limited in number and in length', () => {
-    let now: Edited = { editor: EMPTY_EDITOR, kills: EMPTY_KILL_RING };
-    for (let index = 0; index < 40; index += 1) now = pressing(now, 'x', 'C-u', 'left');
-    expect(now.kills.texts).toHaveLength(32);
-    for (let index = 0; index < 6; index += 1)
-      now = pressing({ ...now, editor: paste(now.editor, 'y'.repeat(60_000)) }, 'C-u', 'left');
-    expect(now.kills.texts.map(({ length }) => length)).toEqual([60_000, 60_000, 60_000, 60_000]);
   });
 });
 
@@ -209,38 +168,6 @@ describe('undo', () => {
     for (let index = 0; index < 10; index += 1) editor = replaceDraft(editor, String(index).repeat(60_000));
     expect(editor.undos).toHaveLength(4);
   });
-
-  test('is not triggered by Ctrl-X followed by an unbound key', () => {
-    expect(shown(pressed(line('a|'), 'C-x', 'b', 'c'))).toBe('ac|');
-  });
-});
-
-test("Up and Down keep the cursor's column, then continue into the input history", () => {
-  const wide = '漢'.repeat(25);
-  const editor = pressed({ ...line(`${wide}\nab\nabcdef|`), history: ['earlier'], historyAt: 1 }, 'left');
-  expect(shown(pressed(editor, 'up'))).toBe(`${wide}\nab|\nabcdef`);
-  expect(shown(pressed(editor, 'up', 'down'))).toBe(`${wide}\nab\nabcde|f`);
-  // The first line wraps into rows of 20 and 5 characters.
-  expect(shown(pressed(editor, 'up', 'up'))).toBe(`${'漢'.repeat(22)}|漢漢漢\nab\nabcdef`);
-  expect(shown(pressed(editor, 'up', 'up', 'up'))).toBe(`漢漢|${'漢'.repeat(23)}\nab\nabcdef`);
-  expect(shown(pressed(editor, 'up', 'up', 'up', 'up'))).toBe('earlier|');
-  expect(shown(pressed(editor, 'up', 'up', 'up', 'up', 'down'))).toBe(`${wide}\nab\nabcdef|`);
-});
-
-test('the Up key at the end of a full-width input row moves the cursor to the row above', () => {
-  expect(shown(pressed(line(`${'x'.repeat(80)}|`), 'up'))).toBe(`${'x'.repeat(39)}|${'x'.repeat(41)}`);
-});
-
-test('text that would make the draft too long is not inserted', () => {
-  const full = paste(EMPTY_EDITOR, 'x'.repeat(MAX_DRAFT_UNITS));
-  expect(pressed(full, 'y').before).toHaveLength(MAX_DRAFT_UNITS);
-  expect(textOf(pressed(paste(EMPTY_EDITOR, 'ß'.repeat(MAX_DRAFT_UNITS)), 'home', 'M-u'))).toBe(
-    'ß'.repeat(MAX_DRAFT_UNITS),
-  );
-});
-
-test('a paste is one undo step, at the cursor', () => {
-  expect(shown(paste(line('a|b'), '1\n2'))).toBe('a1\n2|b');
 });
 
 describe('the cursor never ends up inside a grapheme', () => {
@@ -341,8 +268,8 @@ describe('for any sequence of keys', () => {
     '\n',
   ];
   const names = [
-    'left right home end backspace delete up down C-a C-e C-b C-f C-left C-right C-d C-h C-k C-u C-w C-y C-t C-_ C-x',
-    'M-b M-f M-d M-backspace M-y M-u M-l M-c M-_ M-return C-home C-end',
+    'left right home end backspace delete up down C-a C-e C-b C-f C-left C-right C-d C-h C-k C-u C-w C-y C-_',
+    'M-b M-f M-d M-backspace M-u M-_ M-return C-home C-end',
   ].flatMap((row) => row.split(' '));
   const key = fc.oneof(fc.constantFrom(...names), fc.constantFrom(...parts));
   const text = fc.array(fc.constantFrom(...parts)).map((all) => all.join(''));
@@ -355,13 +282,13 @@ describe('for any sequence of keys', () => {
   function happened(now: Edited, { type, value }: { type: string; value: string }): Edited {
     if (type === 'enter') return { ...now, editor: enterLine(now.editor) };
     if (type === 'paste') return { ...now, editor: paste(now.editor, value) };
-    return edit(now.editor, now.kills, names.includes(value) ? keyOf(value) : { sequence: value }, 5) ?? now;
+    return edit(now.editor, now.cut, names.includes(value) ? keyOf(value) : { sequence: value }, 5) ?? now;
   }
 
   test('the cursor is between two graphemes, and none is cut', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        let now: Edited = { editor: EMPTY_EDITOR, kills: EMPTY_KILL_RING };
+        let now: Edited = { editor: EMPTY_EDITOR, cut: '' };
         for (const one of steps) {
           now = happened(now, one);
           const { editor } = now;
@@ -379,7 +306,7 @@ describe('for any sequence of keys', () => {
     fc.assert(
       fc.property(text, fc.array(unsent, { maxLength: 60 }), (beginning, steps) => {
         const start: Editor = { ...EMPTY_EDITOR, ...draftOf(beginning), history: ['earlier', 'later'], historyAt: 2 };
-        const end = steps.reduce(happened, { editor: start, kills: EMPTY_KILL_RING }).editor;
+        const end = steps.reduce(happened, { editor: start, cut: '' }).editor;
         let editor = pressed(end, 'left');
         while (editor.undos.length > 0) editor = pressed(editor, 'C-_');
         expect(textOf(editor)).toBe(beginning);

@@ -1,6 +1,10 @@
 import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
 import { Keyboard } from '../../../src/terminal/keyboard';
+import { chordOf, type Key, typedBy } from '../../../src/terminal/state/keys';
+import { message, TIME } from '../client/events';
+import { RECORDED } from './recorded-input';
+import { inputRows, Story } from './window-model';
 
 /** A fake terminal. Once it is closed, setting its mode fails, as in Node. */
 class Terminal extends PassThrough {
@@ -98,4 +102,107 @@ test('a closed terminal is reported only while the keyboard reader is enabled', 
   keyboard.stop();
   terminal.emit('error', new Error('read EIO'));
   expect(heard).toEqual(['end']);
+});
+
+/** Passes reads to a keyboard, with a pause after each, and its events to a window. @returns the events, in words */
+function read(reads: readonly string[], pauseMs = 0, story?: Story): string {
+  const terminal = new Terminal();
+  const heard: string[] = [];
+  const nameOf = (key: Key) => typedBy(key) || (key.shift && !key.meta && !key.ctrl ? 'S-' : '') + chordOf(key);
+  new Keyboard(terminal as unknown as ReadStream, {
+    onKey: (key) => heard.push(nameOf(key)) && story?.happen({ type: 'key', key, time: TIME }),
+    onMouse: (mouse) => heard.push(mouse.type) && story?.happen({ type: 'mouse', mouse, time: TIME }),
+    onFocus: (focused) => heard.push(`focus ${focused}`),
+    onPaste: (text) => heard.push(`paste ${text}`),
+    onEnd: () => {},
+  }).start();
+  for (const bytes of reads) {
+    terminal.emit('data', Buffer.from(bytes, 'latin1'));
+    jest.advanceTimersByTime(pauseMs);
+  }
+  jest.runAllTimers();
+  return heard.join(' ');
+}
+
+const MEANINGS: Readonly<Record<string, string>> = {
+  ...{ a: 'a', 'shift+a': 'A', 'shift+space': ' ', Return: 'return', Escape: 'escape', Tab: 'tab' },
+  ...{ 'shift+Tab': 'S-tab', BackSpace: 'backspace', Delete: 'delete', Up: 'up', Home: 'home', End: 'end' },
+  ...{ Prior: 'pageup', 'shift+Up': 'S-up', 'ctrl+Up': 'C-up', 'ctrl+Left': 'C-left', 'alt+Up': 'M-up' },
+  ...{ 'alt+End': 'M-end', 'alt+k': 'M-k', 'alt+slash': 'M-/', 'alt+shift+minus': 'M-_', 'ctrl+shift+minus': 'C-_' },
+  ...{ 'alt+BackSpace': 'M-backspace', 'ctrl+c': 'C-c', 'ctrl+z': 'C-z', 'ctrl+x': 'C-x', 'ctrl+k': 'C-k' },
+  ...{ F2: 'f2', F3: 'f3', F5: 'f5', KP_Enter: 'return', KP_Add: '+', KP_8: 'up', 'NumLock KP_8': '8' },
+  ...{ wheel: 'wheel-up', 'shift wheel': 'wheel-up', click: 'click', reports: '' },
+};
+
+describe.each(Object.entries(RECORDED))('the input recorded from %s', (_, recorded) => {
+  const { 'shift+Return': shiftEnter = [], 'wheel without reports': arrows = [], ...others } = recorded;
+  const meanings = Object.keys(others).map((what) => [what, MEANINGS[what] ?? MEANINGS[what.replace('NumLock ', '')]]);
+  const decoded = (decode: (reads: readonly string[]) => string) =>
+    Object.entries(others).map(([what, reads]) => [what, decode(reads)]);
+
+  test('is decoded as what was pressed, also if each byte comes in a read of its own', () => {
+    expect(decoded((reads) => read(reads))).toEqual(meanings);
+    expect(decoded((reads) => read([...reads.join('')], 10))).toEqual(meanings);
+  });
+
+  test('has a line break for Shift-Enter, unless that is the same as Enter', () => {
+    expect(read(shiftEnter)).toBe(shiftEnter[0] === '\r' ? 'return' : 'M-return');
+  });
+
+  test('types nothing if a mouse report is interrupted for half a second, at any byte', () => {
+    const [report = ''] = recorded.wheel ?? [];
+    for (let at = 1; at < report.length; at += 1)
+      expect(read([report.slice(0, at), report.slice(at)], 500)).toBe(at === 1 ? 'escape wheel-up' : 'wheel-up');
+  });
+
+  test.each([
+    ['an empty input', ''],
+    ['a draft', 'lunch?'],
+    ['suggestions', '/'],
+  ])('scrolls with the wheel while the mouse is off, and leaves %s unchanged', (_, draft) => {
+    const story = Story.online().enter('earlier');
+    story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at })));
+    story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } }).type(draft);
+    const before = inputRows(story);
+    // A touchpad sends the arrows one by one.
+    read([...arrows, ...arrows.join('').split(/(?=.[[O])/)], 300, story);
+    expect([inputRows(story), story.state.edits, story.chat.menu]).toEqual([before, [], undefined]);
+    expect(story.chat.current.scrolled !== undefined).toBe(arrows.length > 0);
+  });
+});
+
+test.each([
+  ["foot's Shift-Enter", '\u001b[27;2;13~', 'M-return'],
+  ["konsole's Shift-Enter", '\u001bOM', 'M-return'],
+  ["the Linux console's F1", '\u001b[[A', 'f1'],
+  ["rxvt's Shift-Delete, and a letter", '\u001b[3$y', 'S-delete y'],
+  ["kitty's Ctrl-C on a Russian layout", '\u001b[1089::99;5u', 'C-c'],
+  ["kitty's Ctrl-/ and Ctrl-[", '\u001b[47;5u\u001b[91;5u', 'C-_ escape'],
+  ["kitty's Menu key and Super-A", '\u001b[57363u\u001b[97;9u', ''],
+  ['a notch of the wheel in a terminal that does not report it', '\u001bOB\u001bOB\u001bOB', 'wheel-down'],
+  ['Esc just before a focus report', '\u001b\u001b[O', 'escape focus false'],
+  ['Esc, twice', '\u001b\u001b', 'escape escape'],
+  ['Alt-] before a word', '\u001b]hi', 'M-] h i'],
+  ['a title, ended by a bell', '\u001b]2;title\u0007z', 'z'],
+  ['a report that never ends', '\u001b[?62;1', ''],
+  ['a report that Ctrl-C cuts short', '\u001b[?62\u0003', 'C-c'],
+  ['a paste that ends with ESC', '\u001b[200~a\u001b\u001b[201~b', 'paste a b'],
+])('the keyboard reader decodes %s', (_, bytes, expected) => {
+  expect(read([bytes])).toBe(expected);
+});
+
+test('a character that is split over reads is typed once', () => {
+  expect(read([...Buffer.from('é👍').toString('latin1')], 500)).toBe('é 👍');
+});
+
+test('the wheel scrolls the copy view', () => {
+  const story = Story.online().hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at })));
+  read(['\u001bOR', '\u001bOA'.repeat(3)], 0, story);
+  expect(story.state.bareRoom?.scrolled).toMatchObject({ below: 3 });
+});
+
+test('Ctrl-Up does what Up does while the mouse is off', () => {
+  const story = Story.online().enter('/me waves').enter('/rooms');
+  story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
+  expect(story.press('C-up').chat.current.draft).toBe('/rooms');
 });

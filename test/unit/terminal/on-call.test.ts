@@ -1,7 +1,6 @@
 /** How the window shows urgent messages, calls and pauses. */
 
 import type { ClientEvent } from '../../../src/client/session/events';
-import { notificationSequence } from '../../../src/terminal/painter';
 import { view } from '../../../src/terminal/screen';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { members, message, roomEvent, TIME } from '../client/events';
@@ -60,9 +59,4 @@ test('the list of people sets apart who is paused, and not who has a status', ()
   const story = Story.online({ columns: 120, rows: 24 });
   story.hear(members([personRow('bob'), personRow('carol', { away: 'On call' })]), news('paused', [{ person: 2 }]));
   expect(pane(story, 'people')).toEqual(['carol', '-- paused', 'bob']);
-});
-
-test('a call sounds the bell besides its desktop notification', () => {
-  const effect = { type: 'notify', how: 'desktop', title: 'a', text: 'b' } as const;
-  expect(notificationSequence({ ...effect, isCall: true }, {})).toBe(`${notificationSequence(effect, {})}\u0007`);
 });

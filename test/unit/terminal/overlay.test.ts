@@ -97,7 +97,7 @@ test('leaving, redrawing and suspending work while the help is open', () => {
 
 test('in a narrow window, the help screen puts each explanation below its command or key', () => {
   const narrow = Story.online({ columns: 20, rows: 24 }).press('f1');
-  expect(conversation(narrow).slice(1, 4)).toEqual(['Write', 'Enter, Alt-Enter', '  send the message;']);
+  expect(conversation(narrow).slice(1, 4)).toEqual(['Write', 'Enter, Alt-Enter', '  send; insert a']);
   const wide = conversation(Story.online({ columns: 80, rows: 300 }).press('f1', 'f1'));
   const [at, next] = [
     wide.findIndex((row) => row.startsWith('/create')),

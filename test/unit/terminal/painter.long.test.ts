@@ -376,10 +376,10 @@ describe('a notification', () => {
   test.each([
     ['off', {}, ''],
     ['bell', {}, '\u0007'],
-    ['desktop', { TERM: 'xterm-256color' }, '\u001b]9;synod #a;b: bob: hi;\u0007'],
-    ['desktop', { TERM: 'rxvt-unicode' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
-    ['desktop', { VTE_VERSION: '7600' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
-    ['desktop', { TMUX: '/tmp/x' }, '\u001bPtmux;\u001b\u001b]9;synod #a;b: bob: hi;\u0007\u001b\\'],
+    ['desktop', { TERM: 'xterm-256color' }, '\u001b]9;synod #a;b: bob: hi;\u0007\u0007'],
+    ['desktop', { TERM: 'rxvt-unicode' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007\u0007'],
+    ['desktop', { VTE_VERSION: '7600' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007\u0007'],
+    ['desktop', { TMUX: '/tmp/x' }, '\u001bPtmux;\u001b\u001b]9;synod #a;b: bob: hi;\u0007\u001b\\\u0007'],
   ] as const)('has the right escape sequence for notify=%s on %j', (how, environment, expected) => {
     expect(notificationSequence({ ...notification, how }, environment)).toBe(expected);
   });

@@ -82,7 +82,7 @@ test('the cluster pane says so if the gateway of the demo has exited', () => {
   const demo = { selected: '', faults: new Map([['gateway', 'exited'] as const]), counter: '', hint: 'a hint' };
   const rows = paneOf(open().hear(CLUSTER).happen({ type: 'poll', time: TIME, demo }));
   expect(rows[4]).toMatch(/gateway exited: no web app$/);
-  expect(rows.at(-1)).toMatch(/F2 close$/);
+  expect(rows.at(-1)).toMatch(/Ctrl-X 5 = F5$/);
 });
 
 test('a server that has been silent since the answering one started is not shown as empty', () => {

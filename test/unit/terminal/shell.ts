@@ -18,6 +18,8 @@ export class Shell {
   private readonly end: Promise<void>;
   private cursorIsShown = true;
   private title = '';
+  /** The modes of the keyboard that are on, which the headless terminal does not implement. */
+  private readonly keyModes: string[] = [];
   /** How often the terminal has switched between its normal and its alternate screen. */
   screenSwitches = 0;
 
@@ -46,6 +48,19 @@ export class Shell {
         return false;
       });
     }
+    const track = (prefix: string, final: string, mode: string, isOn: (first: unknown) => boolean | undefined) =>
+      this.terminal.parser.registerCsiHandler({ prefix, final }, ([first, second]) => {
+        const on = isOn(final === 'm' ? second : first);
+        if (on) this.keyModes.push(mode);
+        else if (on === false && this.keyModes.includes(mode)) this.keyModes.splice(this.keyModes.indexOf(mode), 1);
+        return false;
+      });
+    // kitty has a mode for each screen, so the window must change it only on the alternate one.
+    track('>', 'u', 'kitty', () => this.isAlternate);
+    track('<', 'u', 'kitty', () => !this.isAlternate);
+    track('>', 'm', 'modifyOtherKeys', (level) => level === 1);
+    track('?', 'h', 'altSendsEscape', (mode) => (mode === 1036 ? true : undefined));
+    track('?', 'r', 'altSendsEscape', (mode) => (mode === 1036 ? false : undefined));
     this.terminal.onTitleChange((title) => {
       this.title = title;
     });
@@ -83,8 +98,9 @@ export class Shell {
   }
 
   /** The terminal modes that a program must restore. */
-  get state(): { alternate: boolean; paste: boolean; cursor: boolean; focus: boolean; title: string; mouse: boolean } {
+  get state() {
     return {
+      keys: [...this.keyModes, ...(this.terminal.modes.applicationKeypadMode ? ['keypad'] : [])],
       mouse: this.terminal.modes.mouseTrackingMode !== 'none',
       focus: this.terminal.modes.sendFocusMode,
       title: this.title,

@@ -35,6 +35,7 @@ async function restored(shell: Shell): Promise<number> {
     alternate: false,
     cursor: true,
     focus: false,
+    keys: [],
     mouse: false,
     paste: false,
     title: 'mine',
@@ -130,6 +131,7 @@ test('Ctrl-Z returns to the shell, and fg to the window', async () => {
       alternate: false,
       cursor: true,
       focus: false,
+      keys: [],
       mouse: false,
       paste: false,
       title: 'mine',
@@ -257,6 +259,7 @@ printf '%s\\n' "$answer" >> "$1"
       paste: true,
       cursor: true,
       focus: true,
+      keys: ['altSendsEscape', 'modifyOtherKeys', 'kitty'],
       mouse: true,
       title: '#lobby - synod',
     });
@@ -340,6 +343,7 @@ test('a paste is one undo step, shows its line breaks, and sends nothing', async
     paste: true,
     cursor: true,
     focus: true,
+    keys: ['altSendsEscape', 'modifyOtherKeys', 'kitty'],
     mouse: true,
     title: '#lobby - synod',
   });
@@ -373,3 +377,8 @@ function isAlive(pid: number): boolean {
     return false;
   }
 }
+
+test('in GNU screen, which would then hold back Esc, the window does not ask for mouse reports', async () => {
+  const [shell] = await started('', { STY: '1.pts-0.host' });
+  expect(shell.state).toMatchObject({ mouse: false, paste: true });
+});

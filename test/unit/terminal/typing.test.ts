@@ -101,8 +101,8 @@ describe('a draft', () => {
   });
 
   test('can take text that was cut in another room', () => {
-    const story = two().type('one two').press('C-w', 'M-2').type('three').press('C-u');
-    expect(input(story.press('C-y', 'M-y'))).toEqual(['> two']);
+    const story = two().type('one two').press('C-w', 'M-2');
+    expect(input(story.press('C-y'))).toEqual(['> two']);
     expect(input(two().type('a b').press('C-w', 'pageup', 'C-u', 'C-y'))).toEqual(['> a ']);
   });
 });

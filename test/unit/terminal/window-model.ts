@@ -65,8 +65,7 @@ export class Story extends Driver<WindowEffect> {
       const [, ctrl, meta, bare] = /^(C-)?(M-)?(.+)$/.exec(name) ?? [];
       this.happen({
         type: 'key',
-        // Node's key decoder sets `meta` for a lone Escape.
-        key: { name: bare ?? '', ctrl: !!ctrl, meta: !!meta || bare === 'escape', sequence: '\u001b' },
+        key: { name: bare ?? '', ctrl: !!ctrl, meta: !!meta, sequence: '\u001b' },
         time: TIME,
       });
     }

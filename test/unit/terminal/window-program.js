@@ -70,8 +70,7 @@ const own = {
   keepDrafts: () => '',
 };
 
-// With the mouse on, there are more terminal modes to restore.
-const preferences = { ...DEFAULT_PREFERENCES, mouse: 'on' };
+const preferences = DEFAULT_PREFERENCES;
 showWindow({ nick, room, greeting: [], preferences, wallMs: () => Date.now(), connect, ...own }).then(
   async (status) => {
     if (manner === 'tidies') {
