@@ -349,8 +349,7 @@ test('after another program wrote on the screen, every cell is drawn again', asy
 });
 
 test("the terminal's original state is restored on exit", async () => {
-  const shown = new Shown(evening({ columns: 80, rows: 24 }));
-  shown.screen.output.write('prompt$ ');
+  const shown = new Shown(evening({ columns: 80, rows: 24 }), undefined, true, 'prompt$ ');
   await shown.lines();
   expect(shown.screen.terminal.modes.bracketedPasteMode).toBe(true);
   shown.painter.restore();

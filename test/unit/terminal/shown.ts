@@ -22,8 +22,10 @@ export class Shown {
     public story: Story,
     size: Size = story.state.size,
     private readonly colours = true,
+    prompt = '',
   ) {
     this.screen = new Screen(size);
+    this.screen.output.write(prompt);
     this.painter = new Painter({ output: this.screen.output, unicode: true, links: true });
     painters.push(this.painter);
   }
