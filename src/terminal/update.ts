@@ -17,7 +17,6 @@ import { afterChange, type Opening, onFocus, opening } from '../ui/update';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './on-key';
 import { onMouse } from './on-mouse';
 import { type Remembered, withoutLostRooms, withRemembered } from './remembered-rooms';
-import { EMPTY_KILL_RING } from './state/editor';
 import type { Key, Mouse } from './state/keys';
 import { type DemoPanel, focusOf, type Size, type WindowState, type WindowUpdated } from './state/state';
 import { hasConnectionProblem } from './view/status';
@@ -63,7 +62,7 @@ export function openWindow(options: WindowOpening, size: Size, time: number): Wi
     editors: new Map(),
     edits: [],
     sentEdits: [],
-    kills: EMPTY_KILL_RING,
+    cut: '',
     overlay: undefined,
     foundAt: 0,
     noticeTicks: 0,
