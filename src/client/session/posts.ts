@@ -9,6 +9,7 @@
 import { type Command, type CommandOf, PLACEHOLDER, versionNeededBy } from '../../chat/api/commands';
 import { isPostedMessage } from '../../chat/api/event-kinds';
 import type { SessionId } from '../../chat/values/ids';
+import { DEFAULT_ROOM } from '../../chat/values/names';
 import { nameIn, type WhichRoom } from '../../chat/values/room-address';
 import { type ClientLimits, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -287,7 +288,10 @@ export class Posts {
    * @param rooms the rooms to rejoin first
    */
   restart(session: SessionId, rooms: readonly string[]): void {
-    this.outstanding.restart(session, joinsOf(rooms));
+    this.outstanding.restart(
+      session,
+      rooms.map((room) => ({ type: 'join', room })),
+    );
     this.lastChange = this.outstanding.pending.findLast(({ command }) => isChange(command))?.seq ?? 0;
   }
 
@@ -306,7 +310,9 @@ export class Posts {
     const isJoin = ({ command }: OutstandingCommand) => command.type === 'join';
     const lost = sent.filter((open) => !isJoin(open));
     const unknown = this.emitLost(lost, MAYBE_POSTED);
-    for (const command of joinsOf(rooms)) this.enqueue(command, NO_ORIGIN, undefined);
+    // A room that the new log lacks may have been private, and a join would create it as a public one.
+    for (const room of rooms)
+      this.enqueue({ type: 'join', room, ...(room !== DEFAULT_ROOM && { create: false }) }, NO_ORIGIN, undefined);
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
       if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
       const isIntended = sameCluster || open.postedMs !== undefined || isJoin(open);
@@ -379,10 +385,6 @@ export function acksIn(runs: readonly WireRun[], session: SessionId): readonly A
 
 function postSeqsOf(commands: readonly OutstandingCommand[]): readonly number[] {
   return commands.filter(isPost).map(({ seq }) => seq);
-}
-
-function joinsOf(rooms: readonly string[]): readonly Command[] {
-  return rooms.map((room) => ({ type: 'join', room }));
 }
 
 /** Replaces the name of a command's room with what `idOf` returns, if the command takes an ID. */

@@ -413,6 +413,23 @@ describe('when a client resumes its session,', () => {
     },
   );
 
+  test.each(['log-rolled-back', 'other-log'])(
+    'after %s it creates no missing room but the lobby, as that would be public',
+    (code) => {
+      const script = new Script().online();
+      script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'incident'));
+      script.refused(code);
+      script.look();
+      const [{ group } = { group: new Uint8Array() }] = requestsIn(script.welcome().look(), 'submit');
+      expect(decodeGroup(group)).toMatchObject({
+        commands: [
+          { room: 'lobby', create: undefined },
+          { room: 'incident', create: false },
+        ],
+      });
+    },
+  );
+
   test('the session ends with an error if the user was removed from the chat', () => {
     const script = new Script().online();
     script.look();
