@@ -2,7 +2,8 @@
 
 /** The allowed values of each preference. */
 export const PREFERENCE_CHOICES = {
-  theme: ['dark', 'light', '16', 'none'],
+  /** The colours. `auto` and `16` follow the terminal's background if it reports that. */
+  theme: ['auto', 'dark', 'light', '16', '16-light', 'none'],
   /** The timestamp shown before each message; `position` shows its position in the log. */
   timestamps: ['off', 'time', 'seconds', 'position'],
   /** Which sidebars are shown if there is space: rooms and people (`on`), only rooms, or none. */
@@ -20,7 +21,7 @@ export type Preferences = { readonly [Name in PreferenceName]: (typeof PREFERENC
 export type ThemeName = Preferences['theme'];
 
 export const DEFAULT_PREFERENCES: Preferences = {
-  theme: 'dark',
+  theme: 'auto',
   timestamps: 'time',
   panes: 'on',
   joins: 'off',

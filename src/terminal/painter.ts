@@ -62,6 +62,12 @@ const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
 const MAX_LINKS = 1000;
 /** The placeholder in the second cell of a wide character. Blessed outputs nothing for it. */
 const COVERED = '\u0003';
+/** Matches a composite emoji, on whose width terminals disagree. */
+const COMPOSITE = /\u200d|\ufe0f|\p{RI}|\p{Emoji_Modifier}|\u{e007f}/u;
+/** Matches a character that continues an emoji although it has a width, together with the character before it. */
+const CONTINUED = /\u200d.$|.(?:\ufe0f|\p{Emoji_Modifier})$|^\p{RI}{2}$/u;
+/** Matches what makes a terminal join the parts of an emoji, or widen it. */
+const JOINING = /\p{Cf}|\ufe0f|(?<=.)\p{Emoji_Modifier}/gu;
 
 /** The fallback size if the terminal reports none or a single cell, as a serial line or a newly started container may. */
 const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
@@ -73,6 +79,8 @@ export interface PainterOptions {
   readonly unicode: boolean;
   /** Whether to send OSC 8 hyperlinks to the terminal. */
   readonly links: boolean;
+  /** See `multiplexerOf`. */
+  readonly multiplexer?: 'screen' | 'other' | undefined;
 }
 
 export class Painter {
@@ -120,6 +128,11 @@ export class Painter {
 
   get size(): Size {
     return { columns: Number(this.screen.width), rows: Number(this.screen.height) };
+  }
+
+  /** Asks for the colour of the background (OSC 11). The answer arrives as input, so the terminal must be in raw mode. */
+  askBackground(): void {
+    if (terminalName() !== 'linux') this.write('\u001b]11;?\u001b\\');
   }
 
   onResize(then: () => void): void {
@@ -280,13 +293,15 @@ export class Painter {
     const end = Math.min(left + width, line.length);
     let attributes = PLAIN;
     let link = '';
+    let isLink = false;
     let isStruck = false;
     let x = left;
     for (const part of (this.options.unicode ? row : row.replaceAll('…', '~').replaceAll('·', '-')).split(CODES)) {
       isStruck = part === SGR.strike || (isStruck && part !== SGR.reset);
-      if (part.startsWith(LINK)) link = this.numberOf(part);
+      const shown = isLink ? this.asLink(attributes) : attributes;
+      if (part.startsWith(LINK)) [link, isLink] = [this.numberOf(part), part !== NO_LINK];
       else if (CODES.test(part)) attributes = this.attributesAfter(part, attributes);
-      else for (const symbol of symbolsOf(part)) x = this.fillCell(line, x, end, attributes, symbol, link, isStruck);
+      else for (const symbol of symbolsOf(part)) x = this.fillCell(line, x, end, shown, symbol, link, isStruck);
     }
     while (x < end) x = this.fillCell(line, x, end, PLAIN, ' ');
   }
@@ -298,7 +313,16 @@ export class Painter {
     return `${LINK_NUMBER}${known < 0 ? this.links.push(sequence) - 1 : known}${LINK_TEXT}`;
   }
 
+  /** Underlines a link. It keeps the colours of its text, if that has any, because its own may be unreadable on their background. */
+  private asLink(attributes: number): number {
+    const isPlain = (attributes & PLAIN) === PLAIN;
+    const coloured = isPlain ? this.attributesAfter(this.view?.linkStyle ?? '', PLAIN) : attributes;
+    return this.attributesAfter(SGR.underline, coloured);
+  }
+
   private attributesAfter(sgr: string, attributes: number): number {
+    // GNU screen shows italics reversed, which would look like a mention.
+    if (sgr === SGR.italic && this.options.multiplexer === 'screen') return this.attributesAfter(SGR.underline, attributes);
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
     // Removing the colours may leave an empty style sequence. Skip it, because blessed would treat it as a reset of all styles.
     if (wanted === NO_CODES) return attributes;
@@ -319,10 +343,13 @@ export class Painter {
     const cells = cellsOf(symbol);
     if (x + cells > end) return end;
     // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
-    const drawn = isStruck ? `${SGR.strike}${symbol}${NOT_STRUCK}` : symbol;
+    const isComposite = symbol.length > 1 ? COMPOSITE.test(symbol) : symbol === '\ufe0f';
+    const text = isComposite ? this.pinned(symbol, x, cells) : symbol;
+    const drawn = isStruck ? `${SGR.strike}${text}${NOT_STRUCK}` : text;
     for (let at = 0; at < cells; at += 1) {
       const cell = line[x + at];
-      const character = at > 0 ? COVERED : link === '' ? drawn : `${link}${drawn}${LINK_STOP}`;
+      const covered = isComposite ? toColumn(x + at + 1) : COVERED;
+      const character = at > 0 ? covered : link === '' ? drawn : `${link}${drawn}${LINK_STOP}`;
       if (!cell || (cell[0] === attributes && cell[1] === character)) continue;
       cell[0] = attributes;
       cell[1] = character;
@@ -331,10 +358,20 @@ export class Painter {
     return x + cells;
   }
 
+  /**
+   * Draws a composite emoji on blanks, and then places the cursor, so that the row is right whatever width the terminal gives it
+   * (ADR 88). A multiplexer or mosh redraws rows by its own widths, so there the parts are drawn unjoined.
+   */
+  private pinned(emoji: string, x: number, cells: number): string {
+    const { unicode, multiplexer } = this.options;
+    const parts = this.view?.hasAnswered && !multiplexer ? emoji : emoji.replace(JOINING, '');
+    return toColumn(x) + ' '.repeat(cells) + toColumn(x) + (unicode ? parts : '?') + toColumn(x + 1);
+  }
+
   private setTitle(title: string): void {
     if (this.isReleased || title === this.title) return;
     this.title = title;
-    if (terminalName() !== 'linux') this.write(`\u001b]2;${title}\u0007`);
+    if (terminalName() !== 'linux') this.write(`\u001b]2;${title.replace(JOINING, '')}\u0007`);
   }
 
   private setMouse(on: boolean): void {
@@ -349,11 +386,16 @@ export class Painter {
   }
 }
 
-/** Splits a text into characters, each together with the zero-width combining marks that follow it. */
+function toColumn(x: number): string {
+  return `\u001b[${x + 1}G`;
+}
+
+/** Splits a text into characters, each together with the combining marks or the other parts of an emoji that follow it. */
 function symbolsOf(text: string): readonly string[] {
   const symbols: string[] = [];
   for (const character of text) {
-    if (cellsOfCharacter(character) > 0) symbols.push(character);
+    const isContinued = character > '~' && CONTINUED.test((symbols.at(-1) ?? '') + character);
+    if (cellsOfCharacter(character) > 0 && !isContinued) symbols.push(character);
     else if (symbols.length > 0) symbols.push(symbols.pop() + character);
   }
   return symbols;
@@ -374,6 +416,12 @@ export function takesLinks({ TERM = '', COLORTERM = '', VTE_VERSION, TMUX, STY }
   if (TMUX) return true;
   if (Number(VTE_VERSION ?? FIRST_VTE) < FIRST_VTE || /^(gnome|xfce4)-terminal$/.test(COLORTERM)) return false;
   return !/^(|dumb|xterm|linux|vt\d.*|(screen|dvtm|eterm)\b.*)$/.test(TERM);
+}
+
+/** The multiplexer in which the window runs, also at the other end of ssh. tmux imitates screen if `TERM` says so. */
+export function multiplexerOf({ TERM = '', TMUX, STY, ZELLIJ }: NodeJS.ProcessEnv): PainterOptions['multiplexer'] {
+  if (STY || TERM.startsWith('screen')) return 'screen';
+  return TMUX || ZELLIJ || /^(tmux|dvtm)/.test(TERM) ? 'other' : undefined;
 }
 
 /** The first version of GNOME's terminal library with links that work: 0.50.1. */

@@ -24,7 +24,7 @@ import { inputView } from './view/input-view';
 import { type Layout, layoutOf, paneOf } from './view/layout';
 import { copyViewLines, fittingName, visibleRows } from './view/room-view';
 import { bannerRow, formatCounts, statusRow } from './view/status';
-import { CARD_STYLES, colourOf, type Glyphs, moreMark, SGR } from './view/style';
+import { BADGES, colourOf, type Glyphs, moreMark, PALETTES, SGR, themeOf } from './view/style';
 import { overlayRows } from './widgets/overlay';
 import { menuOf } from './widgets/suggestions';
 
@@ -47,6 +47,10 @@ export interface View {
   /** The title of the terminal's window: safe to print, on one line. */
   readonly windowTitle: string;
   readonly coloured: boolean;
+  /** The style of a link, besides its underline. */
+  readonly linkStyle: string;
+  /** Whether the terminal has reported its background, which mosh never does. */
+  readonly hasAnswered: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
   /** The lines of the copy view (F3), which replace all panes and are wrapped by the terminal; undefined in the normal view. */
@@ -63,7 +67,8 @@ const ABSENCES = ['', 'paused', 'offline', 'off, paused'];
 
 export function view(state: WindowState, glyphs: Glyphs): View {
   const { chat, bareRoom } = state;
-  const { theme, mouse } = chat.preferences;
+  const { mouse } = chat.preferences;
+  const theme = themeOf(state);
   const { rows: input, cursor } = inputView(state, glyphs);
   const layout = layoutOf(state, input.length);
   const focused = conversationRows(state.overlay ? state : { ...state, chat: threadAsCurrent(chat) }, layout, glyphs);
@@ -82,6 +87,8 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     cursor,
     windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
+    linkStyle: PALETTES[theme].blue || SGR.bold,
+    hasAnswered: state.background !== undefined,
     mouse: mouse === 'on' && !bareRoom,
     bare: bareRoom && copyViewLines(bareRoom, paneOf(state), state),
   };
@@ -93,7 +100,7 @@ function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyp
   const count = alerts ? truncate(` ${alerts.text}: /alerts`, columns >> 1) : '';
   const width = columns - cellsOf(count) - (alerts ? 1 : 0);
   const title = SGR.bold + padTo(titleText(chat, width, layout, glyphs), width) + SGR.reset;
-  return alerts ? `${title} ${CARD_STYLES[alerts.color].badge}${count}${SGR.reset}` : title;
+  return alerts ? `${title} ${BADGES[alerts.color]}${count}${SGR.reset}` : title;
 }
 
 /** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
@@ -130,12 +137,14 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
 /** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
 function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
   const { overlay, chat } = state;
-  const { preferences, current } = chat;
+  const { current } = chat;
+  const theme = themeOf(state);
   const menu = layout.thread === 0 || current.root ? menuOf(state) : undefined;
   const pane = {
     ...paneOf(state, layout),
     glyphs,
-    theme: preferences.theme,
+    theme,
+    code: theme === 'none' ? undefined : state.code,
     nicks: nicksOf(current, chat.nick),
     unreadThreads: unreadThreadsIn(state.chat, current),
   };
@@ -187,7 +196,7 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
   const isCurrent = room === chat.current;
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
   const count = draft + formatCounts(room);
-  const lock = isPrivate ? ` ${glyphs.private}` : '';
+  const lock = (isPrivate ? ` ${glyphs.private}` : '') + (room.level === 'muted' ? ` ${glyphs.muted}` : '');
   const named =
     truncate(
       `${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,

@@ -38,6 +38,7 @@ export type WindowEvent =
   | { readonly type: 'files-listed'; readonly path: string; readonly names: readonly string[] }
   | { readonly type: 'profiles'; readonly profiles: ChatModel['profiles'] }
   | { readonly type: 'resize'; readonly size: Size }
+  | { readonly type: 'background'; readonly isLight: boolean }
   /** Sent every `POLL_MS` while the cluster pane is open. */
   | { readonly type: 'poll'; readonly demo?: DemoPanel | undefined }
   /** Sent once a second. */
@@ -139,6 +140,8 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
       return noEffects({ ...state, chat: { ...chat, profiles: event.profiles } });
     case 'resize':
       return noEffects({ ...state, size: event.size });
+    case 'background':
+      return noEffects({ ...state, background: event.isLight ? 'light' : 'dark' });
     case 'poll':
       return queryCluster({ ...state, demo: event.demo });
     case 'tick':

@@ -23,9 +23,10 @@ import type { Opening } from '../ui/update';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
+import { Highlighter } from './highlighter';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
-import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
+import { clipboardSequence, multiplexerOf, notificationSequence, Painter, takesLinks } from './painter';
 import { view } from './screen';
 import { chordOf, type Key } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
@@ -105,13 +106,14 @@ class ChatWindow {
     output: process.stdout,
     unicode: this.unicode,
     links: takesLinks(process.env),
+    multiplexer: multiplexerOf(process.env),
   });
   private readonly drafts: DraftSaver;
   private readonly keyboard: Keyboard;
   private readonly editor = new ExternalEditor(process.env);
   private readonly client: WindowClient;
   private readonly timers: NodeJS.Timeout[] = [];
-  private state;
+  private state: WindowState;
   private drawing: NodeJS.Timeout | undefined;
   private resumeTimer: NodeJS.Timeout | undefined;
   private lastError = '';
@@ -131,12 +133,13 @@ class ChatWindow {
       onKey: (key) => this.onKey(key),
       onMouse: (mouse) => this.onInput({ type: 'mouse', mouse }),
       onFocus: (focused) => this.onInput({ type: 'focus', focused }),
+      onBackground: (isLight) => this.handle({ type: 'background', isLight }),
       onPaste: (text) => this.onInput({ type: 'paste', text }),
       onEnd: () => this.onSignal('SIGHUP'),
     });
     this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
     const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
-    this.state = first.model;
+    this.state = { ...first.model, code: new Highlighter(() => this.drawSoon()) };
     const pauses = new Pauses(() => performance.now());
     this.client = parts.connect(
       (event) => {
@@ -168,6 +171,7 @@ class ChatWindow {
     const unlisten = this.listen();
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
+    this.painter.askBackground();
     this.drawSoon();
     const intervals = [setInterval(() => this.tick(), TICK_MS), setInterval(() => this.poll(), POLL_MS)];
     const ended = await this.exitStatus.promise;
@@ -411,7 +415,9 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
 
 /** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
-  return process.env.NO_COLOR ? { ...preferences, theme: 'none' } : preferences;
+  if (process.env.NO_COLOR) return { ...preferences, theme: 'none' };
+  // The Linux console has no 256 colours.
+  return process.env.TERM === 'linux' && preferences.theme === 'auto' ? { ...preferences, theme: '16' } : preferences;
 }
 
 function printError(message: string): void {

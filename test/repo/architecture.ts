@@ -315,7 +315,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'string-width': ['terminal/'],
   'markdown-it': ['client/text/markdown.ts'],
   preact: ['web/'],
-  'highlight.js/': ['web/view/highlighter.tsx'],
+  'highlight.js/': ['client/text/syntax.ts'],
   'preact/hooks': ['web/'],
   '@noble/hashes/sha2.js': ['web/'],
   'prom-client': ['tools/monitor/endpoint.ts'],

@@ -2,6 +2,9 @@
 
 import { splitAtCode } from '../../chat/values/mentions';
 
+/** Code longer than this is not highlighted, because some grammars take superlinear time. In UTF-16 units. */
+export const MAX_HIGHLIGHTED = 5000;
+
 export function hasCodeBlock(text: string): boolean {
   return text.includes('```') && text.includes('\n');
 }

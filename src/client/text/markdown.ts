@@ -236,9 +236,9 @@ export function copiedOf(text: string): string {
   return code.length > 0 ? code.join('\n') : text;
 }
 
-/** A message as one line of plain text without Markdown syntax, for excerpts. */
+/** A message as one line of plain text without Markdown syntax, for excerpts. Struck words keep their marks, or they would read as valid. */
 export function plainOf(text: string): string {
-  const textOf = (spans: readonly Span[]) => spans.map((span) => span.text).join('');
+  const textOf = (spans: readonly Span[]) => spans.map(({ text, strike }) => (strike ? `~~${text}~~` : text)).join('');
   const textOfBlock = (block: Block): string => {
     if (block.type === 'code') return block.text;
     if (block.type === 'text') return textOf(block.spans);

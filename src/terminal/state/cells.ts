@@ -13,8 +13,14 @@ const SLICE_UNITS = 64;
 /** Text in which each UTF-16 unit is a grapheme: Latin letters, punctuation, and the symbols that the window draws. */
 const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
-/** Created lazily, because constructing a segmenter is slow. */
+/** The selector that asks for a symbol as an emoji. Some terminals then widen the symbol, so it counts as one cell. */
+const AS_EMOJI = '\ufe0f';
+/** Matches an Arabic or Persian letter with a non-joiner after it, which is a part of the spelling there. */
+const UNJOINED = /^(?=\p{L})\p{sc=Arabic}.*\u200c$/u;
+
+/** Created lazily, because constructing them is slow. */
 let segmenter: Intl.Segmenter | undefined;
+let listedEmoji: RegExp | undefined;
 
 /** Splits a text into graphemes (user-perceived characters): a letter with its accents is one, and so is a flag. */
 export function graphemes(text: string): readonly string[] {
@@ -42,7 +48,7 @@ function isInsideCharacter(text: string, at: number): boolean {
   return (text.codePointAt(at - 1) ?? 0) > 0xffff;
 }
 
-/** Sanitizes untrusted text for display, so that it cannot control the terminal and has the same width in all terminals. */
+/** Sanitizes untrusted text for display, so that it cannot control the terminal and its width is known. */
 export function printable(text: string): string {
   return normalizeWidth(sanitize(text));
 }
@@ -53,8 +59,9 @@ export function printableLine(text: string): string {
 }
 
 /**
- * Rewrites text so that all terminals give it the same width. A composite emoji (a family, a skin tone) becomes its first part,
- * and a flag its two letters. Invisible characters are removed. A combining mark without a letter gets a dotted circle.
+ * Rewrites text so that no terminal draws it wider than `cellsOf` says. A composite emoji that Unicode lists stays, and counts as
+ * the sum of its parts (ADR 88). Any other becomes its first part, so that nothing can hide in it. Invisible characters are removed.
+ * A combining mark without a letter gets a dotted circle.
  */
 export function normalizeWidth(text: string): string {
   return ASCII.test(text) ? text : graphemes(composed(text)).map(normalizeGrapheme).join('');
@@ -62,7 +69,8 @@ export function normalizeWidth(text: string): string {
 
 function normalizeGrapheme(grapheme: string): string {
   if (grapheme.charCodeAt(0) <= 0x7e && grapheme.length === 1) return grapheme;
-  const characters = [...grapheme].filter((character) => !/\p{Cf}/u.test(character));
+  if (isListedEmoji(grapheme)) return grapheme;
+  const characters = [...grapheme].filter((character) => !/\p{Cf}|\ufe0f/u.test(character));
   const [first = ''] = characters;
   if (/^\p{RI}/u.test(first)) return characters.map(flagLetter).join('');
   if (/^\p{Extended_Pictographic}/u.test(first)) return first;
@@ -73,7 +81,14 @@ function normalizeGrapheme(grapheme: string): string {
     return marks <= MAX_MARKS && !/\p{Me}|[\ufe00-\ufe0f]/u.test(character);
   });
   const shown = kept.join('').replace(/[\p{Cn}\p{Cs}]/gu, '\ufffd');
+  if (UNJOINED.test(grapheme)) return `${shown}\u200c`;
   return shown !== '' && cellsOfCharacter(kept[0] ?? '') === 0 ? `\u25cc${shown}` : shown;
+}
+
+function isListedEmoji(grapheme: string): boolean {
+  if (grapheme.length === 1) return false;
+  listedEmoji ??= new RegExp('^\\p{RGI_Emoji}$', 'v');
+  return listedEmoji.test(grapheme);
 }
 
 function flagLetter(character: string): string {
@@ -86,6 +101,7 @@ export function cellsOfCharacter(character: string): number {
   if (code < 0x300) return code < 0x20 || (code >= 0x7f && code < 0xa0) ? 0 : 1;
   // Most rows have a box-drawing character, and `stringWidth` is slow.
   if (code >= 0x2500 && code < 0x2580) return 1;
+  if (character === AS_EMOJI || /^\p{RI}/u.test(character)) return 1;
   // The vowels and final consonants of a Korean syllable are drawn into the cells of its first letter.
   if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
   if (/^\p{Emoji_Presentation}/u.test(character)) return 2;

@@ -1,6 +1,7 @@
 /** The terminal window's state on top of the shared chat model: its size, the draft editors, and the open overlay. Pure. */
 
 import type { AnswerEvent, ClusterEvent, MessageEvent } from '../../client/session/events';
+import type { CodePart } from '../../client/text/syntax';
 import { setDraft } from '../../ui/drafts';
 import { type Effect, noEffects, type Updated } from '../../ui/effects';
 import type { ChatModel } from '../../ui/model';
@@ -16,9 +17,19 @@ export interface Size {
   readonly rows: number;
 }
 
+/** Finds the syntactic parts of code blocks. */
+export interface CodeLookup {
+  /** Changes whenever `partsOf` may have new answers. */
+  readonly version: number;
+  partsOf(text: string, language: string): readonly CodePart[] | undefined;
+}
+
 export interface WindowState {
   readonly chat: ChatModel;
   readonly size: Size;
+  /** The terminal's background, once it has reported that. */
+  readonly background?: 'dark' | 'light';
+  readonly code?: CodeLookup;
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
   readonly kills: KillRing;

@@ -13,7 +13,7 @@ import type { DisplayedMessage } from '../../ui/room-model';
 import { cellsOf, printableLine, truncate, wrap } from '../state/cells';
 import { CODES, hyperlink } from './links';
 import { type Frame, messageRows, withStyles } from './message-rows';
-import { CARD_STYLES, type Glyphs, SGR } from './style';
+import { BADGES, type Glyphs, PALETTES, SGR } from './style';
 
 /** How many rows a folded message of cards has, and a folded alert without the state of its calls. */
 const FOLDED_ROWS = { cards: 10, alert: 3 };
@@ -26,7 +26,7 @@ const MORE = ' …';
 type Part = readonly string[];
 
 /** What the parts of a message's cards are laid out with. `width` is that of the space beside the bar. */
-interface Sheet extends Pick<Frame, 'width' | 'glyphs' | 'profiles'> {
+interface Sheet extends Pick<Frame, 'width' | 'glyphs' | 'profiles' | 'person' | 'code'> {
   readonly theme: ThemeName;
   readonly message: DisplayedMessage;
 }
@@ -38,11 +38,11 @@ const MAX_SHEETS = 4;
 
 /** Renders a message of cards as `messageRows` does a text. A bar in each card's colour takes the place of the continuation mark. */
 export function cardRows(message: DisplayedMessage, cards: readonly Card[], frame: Frame, theme: ThemeName): Part {
-  const { head, glyphs, isHeadAlone, isUnfolded } = frame;
+  const { head, isHeadAlone, isUnfolded } = frame;
   const margin = cellsOf(frame.margin) < frame.width / 2 ? frame.margin : frame.margin.trimStart();
   const sheet = { ...frame, theme, message, width: frame.width - cellsOf(margin) };
   const rows = cards.flatMap((card) => {
-    const bar = isTextOnly(card) ? margin : `${margin.slice(0, -2)}${barOf(card.color, glyphs)} `;
+    const bar = isTextOnly(card) ? margin : `${margin.slice(0, -2)}${barOf(card.color, sheet)} `;
     return [...titleRows(card, sheet), ...detailRows(card, sheet)].map((text) => ({ bar, text }));
   });
   const shown = isUnfolded || !folded(message.text) ? rows : rows.slice(0, FOLDED_ROWS.cards);
@@ -60,7 +60,7 @@ function titleRows({ color, title = '', url }: Card, sheet: Sheet): Part {
   const heading = plain(
     [sign, title].filter(Boolean).join(' '),
     sheet,
-    SGR.bold + (color ? CARD_STYLES[color].text : ''),
+    SGR.bold + (color ? PALETTES[sheet.theme][color] : ''),
   );
   return packed([heading, linkPart(url, sheet)], sheet.width, ' ');
 }
@@ -88,7 +88,7 @@ export function alertRows(
   const width = sheet.width + 2;
   const isFiring = alert.state === 'firing';
   const state = truncate(`${signOf(color, glyphs) ?? glyphs.bullet} ${word}`, width - 1);
-  const badge = isFiring ? styled(`${state} `, CARD_STYLES[color].badge) : styled(state, CARD_STYLES[color].text);
+  const badge = isFiring ? styled(`${state} `, BADGES[color]) : styled(state, PALETTES[pane.theme][color]);
   const title = printableLine(card.title ?? (isFiring || isUnfolded ? '' : (card.text ?? '')));
   // The one row of a resolved alert keeps room for how long it took.
   const reserved = isFiring || isUnfolded ? 0 : widthOf(NOTE_GAP + notes[0]);
@@ -114,7 +114,7 @@ export function alertRows(
   const shown = isUnfolded ? details : details.slice(0, Math.max(1, FOLDED_ROWS.alert - 1 - rest.length));
   const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');
   const calls = plain(urgencyText(profiles, message, now), sheet, urgencyStyle(message));
-  const bar = `${' '.repeat(cellsOf(lead))}${barOf(color, glyphs)} `;
+  const bar = `${' '.repeat(cellsOf(lead))}${barOf(color, sheet)} `;
   const body = [...rest, ...shown.map((text, at) => text + end(at)), ...calls];
   return [lead + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
 }
@@ -139,7 +139,7 @@ function detailRows(card: Card, sheet: Sheet): Part {
   const { text = '', fields = [], buttons = [], footer = '' } = card;
   const known = getOrInsert(cache, card, () => new Map());
   const names = message.mentions?.map(({ person }) => mentionText(profiles, { text: '@', mention: person }));
-  const key = [width, glyphs.continued, theme, names].join();
+  const key = [width, glyphs.continued, theme, names, sheet.code?.version].join();
   if (known.size >= MAX_SHEETS && !known.has(key)) known.clear();
   const labelled = (label: Part, value: Part) => packed([label, value], width, ' ');
   return getOrInsert(known, key, () => [
@@ -156,10 +156,11 @@ function detailRows(card: Card, sheet: Sheet): Part {
   ]);
 }
 
-function markdown(text: string, { message, width, glyphs, theme, profiles }: Sheet, style = ''): Part {
+function markdown(text: string, sheet: Sheet, style = ''): Part {
+  const { message, theme } = sheet;
   if (text === '') return [];
-  const frame = { head: '', isHeadAlone: true, margin: '', width, glyphs, profiles, isUnfolded: true };
-  const [, ...rows] = messageRows({ nick: message.nick, bot: true, ...partOf(message, text) }, frame);
+  const frame = { ...sheet, head: '', isHeadAlone: true, margin: '', isUnfolded: true };
+  const [, ...rows] = messageRows({ nick: message.nick, notifies: message.notifies, bot: true, ...partOf(message, text) }, frame);
   return rows.map((row) => styled(withStyles(row, theme, style), style));
 }
 
@@ -202,8 +203,8 @@ function styled(text: string, style: string): string {
   return style === '' ? text : style + text + SGR.reset;
 }
 
-function barOf(color: CardColor | undefined, glyphs: Glyphs): string {
-  return styled(glyphs.bar, CARD_STYLES[color ?? 'gray'].text);
+function barOf(color: CardColor | undefined, { glyphs, theme }: Sheet): string {
+  return styled(glyphs.bar, PALETTES[theme][color ?? 'gray']);
 }
 
 function signOf(color: CardColor, glyphs: Glyphs): string | undefined {

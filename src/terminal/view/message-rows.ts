@@ -12,8 +12,9 @@ import { formatBytes } from '../../lib/format';
 import { getOrInsert } from '../../lib/multimap';
 import type { DisplayedMessage } from '../../ui/room-model';
 import { cellsOf, graphemes, printable, printableLine, truncate, wrap } from '../state/cells';
+import type { CodeLookup } from '../state/state';
 import { hyperlink, markLabel, withLinks } from './links';
-import { ACCENT_STYLES, CODE_STYLES, type Glyphs, SGR } from './style';
+import { type Glyphs, PALETTES, SGR } from './style';
 import { COLUMN_GAP, columnWidths } from './table';
 
 /** The layout parameters for rendering a message. */
@@ -28,13 +29,30 @@ export interface Frame {
   readonly glyphs: Glyphs;
   readonly isUnfolded: boolean;
   readonly profiles?: ProfileLookup | undefined;
+  /** The number of the user who reads the message. */
+  readonly person: number;
+  readonly code?: CodeLookup | undefined;
 }
+
+/** A frame, with the message that is rendered in it. */
+type Filled = Frame & { readonly message: DisplayedMessage };
 
 /** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
 const PLAIN = 0x80;
-const [BOLD, ITALIC, CODE, DIM, STRIKE] = [1, 2, 4, 8, 16];
-/** No flag is left for mentions, so they use a combination that Markdown cannot produce. */
-const MENTION = CODE | DIM;
+const [BOLD, ITALIC, CODE, STRIKE, DIM] = [1, 2, 4, 8, 16];
+/** `DIM` is never combined with another flag, so the numbers above it stand for mentions, and then for the hues of `SYNTAX`. */
+const [OWN_MENTION, MENTION, FIRST_HUE] = [DIM + 1, DIM + 2, DIM + 3];
+/** The hue of each kind of code, as in the web app's style sheet. */
+const SYNTAX = [
+  ['purple', /^hljs-(keyword|name|selector-tag|meta)\b/],
+  ['green', /^hljs-(string|regexp|addition)\b/],
+  ['code', /^hljs-(number|literal|symbol|variable|type|built_in)\b/],
+  ['blue', /^hljs-(title|section|attr|attribute|selector-class)\b/],
+  ['gray', /^hljs-comment\b/],
+  ['red', /^hljs-deletion\b/],
+] as const;
+/** Matches the header of a hunk, by which a diff is recognized in a block that names no language. */
+const HUNK = /^@@ -\d/m;
 const STYLE_MARKS = /[\u0080-\u009f]/g;
 /** The rendered rows are cached for messages of at least this many UTF-16 units. */
 const MIN_CACHED_UNITS = 200;
@@ -49,19 +67,25 @@ export function messageRows(message: DisplayedMessage, frame: Frame): readonly s
   const names = message.mentions?.map(({ person, from, to }) =>
     mentionText(frame.profiles, { text: message.text.slice(from, to), mention: person }),
   );
-  const key = [frame.head, frame.margin, frame.width, frame.isUnfolded, names].join();
+  const version = message.text.includes('```') && frame.code?.version;
+  const key = [frame.head, frame.margin, frame.width, frame.isUnfolded, names, frame.person, version].join();
   if (known.size >= MAX_FRAMES && !known.has(key)) known.clear();
   return getOrInsert(known, key, () => rowsOf(message, frame));
 }
 
 /** Replaces style placeholders with escape sequences. @param after the row's base style, which is restored after each reset */
 export function withStyles(row: string, theme: ThemeName, after: string): string {
-  return row.replace(STYLE_MARKS, (mark) => {
-    const flags = mark.charCodeAt(0) - PLAIN;
-    if (flags === MENTION) return SGR.reset + after + ACCENT_STYLES[theme];
-    const styles = [SGR.bold, SGR.italic, CODE_STYLES[theme], SGR.dim, SGR.strike].filter((_, at) => flags & (1 << at));
-    return SGR.reset + after + styles.join('');
-  });
+  return row.replace(STYLE_MARKS, (mark) => SGR.reset + after + styleOf(mark.charCodeAt(0) - PLAIN, theme));
+}
+
+function styleOf(flags: number, theme: ThemeName): string {
+  const palette = PALETTES[theme];
+  if (flags === OWN_MENTION) return SGR.bold + SGR.reverse + palette.yellow;
+  if (flags === MENTION) return palette.yellow || SGR.bold;
+  const [hue] = SYNTAX[flags - FIRST_HUE] ?? [];
+  if (hue) return palette[hue];
+  const code = palette.code || SGR.underline;
+  return [SGR.bold, SGR.italic, code, SGR.strike, SGR.dim].filter((_, at) => flags & (1 << at)).join('');
 }
 
 function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
@@ -71,7 +95,7 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
   if (file && text === '' && !isHeadAlone && cellsOf(head) < width / 2) return [fileRow(`${head} `, file, width)];
   const short = isUnfolded ? undefined : folded(text);
   const shown = message.deleted ? shownText(message) : (short?.start ?? text);
-  const lines = linesOf(blocksOf(shown, message.mentions, message.groups, !message.bot), frame);
+  const lines = linesOf(blocksOf(shown, message.mentions, message.groups, !message.bot), { ...frame, message });
   const last = lines.at(-1);
   if (message.edited && !message.deleted && !short) {
     if (last && !last.isCode) lines[lines.length - 1] = { ...last, text: `${last.text} ${styled('(edited)', DIM)}` };
@@ -118,7 +142,7 @@ interface TextLine {
   readonly isTable?: true;
 }
 
-function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
+function linesOf(blocks: readonly Block[], frame: Filled): TextLine[] {
   const { glyphs } = frame;
   const within = (inner: readonly Block[], first: string, others: string) => {
     const lines = linesOf(inner, frame);
@@ -135,9 +159,7 @@ function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
       case 'table':
         return tableRows(block, frame).map((text) => ({ text, isTable: true }));
       case 'code': {
-        const code = printable(block.text)
-          .split('\n')
-          .map((text) => ({ text, isCode: true }) as const);
+        const code = codeLines(printable(block.text), block.language, frame).map((text) => ({ text, isCode: true }) as const);
         return block.language === '' ? code : [{ text: styled(block.language, DIM) }, ...code];
       }
       case 'quote':
@@ -153,7 +175,7 @@ function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
 }
 
 /** Renders a table in columns whose cells wrap. If its words are too wide for that, each cell gets a line after its column's name. */
-function tableRows({ rows, isRight }: Table, frame: Frame): readonly string[] {
+function tableRows({ rows, isRight }: Table, frame: Filled): readonly string[] {
   const { width, margin, glyphs } = frame;
   const texts = rows.map((row, at) => row.map((cell) => spansText(cell, frame, at === 0)));
   const widths = columnWidths(texts, width - cellsOf(margin));
@@ -176,20 +198,43 @@ function tableRows({ rows, isRight }: Table, frame: Frame): readonly string[] {
   return [...rowsOfCells(names), rule, ...body.flatMap(rowsOfCells)].map((row) => row.trimEnd());
 }
 
-function spansText(spans: readonly Span[], { profiles }: Frame, isBold = false): string {
-  const named = spans.map((span) => (span.mention ? { ...span, text: mentionText(profiles, span) } : span));
-  return named.map((span, at) => spanText(isBold ? { ...span, bold: true } : span, named[at + 1])).join('');
+/** Renders spans. Struck words keep their tildes, because screen and mosh drop strikethrough, and mosh cannot be detected. */
+function spansText(spans: readonly Span[], frame: Filled, isBold = false): string {
+  const texts = spans.map((span, at) => {
+    const tildes = (beside: Span | undefined) => (span.strike && !beside?.strike ? styled('~~', DIM) : '');
+    const text = spanText(isBold ? { ...span, bold: true } : span, spans[at + 1], frame);
+    return tildes(spans[at - 1]) + text + tildes(spans[at + 1]);
+  });
+  return texts.join('');
 }
 
 /** Renders a span. A link's host follows its label, and only the host is clickable, because a label can say anything. */
-function spanText({ text, bold, italic, strike, code, href, mention }: Span, next: Span | undefined): string {
+function spanText(span: Span, next: Span | undefined, frame: Filled): string {
+  const { bold, italic, strike, code, href, mention } = span;
+  const text = mentionText(frame.profiles, span);
   const isLabel = href !== undefined && href !== text;
   const flags = (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0);
   const shown = isLabel || mention !== undefined ? printable(text) : markLinks(printable(text));
-  const drawn = styled(shown, mention === undefined ? flags : MENTION);
+  const drawn = styled(shown, mention === undefined ? flags : isForReader(span, frame) ? OWN_MENTION : MENTION);
   if (!isLabel || next?.href === href) return drawn;
   const host = hostOf(href);
   return `${drawn} (${host ? markLabel(host, href) : markLinks(printable(href))})`;
+}
+
+/** Whether a mention names the reader, or is the group or the `@channel` because of which the message notifies them. */
+function isForReader({ mention, group }: Span, { person, message: { notifies, mentions } }: Filled): boolean {
+  if (mention) return mention === person;
+  return group ? notifies === 'mention' && !mentions?.some((one) => one.person === person) : notifies === 'everyone';
+}
+
+/** The lines of a code block, highlighted if its parts are known, and otherwise all in the hue of a literal. */
+function codeLines(text: string, language: string, { code }: Frame): readonly string[] {
+  const parts = code?.partsOf(text, language || (HUNK.test(text) ? 'diff' : '')) ?? [{ text, kind: 'hljs-literal' }];
+  const marked = parts.map(({ text, kind = '' }) => {
+    const hue = SYNTAX.findIndex(([, kinds]) => kinds.test(kind));
+    return text.replace(/[^\n]+/g, (line) => styled(line, hue < 0 ? 0 : FIRST_HUE + hue));
+  });
+  return marked.join('').split('\n');
 }
 
 function styled(text: string, flags: number): string {
@@ -211,7 +256,7 @@ function codeRows(line: TextLine, { margin, width, glyphs }: Frame): readonly st
     parts[parts.length - 1] += grapheme;
   }
   const next = start === margin + before ? margin + indent : start;
-  return parts.map((part, at) => (at === 0 ? start.replace(glyphs.continued, glyphs.code) : next) + styled(part, CODE));
+  return parts.map((part, at) => (at === 0 ? start.replace(glyphs.continued, glyphs.code) : next) + part);
 }
 
 /** Closes an open style at the end of each row, and reopens it after the margin of the next row. */

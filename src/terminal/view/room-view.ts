@@ -40,16 +40,17 @@ import type { DisplayedMessage, Echo, RoomEntry, RoomModel, Scrolled } from '../
 import { NO_ROOM } from '../../ui/rooms';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
 import { cellsOf, printable, printableLine, truncate, wrap } from '../state/cells';
-import type { WindowState } from '../state/state';
+import type { CodeLookup, WindowState } from '../state/state';
 import { alertRows, cardRows, urgencyStyle } from './card-rows';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
-import { ACCENT_STYLES, colourOf, type Glyphs, SGR } from './style';
+import { colourOf, type Glyphs, PALETTES, SGR } from './style';
 
 /** The size of the message pane, with all settings that affect how messages are rendered in it. */
 export interface Pane extends Viewer {
   readonly glyphs: Glyphs;
   readonly theme: ThemeName;
+  readonly code?: CodeLookup | undefined;
   /** The nicks of the room's members, each of whom gets a different colour. */
   readonly nicks: readonly string[];
   readonly profiles?: ProfileLookup | undefined;
@@ -110,7 +111,7 @@ export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: Windo
   const rowsFor = (text: string) => Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / size.columns));
   // Secrets come last, where a long answer cannot push them off the screen.
   const notices = chat.notices.toSorted((a, b) => Number(a.kind === 'secret') - Number(b.kind === 'secret'));
-  const shown = notices.flatMap(({ text }) => sanitize(text).split('\n')).map((line) => SGR.dim + line + SGR.reset);
+  const shown = notices.flatMap(({ text }) => sanitize(text).split('\n')).map((line) => SGR.bold + line + SGR.reset);
   let left = shown.reduce((rest, line) => rest - rowsFor(line), size.rows);
   for (let at = viewEnd(room) - 1; at >= 0; at -= 1) {
     const texts = copyViewEntry(room.entries.at(at) as RoomEntry, pane);
@@ -121,12 +122,12 @@ export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: Windo
   return shown;
 }
 
-/** Renders one entry of the copy view (F3). Message text is never bold or dim, so that it cannot imitate an author's name. */
+/** Renders one entry of the copy view (F3). All but message text is bold, so that a text cannot imitate it. mosh would drop dim. */
 function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
-  if (entry.type === 'notice') return [SGR.dim + entry.text + SGR.reset];
+  if (entry.type === 'notice') return [SGR.bold + entry.text + SGR.reset];
   if (isHidden(entry, pane)) return [];
   const before = timestampOf(entry, pane);
-  if (entry.type === 'room-event') return [`${SGR.dim}${before}${eventText(entry)}${SGR.reset}`];
+  if (entry.type === 'room-event') return [`${SGR.bold}${before}${eventText(entry)}${SGR.reset}`];
   const [start, end] = aroundNick(entry);
   const who = `${start}${sanitizeLine(nameOf(pane.profiles, entry))}${botMark(entry)}${end}`;
   const text = sanitizeWithTabs(entry.deleted || entry.file ? shownText(entry) : entry.text);
@@ -362,7 +363,7 @@ function threadRows(room: RoomModel, { index, thread, alert, author }: MessageEv
     .filter(Boolean)
     .join(' · ');
   const margin = (alert ? wideMarginOf : marginOf)(pane, pane.glyphs.thread);
-  return row(margin + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
+  return row(margin + summary, unread ? SGR.bold + PALETTES[pane.theme].yellow : SGR.dim);
 }
 
 /** Renders a message's reactions and other badges, with the user's own in brackets. If selected, describes each in full. */
@@ -402,7 +403,7 @@ interface PostFormat {
 /** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
 function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
   const { before, mark, nickStyle = '', rowStyle = '', isUnfolded = false } = format;
-  const { width, glyphs, theme, nicks, profiles } = pane;
+  const { width, glyphs, theme, nicks, profiles, person, code } = pane;
   const { alert, cards } = message;
   if (alert) {
     const sender = nameOf(profiles, message) + guestMark(profiles, message);
@@ -424,7 +425,7 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const isHeadAlone = column > 0 && padding < 0;
   const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
   const head = lead + who;
-  const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
+  const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles, person, code };
   const [top = '', ...others] =
     cards && !cards.every(isTextOnly)
       ? cardRows(message, cards, isHeadAlone ? { ...frame, margin: wideMarginOf(pane) } : frame, theme)

@@ -3,12 +3,14 @@
 import type { CardColor } from '../../chat/values/cards';
 import { colourNumber } from '../../client/text/events';
 import type { ThemeName } from '../../config/preferences';
+import type { WindowState } from '../state/state';
 
 export const SGR = {
   reset: '\u001b[0m',
   bold: '\u001b[1m',
   dim: '\u001b[2m',
   italic: '\u001b[3m',
+  underline: '\u001b[4m',
   reverse: '\u001b[7m',
   strike: '\u001b[9m',
   red: '\u001b[31m',
@@ -53,8 +55,9 @@ export const UNICODE_GLYPHS = {
   red: '✗',
   yellow: '⚠',
   green: '✓',
-  /** The suffix of a private room's name. */
+  /** The suffixes of a private and a muted room's name. */
   private: '◆',
+  muted: '⊘',
   favourite: '★',
   /** Marks the selected message, or the target of `/goto`. */
   highlighted: '▸',
@@ -95,6 +98,7 @@ export const ASCII_GLYPHS: Glyphs = {
   yellow: '!',
   green: '+',
   private: '(p)',
+  muted: '(m)',
   favourite: '+',
   highlighted: '>',
   draft: '*',
@@ -103,45 +107,47 @@ export const ASCII_GLYPHS: Glyphs = {
   moreAround: ':',
 };
 
-/** Colours of nicks that are easy to read and to tell apart: on dark and light backgrounds, and with only 16 colours. */
-const NICK_COLOURS: Readonly<Record<ThemeName, readonly string[]>> = {
-  dark: indexed(39, 43, 75, 78, 81, 110, 114, 117, 141, 147, 150, 173, 176, 179, 183, 204, 208, 211, 215, 221),
-  light: indexed(19, 22, 25, 28, 30, 54, 57, 58, 61, 64, 88, 90, 92, 94, 97, 124, 127, 130, 133, 161),
-  '16': [31, 32, 33, 34, 35, 36, 91, 92, 93, 94, 95, 96].map((code) => `\u001b[${code}m`),
-  none: [''],
-};
+/** A theme's escape sequences. Cards, code, links and mentions take theirs from the same few hues. */
+type Palette = Readonly<Record<CardColor | 'purple' | 'code', string> & { nicks: readonly string[] }>;
 
-export const CODE_STYLES: Readonly<Record<ThemeName, string>> = {
-  dark: '\u001b[38;5;180m',
-  light: '\u001b[38;5;94m',
-  '16': '\u001b[36m',
-  none: '\u001b[4m',
-};
-
-/** The style of a mention, and of a thread's unread replies. */
-export const ACCENT_STYLES: Readonly<Record<ThemeName, string>> = {
-  dark: `${SGR.bold}\u001b[38;5;220m`,
-  light: `${SGR.bold}\u001b[38;5;26m`,
-  '16': `${SGR.bold}\u001b[33m`,
-  none: SGR.reverse,
-};
-
-/** The styles of a card's colours. They are among the 16 that the terminal's own theme fits to its background. */
-export const CARD_STYLES: Readonly<Record<CardColor, { readonly text: string; readonly badge: string }>> = {
-  red: { text: SGR.red, badge: SGR.loud },
-  yellow: { text: '\u001b[33m', badge: '\u001b[30;43m' },
-  green: { text: '\u001b[32m', badge: '\u001b[30;42m' },
-  blue: { text: '\u001b[36m', badge: '\u001b[30;46m' },
-  gray: { text: '', badge: SGR.reverse },
-};
-
-/** The escape sequences for these colours of the terminal's 256-colour palette. */
-function indexed(...colours: readonly number[]): readonly string[] {
-  return colours.map((colour) => `\u001b[38;5;${colour}m`);
+/** @param hues numbers in the terminal's palette: red, yellow, green, blue, purple, the hue of code, and gray. Missing ones are plain */
+function palette(hues: readonly number[], nicks: readonly number[]): Palette {
+  const sgr = (colour: number) => `\u001b[${colour < 8 ? 30 + colour : colour < 16 ? 82 + colour : `38;5;${colour}`}m`;
+  const [red = '', yellow = '', green = '', blue = '', purple = '', code = '', gray = ''] = hues.map(sgr);
+  return { red, yellow, green, blue, purple, code, gray, nicks: nicks.map(sgr) };
 }
+
+export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
+  // Middle tones, for a terminal that does not report its background.
+  auto: palette([167, 136, 29, 32, 134, 137, 244], [29, 30, 32, 64, 68, 98, 100, 132, 134, 136, 166, 167, 169]),
+  dark: palette(
+    [203, 220, 114, 75, 176, 180, 247],
+    [39, 43, 75, 78, 81, 110, 114, 117, 141, 147, 150, 173, 176, 179, 183, 204, 208, 211, 215, 221],
+  ),
+  light: palette([160, 94, 22, 26, 91, 23, 242], [19, 22, 23, 25, 27, 54, 57, 58, 61, 88, 90, 92, 94, 97, 124, 127, 161]),
+  '16': palette([9, 3, 2, 6, 13, 3], [2, 3, 6, 9, 10, 11, 12, 13, 14]),
+  // Of the 16 colours, common terminals have only red, blue and magenta dark enough for a white background.
+  '16-light': palette([1, 5, 4, 4, 5, 5], [1, 4, 5]),
+  none: palette([], []),
+};
+
+/** The theme in which to draw. */
+export function themeOf({ chat: { preferences }, background }: WindowState): ThemeName {
+  if (preferences.theme === 'auto') return background ?? 'auto';
+  return preferences.theme === '16' && background === 'light' ? '16-light' : preferences.theme;
+}
+
+/** The backgrounds of the badges in a card's colours. */
+export const BADGES: Readonly<Record<CardColor, string>> = {
+  red: SGR.loud,
+  yellow: '\u001b[30;43m',
+  green: '\u001b[30;42m',
+  blue: '\u001b[30;46m',
+  gray: SGR.reverse,
+};
 
 /** The escape sequence for a nick's colour. @param nicks the room's members, who get distinct colours where possible */
 export function colourOf(nick: string, theme: ThemeName, nicks: readonly string[] = []): string {
-  const colours = NICK_COLOURS[theme];
+  const colours = PALETTES[theme].nicks;
   return colours[colourNumber(nick, nicks, colours.length)] ?? '';
 }

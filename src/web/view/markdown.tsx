@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
+import { MAX_HIGHLIGHTED } from '../../client/text/code';
 import { parseLink } from '../../client/text/history-location';
 import { hostOf, splitAtLinks, splitAtRooms, withScheme } from '../../client/text/links';
 import type { Block, Span, Table } from '../../client/text/markdown';
@@ -12,8 +13,6 @@ import { lazy } from './lazy';
 import { CurrentChat, RoomLink } from './room-link';
 
 const Highlighted = lazy(async () => (await import('./highlighter')).Highlighted);
-/** Code longer than this is not highlighted, because some grammars take superlinear time. In UTF-16 units. */
-const MAX_HIGHLIGHTED = 5000;
 
 /** Matches a link label that looks like an address. Such a label could mislead, so only the real host after it is a link. */
 const LIKE_ADDRESS = /\S[.@。]\S|:\/\//;

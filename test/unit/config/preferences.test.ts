@@ -48,7 +48,7 @@ test('invalid and unknown preferences are reported with file and key, and the ot
   const { preferences, problems } = readPreferences(file);
   expect(preferences).toEqual({ ...DEFAULT_PREFERENCES, timestamps: 'seconds' });
   expect(problems).toEqual([
-    `${file}: theme: found "pink", allowed: dark, light, 16, none`,
+    `${file}: theme: found "pink", allowed: auto, dark, light, 16, 16-light, none`,
     `${file}: notfy: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}; did you mean notify?`,
     `${file}: mouse: found 1, allowed: on, off`,
   ]);
@@ -92,13 +92,13 @@ test('saving a preference keeps unknown keys, and changes made by another client
 test('setting a preference to "-" restores its default', () => {
   written('{"theme":"16","mouse":"on"}');
   expect(changed('mouse', '-')).toEqual({ ...DEFAULT_PREFERENCES, theme: '16' });
-  expect(changed('theme', '-')).toMatchObject({ theme: 'dark' });
+  expect(changed('theme', '-')).toMatchObject({ theme: 'auto' });
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({});
 });
 
 test.each([
   ['colour', 'x', /^colour: unknown key, allowed: theme/],
-  ['theme', 'pink', /^theme: found "pink", allowed: dark, light/],
+  ['theme', 'pink', /^theme: found "pink", allowed: auto, dark/],
   ['__proto__', 'x', /^__proto__: unknown key/],
 ])('setting the preference %s to %s is refused, and nothing is written', (key, text, problem) => {
   expect(changed(key, text)).toEqual({ problem: expect.stringMatching(problem) });

@@ -7,12 +7,19 @@ test.each([
   ['x\u0302', 'x\u0302', 1],
   ['é\nb', 'é\nb', 2],
   ['漢字', '漢字', 4],
-  ['👨‍👩‍👧', '👨', 2],
-  ['👍🏽', '👍', 2],
-  ['❤️', '❤', 1],
-  ['🇩🇪', 'DE', 2],
+  ['👨‍👩‍👧', '👨‍👩‍👧', 6],
+  ['👍🏽', '👍🏽', 4],
+  ['❤️', '❤️', 2],
+  ['🇩🇪', '🇩🇪', 2],
+  ['🇦🇦', 'AA', 2],
+  ['👍\u200d👍', '👍', 2],
+  ['👍\u{e0061}\u{e007f}', '👍', 2],
+  ['a\ufe0f', 'a', 1],
+  ['می\u200cروم', 'می\u200cروم', 5],
+  ['ی\u200c\u200c\u200d\u200c', 'ی\u200c', 1],
+  ['ad\u200cmin', 'admin', 5],
   ['🇩', 'D', 1],
-  ['1️⃣', '1', 1],
+  ['1️⃣', '1️⃣', 2],
   ['ﾊﾝ', 'ﾊﾝ', 2],
   ['한글', '한글', 4],
   ['\u1112\u1161\u11ab', '한', 2],
@@ -31,6 +38,8 @@ test.each([
   if (text.length < 20) expect(shown).toBe(expected);
 });
 
+/** The only places where an invisible character may stay. */
+const LISTED = new RegExp('\\p{RGI_Emoji}|(?<=\\p{sc=Arabic}\\p{M}*)\\u200c', 'gv');
 const anyText = fc.string({ unit: 'grapheme', maxLength: 60 });
 
 test('the width of normalized text is the sum of the widths of its characters', () => {
@@ -40,7 +49,7 @@ test('the width of normalized text is the sum of the widths of its characters', 
       const characters = [...shown].map(cellsOfCharacter);
       expect(characters.reduce((sum, cells) => sum + cells, 0)).toBe(cellsOf(shown));
       expect(normalizeWidth(shown)).toBe(shown);
-      expect(shown).not.toMatch(/[\p{Cf}\p{Cs}\p{RI}]|\ufe0f/u);
+      expect(shown.replace(LISTED, '')).not.toMatch(/[\p{Cf}\p{Cs}\p{RI}]|\ufe0f/u);
     }),
   );
 });

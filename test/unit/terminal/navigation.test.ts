@@ -6,7 +6,7 @@ import { view } from '../../../src/terminal/screen';
 import { cellsOf } from '../../../src/terminal/state/cells';
 import { needsTick } from '../../../src/terminal/update';
 import { CODES } from '../../../src/terminal/view/links';
-import { ACCENT_STYLES, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
+import { PALETTES, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { inboxEvent, message, OWN, sidebar, TIME } from '../client/events';
 import { personRow } from '../client/rows';
 import { Story } from './window-model';
@@ -192,7 +192,7 @@ test('a mention is highlighted only if it notifies a user', () => {
   const story = Story.online().hear(
     message({ index: 2, text: '@carol @nobody', mentions: [{ person: 3, from: 0, to: 6 }] }),
   );
-  expect(shown(story).conversation.at(-1)).toContain(`${ACCENT_STYLES.dark}@carol\u001b[0m @nobody`);
+  expect(shown(story).conversation.at(-1)).toContain(`${PALETTES.auto.yellow}@carol\u001b[0m @nobody`);
 });
 
 test('a reply that is marked unread stays so while its thread is open, and when that is closed', () => {

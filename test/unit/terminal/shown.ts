@@ -1,6 +1,6 @@
 /** A window's view on a terminal in memory: painted by neo-blessed, read cell by cell. */
 
-import { Painter } from '../../../src/terminal/painter';
+import { Painter, type PainterOptions } from '../../../src/terminal/painter';
 import { view } from '../../../src/terminal/screen';
 import type { Size } from '../../../src/terminal/state/state';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
@@ -22,9 +22,10 @@ export class Shown {
     public story: Story,
     size: Size = story.state.size,
     private readonly colours = true,
+    options: Partial<PainterOptions> = {},
   ) {
     this.screen = new Screen(size);
-    this.painter = new Painter({ output: this.screen.output, unicode: true, links: true });
+    this.painter = new Painter({ output: this.screen.output, unicode: true, links: true, ...options });
     painters.push(this.painter);
   }
 

@@ -75,7 +75,7 @@ test('nick completion offers the people who posted most recently first', () => {
 });
 
 test.each([
-  ['/set theme ', ['dark', 'light', '16', 'none']],
+  ['/set theme ', ['auto', 'dark', 'light', '16', '16-light', 'none']],
   ['/msg ', ['bob', 'Bobby', 'carla']],
   ['/ignore ', ['bob', 'Bobby', 'carla']],
   ['/leave ', ['lobby', 'dev']],

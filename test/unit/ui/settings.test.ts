@@ -31,10 +31,10 @@ function notifications(client: TestClient): readonly string[] {
 describe('/set', () => {
   test('lists all settings, or shows one', () => {
     expect(TestClient.online().enter('/set').notices.at(-1)).toBe(
-      'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: off\n  mouse: off\n  notify: bell',
+      'your settings\n  theme: auto\n  timestamps: time\n  panes: on\n  joins: off\n  mouse: off\n  notify: bell',
     );
     expect(TestClient.online().enter('/set notify').notices.at(-1)).toBe('notify: bell');
-    expect(TestClient.online().enter('/theme').notices.at(-1)).toBe('theme: dark');
+    expect(TestClient.online().enter('/theme').notices.at(-1)).toBe('theme: auto');
   });
 
   test.each([
