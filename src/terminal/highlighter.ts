@@ -49,7 +49,10 @@ export class Highlighter implements CodeLookup {
     }
     const began = performance.now();
     for (const [key, block] of this.wanted) {
-      this.known.set(key, this.withinLimit(() => syntax.codeParts(...block)));
+      this.known.set(
+        key,
+        this.withinLimit(() => syntax.codeParts(...block)),
+      );
       this.knownUnits += key.length;
       if (performance.now() - began > TURN_MS) break;
     }

@@ -67,7 +67,7 @@ const COMPOSITE = /\u200d|\ufe0f|\p{RI}|\p{Emoji_Modifier}|\u{e007f}/u;
 /** Matches a character that continues an emoji although it has a width, together with the character before it. */
 const CONTINUED = /\u200d.$|.(?:\ufe0f|\p{Emoji_Modifier})$|^\p{RI}{2}$/u;
 /** Matches what makes a terminal join the parts of an emoji, or widen it. */
-const JOINING = /\p{Cf}|\ufe0f|(?<=.)\p{Emoji_Modifier}/gu;
+const JOINING = /\p{Cf}|\ufe0f|\u20e3|(?<=.)\p{Emoji_Modifier}/gu;
 
 /** The fallback size if the terminal reports none or a single cell, as a serial line or a newly started container may. */
 const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
@@ -132,7 +132,9 @@ export class Painter {
 
   /** Asks for the colour of the background (OSC 11). The answer arrives as input, so the terminal must be in raw mode. */
   askBackground(): void {
-    if (terminalName() !== 'linux') this.write('\u001b]11;?\u001b\\');
+    const question = `\u001b]11;?${BELL}`;
+    // GNU screen does not answer, but passes the content of a DCS on to its terminal.
+    if (terminalName() !== 'linux') this.write(process.env.STY ? `\u001bP${question}\u001b\\` : question);
   }
 
   onResize(then: () => void): void {
@@ -322,7 +324,8 @@ export class Painter {
 
   private attributesAfter(sgr: string, attributes: number): number {
     // GNU screen shows italics reversed, which would look like a mention.
-    if (sgr === SGR.italic && this.options.multiplexer === 'screen') return this.attributesAfter(SGR.underline, attributes);
+    if (sgr === SGR.italic && this.options.multiplexer === 'screen')
+      return this.attributesAfter(SGR.underline, attributes);
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
     // Removing the colours may leave an empty style sequence. Skip it, because blessed would treat it as a reset of all styles.
     if (wanted === NO_CODES) return attributes;

@@ -415,9 +415,11 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
 
 /** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
-  if (process.env.NO_COLOR) return { ...preferences, theme: 'none' };
-  // The Linux console has no 256 colours.
-  return process.env.TERM === 'linux' && preferences.theme === 'auto' ? { ...preferences, theme: '16' } : preferences;
+  const { NO_COLOR, STY, TERM = '' } = process.env;
+  if (NO_COLOR) return { ...preferences, theme: 'none' };
+  // These would round the 256 colours to 16, some of which are unreadable.
+  const hasFewColours = TERM === 'linux' || (STY && !TERM.includes('256'));
+  return hasFewColours && preferences.theme === 'auto' ? { ...preferences, theme: '16' } : preferences;
 }
 
 function printError(message: string): void {

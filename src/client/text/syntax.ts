@@ -45,7 +45,8 @@ export function codeParts(text: string, language: string): readonly CodePart[] |
   const parts: CodePart[] = [];
   const html = hljs.highlight(text, { language }).value;
   for (const [, kind, escaped] of html.matchAll(/<span class="([^"]*)">|<\/span>|([^<]+)/g)) {
-    if (escaped) parts.push({ kind: open.at(-1), text: escaped.replace(/&([#\w]+);/g, (all, name) => ESCAPED[name] ?? all) });
+    if (escaped)
+      parts.push({ kind: open.at(-1), text: escaped.replace(/&([#\w]+);/g, (all, name) => ESCAPED[name] ?? all) });
     else if (kind === undefined) open.pop();
     else open.push(kind);
   }

@@ -87,6 +87,7 @@ function normalizeGrapheme(grapheme: string): string {
 
 function isListedEmoji(grapheme: string): boolean {
   if (grapheme.length === 1) return false;
+  // biome-ignore lint/complexity/useRegexLiterals: a literal is parsed at the start, which is slow for this property
   listedEmoji ??= new RegExp('^\\p{RGI_Emoji}$', 'v');
   return listedEmoji.test(grapheme);
 }

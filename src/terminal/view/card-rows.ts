@@ -160,7 +160,10 @@ function markdown(text: string, sheet: Sheet, style = ''): Part {
   const { message, theme } = sheet;
   if (text === '') return [];
   const frame = { ...sheet, head: '', isHeadAlone: true, margin: '', isUnfolded: true };
-  const [, ...rows] = messageRows({ nick: message.nick, notifies: message.notifies, bot: true, ...partOf(message, text) }, frame);
+  const [, ...rows] = messageRows(
+    { nick: message.nick, notifies: message.notifies, bot: true, ...partOf(message, text) },
+    frame,
+  );
   return rows.map((row) => styled(withStyles(row, theme, style), style));
 }
 

@@ -159,7 +159,9 @@ function linesOf(blocks: readonly Block[], frame: Filled): TextLine[] {
       case 'table':
         return tableRows(block, frame).map((text) => ({ text, isTable: true }));
       case 'code': {
-        const code = codeLines(printable(block.text), block.language, frame).map((text) => ({ text, isCode: true }) as const);
+        const code = codeLines(printable(block.text), block.language, frame).map(
+          (text) => ({ text, isCode: true }) as const,
+        );
         return block.language === '' ? code : [{ text: styled(block.language, DIM) }, ...code];
       }
       case 'quote':

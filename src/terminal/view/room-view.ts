@@ -425,7 +425,17 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const isHeadAlone = column > 0 && padding < 0;
   const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
   const head = lead + who;
-  const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles, person, code };
+  const frame = {
+    head: head + suffix,
+    isHeadAlone,
+    margin: marginOf(pane),
+    width,
+    glyphs,
+    isUnfolded,
+    profiles,
+    person,
+    code,
+  };
   const [top = '', ...others] =
     cards && !cards.every(isTextOnly)
       ? cardRows(message, cards, isHeadAlone ? { ...frame, margin: wideMarginOf(pane) } : frame, theme)

@@ -58,6 +58,11 @@ export class ChatWindow {
         SYNOD_LOG: 'error',
       },
     });
+    // The headless terminal has no colours of its own to report.
+    this.terminal.parser.registerOscHandler(11, () => {
+      if (!this.hasEnded) this.pty.write('\u001b]11;rgb:1616/1818/1d1d\u0007');
+      return true;
+    });
     this.pty.onData((data) => this.terminal.write(data, () => this.onChange()));
     this.end = new Promise((resolve) => {
       this.pty.onExit(({ exitCode }) => {

@@ -39,6 +39,7 @@ test.each([
 });
 
 /** The only places where an invisible character may stay. */
+// biome-ignore lint/complexity/useRegexLiterals: the compiler's target has no flag v
 const LISTED = new RegExp('\\p{RGI_Emoji}|(?<=\\p{sc=Arabic}\\p{M}*)\\u200c', 'gv');
 const anyText = fc.string({ unit: 'grapheme', maxLength: 60 });
 

@@ -6,9 +6,12 @@ import { BADGES, PALETTES, SGR } from '../../../src/terminal/view/style';
 
 /** The first 16 colours of common terminals, as they are installed. */
 const SIXTEEN = Object.entries({
-  xterm: '000000 cd0000 00cd00 cdcd00 0000ee cd00cd 00cdcd e5e5e5 7f7f7f ff0000 00ff00 ffff00 5c5cff ff00ff 00ffff ffffff',
-  tango: '2e3436 cc0000 4e9a06 c4a000 3465a4 75507b 06989a d3d7cf 555753 ef2929 8ae234 fce94f 729fcf ad7fa8 34e2e2 eeeeec',
-  kitty: '000000 cc0403 19cb00 cecb00 0d73cc cb1ed1 0dcdcd dddddd 767676 f2201f 23fd00 fffd00 1a8fff fd28ff 14ffff ffffff',
+  xterm:
+    '000000 cd0000 00cd00 cdcd00 0000ee cd00cd 00cdcd e5e5e5 7f7f7f ff0000 00ff00 ffff00 5c5cff ff00ff 00ffff ffffff',
+  tango:
+    '2e3436 cc0000 4e9a06 c4a000 3465a4 75507b 06989a d3d7cf 555753 ef2929 8ae234 fce94f 729fcf ad7fa8 34e2e2 eeeeec',
+  kitty:
+    '000000 cc0403 19cb00 cecb00 0d73cc cb1ed1 0dcdcd dddddd 767676 f2201f 23fd00 fffd00 1a8fff fd28ff 14ffff ffffff',
 });
 /** Black and white, and the backgrounds of One Dark and Solarized. */
 const DARK = ['000000', '282c34', '002b36'];
@@ -23,7 +26,8 @@ function colourIn(sgr: string, sixteen: string, base = 30): readonly number[] {
   const codes = (sgr.match(/\d+/g) ?? []).map(Number);
   const [first, , indexed = 0] = codes;
   if (first === 38 && indexed >= 232) return Array(3).fill(8 + 10 * (indexed - 232));
-  if (first === 38) return [36, 6, 1].map((unit) => [0, 95, 135, 175, 215, 255][Math.floor((indexed - 16) / unit) % 6] ?? 0);
+  if (first === 38)
+    return [36, 6, 1].map((unit) => [0, 95, 135, 175, 215, 255][Math.floor((indexed - 16) / unit) % 6] ?? 0);
   const code = codes.find((one) => (one % 60) - (one % 10) === base) ?? Number.NaN;
   return rgbOf(sixteen.split(' ')[(code % 10) + (code > 60 ? 8 : 0)] as string);
 }
@@ -74,6 +78,7 @@ test.each(SIXTEEN)('the text of badges and banners is readable on their own back
 test('no other file of the window has a colour of its own, which these tests would miss', () => {
   const folder = path.join(__dirname, '../../../src/terminal');
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
-  const hasColour = (name: string) => /u001b\[(\d+;)*([349]\d|10\d)[;m]/.test(readFileSync(path.join(folder, name), 'utf8'));
+  const hasColour = (name: string) =>
+    /u001b\[(\d+;)*([349]\d|10\d)[;m]/.test(readFileSync(path.join(folder, name), 'utf8'));
   expect(files.filter(hasColour)).toEqual([path.join('view', 'style.ts')]);
 });

@@ -26,6 +26,7 @@ function keyboardOf(terminal: Terminal): { keyboard: Keyboard; heard: string[] }
     onFocus: (focused) => heard.push(`focus ${focused}`),
     onMouse: ({ type, row, column }) => heard.push(`${type} ${row} ${column}`),
     onPaste: (text) => heard.push(`paste ${text}`),
+    onBackground: (isLight) => heard.push(isLight ? 'light' : 'dark'),
     onEnd: () => heard.push('end'),
   });
   return { keyboard, heard };

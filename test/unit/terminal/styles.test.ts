@@ -6,6 +6,7 @@ import { Highlighter } from '../../../src/terminal/highlighter';
 import { multiplexerOf, type PainterOptions } from '../../../src/terminal/painter';
 import { view } from '../../../src/terminal/screen';
 import { PALETTES, SGR, themeOf, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
+import { changeCurrent } from '../../../src/ui/rooms';
 import { message } from '../client/events';
 import { disposeShown, Shown } from './shown';
 import { bare, rows, Story } from './window-model';
@@ -35,12 +36,15 @@ test.each([
   ['auto', false, 'dark'],
   ['16', true, '16-light'],
   ['dark', true, 'dark'],
-] as const)('with the theme %s, and %s as the answer whether the background is light, the window uses %s', (theme, isLight, used) => {
-  const story = Story.online();
-  story.change({ preferences: { ...story.chat.preferences, theme } });
-  if (isLight !== undefined) story.happen({ type: 'background', isLight });
-  expect(themeOf(story.state)).toBe(used);
-});
+] as const)(
+  'with the theme %s, and %s as the answer whether the background is light, the window uses %s',
+  (theme, isLight, used) => {
+    const story = Story.online();
+    story.change({ preferences: { ...story.chat.preferences, theme } });
+    if (isLight !== undefined) story.happen({ type: 'background', isLight });
+    expect(themeOf(story.state)).toBe(used);
+  },
+);
 
 describe('without any style', () => {
   test('struck words keep their tildes, also in the quotation above a reply', () => {
@@ -52,7 +56,7 @@ describe('without any style', () => {
 
   test('a muted room has a sign in the list', () => {
     const story = hearing('hi').hear(message({ room: 'dev', index: 1 }));
-    story.change({ current: { ...story.chat.current, level: 'muted' } });
+    story.change(changeCurrent(story.chat, (room) => ({ ...room, level: 'muted' })));
     expect(view(story.state, UNICODE_GLYPHS).rooms.map(bare).join()).toContain('#lobby ⊘');
   });
 });
@@ -74,12 +78,19 @@ test.each([
 test.each([
   ['dark', 75],
   ['none', -1],
-] as const)('a link is underlined in the theme %s, also without hyperlinks, and its label is not', async (theme, colour) => {
-  const shown = painted(hearing('[label](https://example.org) after', {}, theme), { links: false });
-  const [link, label, after] = [await cellOf(shown, 'example'), await cellOf(shown, 'label'), await cellOf(shown, 'after')];
-  expect([link, label, after].map((cell) => Boolean(cell?.isUnderline()))).toEqual([true, false, false]);
-  expect(link?.getFgColor()).toBe(colour);
-});
+] as const)(
+  'a link is underlined in the theme %s, also without hyperlinks, and its label is not',
+  async (theme, colour) => {
+    const shown = painted(hearing('[label](https://example.org) after', {}, theme), { links: false });
+    const [link, label, after] = [
+      await cellOf(shown, 'example'),
+      await cellOf(shown, 'label'),
+      await cellOf(shown, 'after'),
+    ];
+    expect([link, label, after].map((cell) => Boolean(cell?.isUnderline()))).toEqual([true, false, false]);
+    expect(link?.getFgColor()).toBe(colour);
+  },
+);
 
 describe.each(['dark', '16', 'none'] as const)('in the theme %s', (theme) => {
   const text = '@alice @carol @here @ops';
@@ -113,18 +124,26 @@ describe('composite emoji', () => {
     return all.map((cells) => cells.flatMap((cell, at) => (/^[│Z]/.test(cell) ? [at] : [])));
   };
 
-  test.each([1, 2])('frames stay in place in a terminal that gives each part of an emoji up to %i cells', async (most) => {
-    const shown = painted(hearing('x'));
-    const { unicode } = shown.screen.terminal;
-    const wcwidth = (code: number) => (/[\u200d\u20e3]|\ufe0f/u.test(String.fromCodePoint(code)) ? 0 : /\p{Emoji_Presentation}(?<!\p{RI})/u.test(String.fromCodePoint(code)) ? most : 1) as 0 | 1 | 2;
-    unicode.register({ version: 'odd', wcwidth, charProperties: (code) => wcwidth(code) << 1 || 3 });
-    unicode.activeVersion = 'odd';
-    // One screen shows them all in turn, because only changed cells are drawn.
-    for (const emoji of EMOJI.filter((one) => one !== '👍')) {
-      shown.story = hearing(`${emoji}${emoji}Z`);
-      expect(await columns(shown)).toEqual(await columns(painted(shown.story)));
-    }
-  });
+  test.each([1, 2])(
+    'frames stay in place in a terminal that gives each part of an emoji up to %i cells',
+    async (most) => {
+      const shown = painted(hearing('x'));
+      const { unicode } = shown.screen.terminal;
+      const wcwidth = (code: number) =>
+        (/[\u200d\u20e3]|\ufe0f/u.test(String.fromCodePoint(code))
+          ? 0
+          : /\p{Emoji_Presentation}(?<!\p{RI})/u.test(String.fromCodePoint(code))
+            ? most
+            : 1) as 0 | 1 | 2;
+      unicode.register({ version: 'odd', wcwidth, charProperties: (code) => wcwidth(code) << 1 || 3 });
+      unicode.activeVersion = 'odd';
+      // One screen shows them all in turn, because only changed cells are drawn.
+      for (const emoji of EMOJI.filter((one) => one !== '👍')) {
+        shown.story = hearing(`${emoji}${emoji}Z`);
+        expect(await columns(shown)).toEqual(await columns(painted(shown.story)));
+      }
+    },
+  );
 
   test('a message and the input have all their parts, and Persian its non-joiner', async () => {
     for (const text of [...EMOJI, 'می\u200cروم']) {
