@@ -1,28 +1,22 @@
 /**
- * Highlights code blocks between two frames. Some grammars take seconds on hostile text, so a block is given up after `LIMIT_MS`,
- * and each turn is followed by a longer rest, in which the window handles keys. Until its turn, a block is drawn plain.
+ * Highlights code blocks, one between two frames; until then a block has one colour. Some grammars take seconds on hostile text,
+ * so a block is given up after `LIMIT_MS`, and each is followed by a longer rest, in which the window handles keys.
  */
-import { createContext, runInContext } from 'node:vm';
+import { setTimeout } from 'node:timers/promises';
+import { runInNewContext } from 'node:vm';
 import { MAX_HIGHLIGHTED } from '../client/text/code';
 import type { CodePart } from '../client/text/syntax';
-import type { CodeLookup } from './state/state';
 
 const LIMIT_MS = 150;
-/** A turn begins no further block after this many milliseconds. */
-const TURN_MS = 20;
-/** The rest after a turn is this many times as long as the turn. */
+/** The rest after a block is this many times as long as the work on it. */
 const REST_FACTOR = 4;
-/** The results are dropped when their texts exceed this many UTF-16 units, which is more than a screen shows. */
-const MAX_KNOWN_UNITS = 1_000_000;
+const MAX_KNOWN_BLOCKS = 2000;
 
-export class Highlighter implements CodeLookup {
+export class Highlighter {
+  /** Changes whenever `partsOf` may have a new answer. */
   version = 0;
   private readonly known = new Map<string, readonly CodePart[] | undefined>();
-  private knownUnits = 0;
-  private readonly wanted = new Map<string, readonly [text: string, language: string]>();
-  private timer: NodeJS.Timeout | undefined;
-  private restMs = 0;
-  private context: object | undefined;
+  private isBusy = false;
 
   /** @param onChange asks for a frame, which looks up the blocks that are still on the screen */
   constructor(
@@ -33,43 +27,27 @@ export class Highlighter implements CodeLookup {
   partsOf(text: string, language: string): readonly CodePart[] | undefined {
     if (language === '' || text.length > MAX_HIGHLIGHTED) return undefined;
     const key = `${language}\n${text}`;
-    if (this.known.has(key)) return this.known.get(key);
-    this.wanted.set(key, [text, language]);
-    this.timer ??= setTimeout(() => this.takeTurn(), this.restMs).unref();
-    return undefined;
+    if (!this.known.has(key) && !this.isBusy) void this.highlight(key, text, language);
+    return this.known.get(key);
   }
 
-  private async takeTurn(): Promise<void> {
-    // An upgrade may have replaced the program's files meanwhile. Code then stays plain.
-    const syntax = await import('../client/text/syntax').catch(() => undefined);
-    if (!syntax) return;
-    if (this.knownUnits > MAX_KNOWN_UNITS) {
-      this.known.clear();
-      this.knownUnits = 0;
-    }
+  private async highlight(key: string, text: string, language: string): Promise<void> {
+    this.isBusy = true;
+    if (this.known.size >= MAX_KNOWN_BLOCKS) this.known.clear();
     const began = performance.now();
-    for (const [key, block] of this.wanted) {
+    try {
+      const { codeParts } = await import('../client/text/syntax');
+      // Only the timeout of `node:vm` can interrupt a regular expression.
       this.known.set(
         key,
-        this.withinLimit(() => syntax.codeParts(...block)),
+        runInNewContext('run()', { run: () => codeParts(text, language) }, { timeout: this.limitMs }),
       );
-      this.knownUnits += key.length;
-      if (performance.now() - began > TURN_MS) break;
+    } catch {
+      this.known.set(key, undefined);
     }
-    this.wanted.clear();
-    this.restMs = REST_FACTOR * (performance.now() - began);
-    this.timer = undefined;
+    await setTimeout(REST_FACTOR * (performance.now() - began), undefined, { ref: false });
+    this.isBusy = false;
     this.version += 1;
     this.onChange();
-  }
-
-  /** Only the timeout of `node:vm` can interrupt a regular expression. @returns undefined if the work failed or took too long */
-  private withinLimit<Result>(work: () => Result): Result | undefined {
-    this.context ??= createContext();
-    try {
-      return runInContext('work()', Object.assign(this.context, { work }), { timeout: this.limitMs });
-    } catch {
-      return undefined;
-    }
   }
 }

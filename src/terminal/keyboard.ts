@@ -12,8 +12,8 @@ import type { Key, Mouse } from './state/keys';
 const ESCAPE_MS = 50;
 /** The escape sequences that a terminal sends when it gains (true) or loses (false) the focus. */
 const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O': false };
-/** Captures the first two hex digits of red, green and blue in the report of the background colour (OSC 11). */
-const BACKGROUND = /\u001b\]11;rgba?:(\w\w)\w*\/(\w\w)\w*\/(\w\w)/;
+/** Matches the report of the background colour (OSC 11). It captures green's first digit if that is high, as green decides the brightness. */
+const BACKGROUND = /\u001b\]11;rgba?:\w+\/([89a-f])?/i;
 /** A paste is truncated at this length, which is more than any message may have. */
 const MAX_PASTE = 1024 * 1024;
 const [PASTE_START, PASTE_END] = ['\u001b[200~', '\u001b[201~'];
@@ -110,7 +110,7 @@ export class Keyboard {
 
   private readonly onData = (chunk: Buffer) => {
     const background = BACKGROUND.exec(chunk.toString('latin1'));
-    if (background) this.handlers.onBackground(isLight(background));
+    if (background) this.handlers.onBackground(background[1] !== undefined);
     const text = keysIn(this.withoutMouse(chunk.toString('latin1')));
     if (this.pause) this.pause.refresh();
     else if (this.pasted === undefined && !text.includes('\u001b') && FIVE_LINES.test(text)) {
@@ -167,10 +167,4 @@ export function keysIn(chunk: string): string {
   return chunk
     .replace(STRINGS, '')
     .replace(SEQUENCES, (sequence) => (LINE_BREAK.test(sequence) ? ALT_ENTER : KNOWN.test(sequence) ? sequence : ''));
-}
-
-/** Whether a reported colour is brighter than middle gray, with the weights of ITU-R BT.601. */
-function isLight(report: RegExpExecArray): boolean {
-  const [red = 0, green = 0, blue = 0] = report.slice(1).map((hex) => Number.parseInt(hex, 16));
-  return 0.299 * red + 0.587 * green + 0.114 * blue > 128;
 }

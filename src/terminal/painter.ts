@@ -6,7 +6,7 @@
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
 import type { View } from './screen';
-import { cellsOf, cellsOfCharacter } from './state/cells';
+import { cellsOf, cellsOfCharacter, graphemes } from './state/cells';
 import type { Size, WindowEffect } from './state/state';
 import { CODES } from './view/links';
 import { SGR, withoutColours } from './view/style';
@@ -62,10 +62,6 @@ const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
 const MAX_LINKS = 1000;
 /** The placeholder in the second cell of a wide character. Blessed outputs nothing for it. */
 const COVERED = '\u0003';
-/** Matches a composite emoji, on whose width terminals disagree. */
-const COMPOSITE = /\u200d|\ufe0f|\p{RI}|\p{Emoji_Modifier}|\u{e007f}/u;
-/** Matches a character that continues an emoji although it has a width, together with the character before it. */
-const CONTINUED = /\u200d.$|.(?:\ufe0f|\p{Emoji_Modifier})$|^\p{RI}{2}$/u;
 /** Matches what makes a terminal join the parts of an emoji, or widen it. */
 const JOINING = /\p{Cf}|\ufe0f|\u20e3|(?<=.)\p{Emoji_Modifier}/gu;
 
@@ -303,7 +299,7 @@ export class Painter {
       const shown = isLink ? this.asLink(attributes) : attributes;
       if (part.startsWith(LINK)) [link, isLink] = [this.numberOf(part), part !== NO_LINK];
       else if (CODES.test(part)) attributes = this.attributesAfter(part, attributes);
-      else for (const symbol of symbolsOf(part)) x = this.fillCell(line, x, end, shown, symbol, link, isStruck);
+      else for (const symbol of graphemes(part)) x = this.fillCell(line, x, end, shown, symbol, link, isStruck);
     }
     while (x < end) x = this.fillCell(line, x, end, PLAIN, ' ');
   }
@@ -332,7 +328,7 @@ export class Painter {
     return this.screen.attrCode(SUBSTITUTES[wanted] ?? wanted, attributes, PLAIN);
   }
 
-  /** Writes one character, which may be two cells wide, into the screen buffer. @returns the column after it */
+  /** Writes one grapheme, which may be several cells wide, into the screen buffer. @returns the column after it */
   private fillCell(
     line: Cells,
     x: number,
@@ -345,9 +341,10 @@ export class Painter {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
     if (x + cells > end) return end;
-    // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
-    const isComposite = symbol.length > 1 ? COMPOSITE.test(symbol) : symbol === '\ufe0f';
+    const [first = ''] = symbol;
+    const isComposite = cells > cellsOfCharacter(first) || first === '\ufe0f';
     const text = isComposite ? this.pinned(symbol, x, cells) : symbol;
+    // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
     const drawn = isStruck ? `${SGR.strike}${text}${NOT_STRUCK}` : text;
     for (let at = 0; at < cells; at += 1) {
       const cell = line[x + at];
@@ -362,12 +359,12 @@ export class Painter {
   }
 
   /**
-   * Draws a composite emoji on blanks, and then places the cursor, so that the row is right whatever width the terminal gives it
-   * (ADR 88). A multiplexer or mosh redraws rows by its own widths, so there the parts are drawn unjoined.
+   * Draws a composite grapheme on blanks, and then places the cursor, so that the row is right whatever width the terminal gives
+   * it (ADR 88). A multiplexer or mosh redraws rows by its own widths, so there the parts are drawn unjoined.
    */
-  private pinned(emoji: string, x: number, cells: number): string {
+  private pinned(symbol: string, x: number, cells: number): string {
     const { unicode, multiplexer } = this.options;
-    const parts = this.view?.hasAnswered && !multiplexer ? emoji : emoji.replace(JOINING, '');
+    const parts = this.view?.hasAnswered && !multiplexer ? symbol : symbol.replace(JOINING, '');
     return toColumn(x) + ' '.repeat(cells) + toColumn(x) + (unicode ? parts : '?') + toColumn(x + 1);
   }
 
@@ -391,17 +388,6 @@ export class Painter {
 
 function toColumn(x: number): string {
   return `\u001b[${x + 1}G`;
-}
-
-/** Splits a text into characters, each together with the combining marks or the other parts of an emoji that follow it. */
-function symbolsOf(text: string): readonly string[] {
-  const symbols: string[] = [];
-  for (const character of text) {
-    const isContinued = character > '~' && CONTINUED.test((symbols.at(-1) ?? '') + character);
-    if (cellsOfCharacter(character) > 0 && !isContinued) symbols.push(character);
-    else if (symbols.length > 0) symbols.push(symbols.pop() + character);
-  }
-  return symbols;
 }
 
 /** The terminal's name for blessed. Blessed does not know most terminals, and would use only 8 colours for them. */

@@ -67,7 +67,6 @@ const ABSENCES = ['', 'paused', 'offline', 'off, paused'];
 
 export function view(state: WindowState, glyphs: Glyphs): View {
   const { chat, bareRoom } = state;
-  const { mouse } = chat.preferences;
   const theme = themeOf(state);
   const { rows: input, cursor } = inputView(state, glyphs);
   const layout = layoutOf(state, input.length);
@@ -89,7 +88,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     coloured: theme !== 'none',
     linkStyle: PALETTES[theme].blue || SGR.bold,
     hasAnswered: state.background !== undefined,
-    mouse: mouse === 'on' && !bareRoom,
+    mouse: chat.preferences.mouse === 'on' && !bareRoom,
     bare: bareRoom && copyViewLines(bareRoom, paneOf(state), state),
   };
 }

@@ -1,13 +1,13 @@
 /** The terminal window's state on top of the shared chat model: its size, the draft editors, and the open overlay. Pure. */
 
 import type { AnswerEvent, ClusterEvent, MessageEvent } from '../../client/session/events';
-import type { CodePart } from '../../client/text/syntax';
 import { setDraft } from '../../ui/drafts';
 import { type Effect, noEffects, type Updated } from '../../ui/effects';
 import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';
 import { roomAsCurrent, roomsOf } from '../../ui/rooms';
 import { inThread } from '../../ui/thread';
+import type { Highlighter } from '../highlighter';
 import type { Choice } from './actions';
 import { textOf } from './draft';
 import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './editor';
@@ -17,12 +17,7 @@ export interface Size {
   readonly rows: number;
 }
 
-/** Finds the syntactic parts of code blocks. */
-export interface CodeLookup {
-  /** Changes whenever `partsOf` may have new answers. */
-  readonly version: number;
-  partsOf(text: string, language: string): readonly CodePart[] | undefined;
-}
+export type CodeLookup = Pick<Highlighter, 'version' | 'partsOf'>;
 
 export interface WindowState {
   readonly chat: ChatModel;

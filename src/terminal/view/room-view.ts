@@ -403,7 +403,7 @@ interface PostFormat {
 /** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
 function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
   const { before, mark, nickStyle = '', rowStyle = '', isUnfolded = false } = format;
-  const { width, glyphs, theme, nicks, profiles, person, code } = pane;
+  const { width, glyphs, theme, nicks, profiles } = pane;
   const { alert, cards } = message;
   if (alert) {
     const sender = nameOf(profiles, message) + guestMark(profiles, message);
@@ -425,17 +425,7 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const isHeadAlone = column > 0 && padding < 0;
   const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
   const head = lead + who;
-  const frame = {
-    head: head + suffix,
-    isHeadAlone,
-    margin: marginOf(pane),
-    width,
-    glyphs,
-    isUnfolded,
-    profiles,
-    person,
-    code,
-  };
+  const frame = { ...pane, head: head + suffix, isHeadAlone, margin: marginOf(pane), isUnfolded };
   const [top = '', ...others] =
     cards && !cards.every(isTextOnly)
       ? cardRows(message, cards, isHeadAlone ? { ...frame, margin: wideMarginOf(pane) } : frame, theme)

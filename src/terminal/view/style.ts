@@ -120,14 +120,8 @@ function palette(hues: readonly number[], nicks: readonly number[]): Palette {
 export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
   // Middle tones, for a terminal that does not report its background.
   auto: palette([167, 136, 29, 32, 134, 137, 244], [29, 30, 32, 64, 68, 98, 100, 132, 134, 136, 166, 167, 169]),
-  dark: palette(
-    [203, 220, 114, 75, 176, 180, 247],
-    [39, 43, 75, 78, 81, 110, 114, 117, 141, 147, 150, 173, 176, 179, 183, 204, 208, 211, 215, 221],
-  ),
-  light: palette(
-    [160, 94, 22, 26, 91, 23, 242],
-    [19, 22, 23, 25, 27, 54, 57, 58, 61, 88, 90, 92, 94, 97, 124, 127, 161],
-  ),
+  dark: palette([203, 220, 114, 75, 176, 180, 247], [39, 43, 78, 110, 117, 141, 150, 173, 179, 183, 204, 208, 221]),
+  light: palette([160, 94, 22, 26, 91, 23, 242], [19, 22, 23, 25, 27, 54, 57, 58, 61, 88, 92, 94, 124, 127, 161]),
   '16': palette([9, 3, 2, 6, 13, 3], [2, 3, 6, 9, 10, 11, 12, 13, 14]),
   // Of the 16 colours, common terminals have only red, blue and magenta dark enough for a white background.
   '16-light': palette([1, 5, 4, 4, 5, 5], [1, 4, 5]),

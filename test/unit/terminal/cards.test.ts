@@ -8,7 +8,7 @@ import { CODES } from '../../../src/terminal/view/links';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { alertMessage, FIRING, openAlert, openAlerts, RESOLVED } from '../client/alerts';
 import { message, OWN, roomEvent } from '../client/events';
-import { HOSTILE } from './hostile-text';
+import { HOSTILE, WITH_INVISIBLE } from './hostile-text';
 import { inputRows, Story } from './window-model';
 
 const bare = (row: string) => row.replace(new RegExp(CODES, 'g'), '').trimEnd();
@@ -170,7 +170,9 @@ test.each([20, 80])(
         const story = Story.online({ columns, rows: 500 }).hear(posted);
         const rows = [...rowsOf(story), ...rowsOf(story.press('M-m'))];
         const { conversation: width } = view(story.state, UNICODE_GLYPHS).layout;
-        expect(rows.filter((row) => /[\p{Cc}\p{Cf}]/u.test(row) || cellsOf(row) > width)).toEqual([]);
+        expect(
+          rows.filter((row) => /[\p{Cc}\p{Cf}]/u.test(row.replace(WITH_INVISIBLE, '')) || cellsOf(row) > width),
+        ).toEqual([]);
       }
     }
   },

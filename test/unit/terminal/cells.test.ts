@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { cellsOf, cellsOfCharacter, normalizeWidth, padTo, truncate, wrap } from '../../../src/terminal/state/cells';
+import { WITH_INVISIBLE } from './hostile-text';
 
 test.each([
   ['plain text', 'plain text', 10],
@@ -38,9 +39,6 @@ test.each([
   if (text.length < 20) expect(shown).toBe(expected);
 });
 
-/** The only places where an invisible character may stay. */
-// biome-ignore lint/complexity/useRegexLiterals: the compiler's target has no flag v
-const LISTED = new RegExp('\\p{RGI_Emoji}|(?<=\\p{sc=Arabic}\\p{M}*)\\u200c', 'gv');
 const anyText = fc.string({ unit: 'grapheme', maxLength: 60 });
 
 test('the width of normalized text is the sum of the widths of its characters', () => {
@@ -50,7 +48,7 @@ test('the width of normalized text is the sum of the widths of its characters', 
       const characters = [...shown].map(cellsOfCharacter);
       expect(characters.reduce((sum, cells) => sum + cells, 0)).toBe(cellsOf(shown));
       expect(normalizeWidth(shown)).toBe(shown);
-      expect(shown.replace(LISTED, '')).not.toMatch(/[\p{Cf}\p{Cs}\p{RI}]|\ufe0f/u);
+      expect(shown.replace(WITH_INVISIBLE, '')).not.toMatch(/[\p{Cf}\p{Cs}\p{RI}]|\ufe0f/u);
     }),
   );
 });

@@ -167,3 +167,7 @@ export const HOSTILE: readonly string[] = [
   ...TAGS,
   ...BREAKS,
 ];
+
+/** Matches the only places where an invisible character may stay: an emoji that Unicode lists, and the Persian non-joiner. */
+// biome-ignore lint/complexity/useRegexLiterals: the compiler's target has no flag v
+export const WITH_INVISIBLE = new RegExp('\\p{RGI_Emoji}|(?<=\\p{sc=Arabic}\\p{M}*)\\u200c', 'gv');

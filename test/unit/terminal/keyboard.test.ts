@@ -100,3 +100,17 @@ test('a closed terminal is reported only while the keyboard reader is enabled', 
   terminal.emit('error', new Error('read EIO'));
   expect(heard).toEqual(['end']);
 });
+
+test.each([
+  ['rgb:ffff/ffff/ffff\u001b\\', 'light'],
+  ['rgb:fd/f6/e3\u0007', 'light'],
+  ['rgba:0000/2b2b/3636/ffff\u0007', 'dark'],
+])('the report %j of the background means %s, and types nothing', async (report, expected) => {
+  const terminal = new Terminal();
+  const { keyboard, heard } = keyboardOf(terminal);
+  keyboard.start();
+  terminal.write(`\u001b]11;${report}`);
+  await new Promise(setImmediate);
+  keyboard.stop();
+  expect(heard).toEqual([expected]);
+});

@@ -204,10 +204,10 @@ describe('code blocks', () => {
     const hostile = 'a '.repeat(2500);
     code.partsOf(hostile, 'csharp');
     await turn();
-    const timers = jest.spyOn(globalThis, 'setTimeout');
+    const work = jest.spyOn(performance, 'now');
     expect(code.partsOf(hostile, 'csharp')).toBeUndefined();
     expect(code.partsOf('x'.repeat(5001), 'js')).toBeUndefined();
-    expect(timers).not.toHaveBeenCalled();
-    timers.mockRestore();
+    expect(work).not.toHaveBeenCalled();
+    work.mockRestore();
   });
 });

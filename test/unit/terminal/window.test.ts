@@ -7,10 +7,12 @@ import { message, TIME } from '../client/events';
 
 jest.mock('../../../src/terminal/keyboard');
 jest.mock('../../../src/terminal/painter', () => ({
+  multiplexerOf: () => undefined,
   takesLinks: () => false,
   notificationSequence: () => '',
   Painter: class {
     size = { columns: 80, rows: 24 };
+    askBackground() {}
     onResize() {}
     paint() {}
     write() {}
