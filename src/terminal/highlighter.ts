@@ -34,14 +34,12 @@ export class Highlighter {
   private async highlight(key: string, text: string, language: string): Promise<void> {
     this.isBusy = true;
     if (this.known.size >= MAX_KNOWN_BLOCKS) this.known.clear();
+    const syntax = await import('../client/text/syntax').catch(() => undefined);
     const began = performance.now();
     try {
-      const { codeParts } = await import('../client/text/syntax');
       // Only the timeout of `node:vm` can interrupt a regular expression.
-      this.known.set(
-        key,
-        runInNewContext('run()', { run: () => codeParts(text, language) }, { timeout: this.limitMs }),
-      );
+      const run = () => syntax?.codeParts(text, language);
+      this.known.set(key, runInNewContext('run()', { run }, { timeout: this.limitMs }));
     } catch {
       this.known.set(key, undefined);
     }

@@ -136,14 +136,13 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
 /** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
 function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
   const { overlay, chat } = state;
-  const { current } = chat;
-  const theme = themeOf(state);
+  const { preferences, current } = chat;
   const menu = layout.thread === 0 || current.root ? menuOf(state) : undefined;
   const pane = {
     ...paneOf(state, layout),
     glyphs,
-    theme,
-    code: theme === 'none' ? undefined : state.code,
+    theme: themeOf(state),
+    code: preferences.theme === 'none' ? undefined : state.code,
     nicks: nicksOf(current, chat.nick),
     unreadThreads: unreadThreadsIn(state.chat, current),
   };

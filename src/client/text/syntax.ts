@@ -44,9 +44,8 @@ export function codeParts(text: string, language: string): readonly CodePart[] |
   const open: string[] = [];
   const parts: CodePart[] = [];
   const html = hljs.highlight(text, { language }).value;
-  for (const [, kind, escaped] of html.matchAll(/<span class="([^"]*)">|<\/span>|([^<]+)/g)) {
-    if (escaped)
-      parts.push({ kind: open.at(-1), text: escaped.replace(/&([#\w]+);/g, (all, name) => ESCAPED[name] ?? all) });
+  for (const [, kind, part] of html.matchAll(/<span class="([^"]*)">|<\/span>|([^<]+)/g)) {
+    if (part) parts.push({ kind: open.at(-1), text: part.replace(/&([#\w]+);/g, (all, name) => ESCAPED[name] ?? all) });
     else if (kind === undefined) open.pop();
     else open.push(kind);
   }

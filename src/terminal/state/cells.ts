@@ -7,14 +7,11 @@ import { composed } from '../../lib/unicode';
 /** The most combining marks that are kept on one letter. More would overflow into the rows above and below. */
 const MAX_MARKS = 4;
 const ASCII = /^[\n -~]*$/;
-const FLAG_LETTERS = 0x1f1e6;
 /** Text is passed to `Intl.Segmenter` in chunks of this many UTF-16 units, because it is slow on long strings. */
 const SLICE_UNITS = 64;
 /** Text in which each UTF-16 unit is a grapheme: Latin letters, punctuation, and the symbols that the window draws. */
 const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
-/** The selector that asks for a symbol as an emoji. Some terminals then widen the symbol, so it counts as one cell. */
-const AS_EMOJI = '\ufe0f';
 /** Matches an Arabic or Persian letter with a non-joiner after it, which is a part of the spelling there. */
 const UNJOINED = /^(?=\p{L})\p{sc=Arabic}.*\u200c$/u;
 
@@ -60,7 +57,7 @@ export function printableLine(text: string): string {
 
 /**
  * Rewrites text so that no terminal draws it wider than `cellsOf` says. A composite emoji that Unicode lists stays, and counts as
- * the sum of its parts (ADR 88). Any other becomes its first part, so that nothing can hide in it. Invisible characters are removed.
+ * the sum of its parts (ADR 88). Any other becomes its first part or U+FFFD, so that nothing can hide in it. Invisible characters are removed.
  * A combining mark without a letter gets a dotted circle.
  */
 export function normalizeWidth(text: string): string {
@@ -72,7 +69,7 @@ function normalizeGrapheme(grapheme: string): string {
   if (isListedEmoji(grapheme)) return grapheme;
   const characters = [...grapheme].filter((character) => !/\p{Cf}|\ufe0f/u.test(character));
   const [first = ''] = characters;
-  if (/^\p{RI}/u.test(first)) return characters.map(flagLetter).join('');
+  if (/^\p{RI}/u.test(first)) return '\ufffd';
   if (/^\p{Extended_Pictographic}/u.test(first)) return first;
   let marks = 0;
   const kept = characters.filter((character) => {
@@ -92,17 +89,14 @@ function isListedEmoji(grapheme: string): boolean {
   return listedEmoji.test(grapheme);
 }
 
-function flagLetter(character: string): string {
-  return String.fromCharCode(0x41 + (character.codePointAt(0) ?? FLAG_LETTERS) - FLAG_LETTERS);
-}
-
 /** How many cells a character (a code point) takes on a terminal: 0, 1 or 2. */
 export function cellsOfCharacter(character: string): number {
   const code = character.codePointAt(0) ?? 0;
   if (code < 0x300) return code < 0x20 || (code >= 0x7f && code < 0xa0) ? 0 : 1;
   // Most rows have a box-drawing character, and `stringWidth` is slow.
   if (code >= 0x2500 && code < 0x2580) return 1;
-  if (character === AS_EMOJI || /^\p{RI}/u.test(character)) return 1;
+  // Half of a flag, and the selector that turns a symbol into an emoji, which some terminals then widen.
+  if (/^(?:\p{RI}|\ufe0f)/u.test(character)) return 1;
   // The vowels and final consonants of a Korean syllable are drawn into the cells of its first letter.
   if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
   if (/^\p{Emoji_Presentation}/u.test(character)) return 2;

@@ -17,14 +17,12 @@ export interface Size {
   readonly rows: number;
 }
 
-export type CodeLookup = Pick<Highlighter, 'version' | 'partsOf'>;
-
 export interface WindowState {
   readonly chat: ChatModel;
   readonly size: Size;
   /** The terminal's background, once it has reported that. */
   readonly background?: 'dark' | 'light';
-  readonly code?: CodeLookup;
+  readonly code?: Pick<Highlighter, 'version' | 'partsOf'>;
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
   readonly kills: KillRing;

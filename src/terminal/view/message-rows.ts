@@ -12,7 +12,7 @@ import { formatBytes } from '../../lib/format';
 import { getOrInsert } from '../../lib/multimap';
 import type { DisplayedMessage } from '../../ui/room-model';
 import { cellsOf, graphemes, printable, printableLine, truncate, wrap } from '../state/cells';
-import type { CodeLookup } from '../state/state';
+import type { WindowState } from '../state/state';
 import { hyperlink, markLabel, withLinks } from './links';
 import { type Glyphs, PALETTES, SGR } from './style';
 import { COLUMN_GAP, columnWidths } from './table';
@@ -31,7 +31,7 @@ export interface Frame {
   readonly profiles?: ProfileLookup | undefined;
   /** The number of the user who reads the message. */
   readonly person: number;
-  readonly code?: CodeLookup | undefined;
+  readonly code?: WindowState['code'];
 }
 
 /** A frame, with the message that is rendered in it. */

@@ -40,7 +40,7 @@ import type { DisplayedMessage, Echo, RoomEntry, RoomModel, Scrolled } from '../
 import { NO_ROOM } from '../../ui/rooms';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
 import { cellsOf, printable, printableLine, truncate, wrap } from '../state/cells';
-import type { CodeLookup, WindowState } from '../state/state';
+import type { WindowState } from '../state/state';
 import { alertRows, cardRows, urgencyStyle } from './card-rows';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
@@ -50,7 +50,7 @@ import { colourOf, type Glyphs, PALETTES, SGR } from './style';
 export interface Pane extends Viewer {
   readonly glyphs: Glyphs;
   readonly theme: ThemeName;
-  readonly code?: CodeLookup | undefined;
+  readonly code?: WindowState['code'];
   /** The nicks of the room's members, each of whom gets a different colour. */
   readonly nicks: readonly string[];
   readonly profiles?: ProfileLookup | undefined;

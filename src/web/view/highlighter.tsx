@@ -4,8 +4,6 @@ import { useMemo } from 'preact/hooks';
 import { codeParts } from '../../client/text/syntax';
 
 export function Highlighted({ text, language }: { text: string; language: string }) {
-  return useMemo(
-    () => codeParts(text, language)?.map((part) => <span class={part.kind}>{part.text}</span>) ?? text,
-    [text, language],
-  );
+  const parts = useMemo(() => codeParts(text, language), [text, language]);
+  return parts?.map((part) => <span class={part.kind}>{part.text}</span>) ?? text;
 }
