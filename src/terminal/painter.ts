@@ -342,7 +342,7 @@ export class Painter {
     const cells = cellsOf(symbol);
     if (x + cells > end) return end;
     const [first = ''] = symbol;
-    const isComposite = cells > cellsOfCharacter(first) || first === '\ufe0f';
+    const isComposite = cells > cellsOfCharacter(first) || /\ufe0f|\u{e007f}/u.test(symbol);
     const text = isComposite ? this.pinned(symbol, x, cells) : symbol;
     // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
     const drawn = isStruck ? `${SGR.strike}${text}${NOT_STRUCK}` : text;
