@@ -25,7 +25,7 @@ export const DEFAULT_PREFERENCES: Preferences = {
   timestamps: 'time',
   panes: 'on',
   joins: 'off',
-  mouse: 'off',
+  mouse: 'on',
   notify: 'bell',
 };
 

@@ -349,8 +349,7 @@ test('after another program wrote on the screen, every cell is drawn again', asy
 });
 
 test("the terminal's original state is restored on exit", async () => {
-  const shown = new Shown(evening({ columns: 80, rows: 24 }));
-  shown.screen.output.write('prompt$ ');
+  const shown = new Shown(evening({ columns: 80, rows: 24 }), undefined, true, 'prompt$ ');
   await shown.lines();
   expect(shown.screen.terminal.modes.bracketedPasteMode).toBe(true);
   shown.painter.restore();
@@ -376,10 +375,10 @@ describe('a notification', () => {
   test.each([
     ['off', {}, ''],
     ['bell', {}, '\u0007'],
-    ['desktop', { TERM: 'xterm-256color' }, '\u001b]9;synod #a;b: bob: hi;\u0007'],
-    ['desktop', { TERM: 'rxvt-unicode' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
-    ['desktop', { VTE_VERSION: '7600' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
-    ['desktop', { TMUX: '/tmp/x' }, '\u001bPtmux;\u001b\u001b]9;synod #a;b: bob: hi;\u0007\u001b\\'],
+    ['desktop', { TERM: 'xterm-256color' }, '\u001b]9;synod #a;b: bob: hi;\u0007\u0007'],
+    ['desktop', { TERM: 'rxvt-unicode' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007\u0007'],
+    ['desktop', { VTE_VERSION: '7600' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007\u0007'],
+    ['desktop', { TMUX: '/tmp/x' }, '\u001bPtmux;\u001b\u001b]9;synod #a;b: bob: hi;\u0007\u001b\\\u0007'],
   ] as const)('has the right escape sequence for notify=%s on %j', (how, environment, expected) => {
     expect(notificationSequence({ ...notification, how }, environment)).toBe(expected);
   });
