@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm';
 import { MAX_HIGHLIGHTED } from '../client/text/code';
 import type { CodePart } from '../client/text/syntax';
 
-const LIMIT_MS = 150;
+const LIMIT_MS = 250;
 /** The rest after a block is this many times as long as the work on it. */
 const REST_FACTOR = 4;
 const MAX_KNOWN_BLOCKS = 2000;
@@ -38,6 +38,8 @@ export class Highlighter {
     const began = performance.now();
     try {
       // Only the timeout of `node:vm` can interrupt a regular expression.
+      // A grammar is compiled at its first use, which must not count against the limit.
+      syntax?.codeParts('', language);
       const run = () => syntax?.codeParts(text, language);
       this.known.set(key, runInNewContext('run()', { run }, { timeout: this.limitMs }));
     } catch {

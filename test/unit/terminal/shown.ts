@@ -22,8 +22,8 @@ export class Shown {
     public story: Story,
     size: Size = story.state.size,
     private readonly colours = true,
-    options: Partial<PainterOptions> = {},
     prompt = '',
+    options: Partial<PainterOptions> = {},
   ) {
     this.screen = new Screen(size);
     this.screen.output.write(prompt);

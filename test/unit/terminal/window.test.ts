@@ -5,6 +5,9 @@ import { Keyboard } from '../../../src/terminal/keyboard';
 import { showWindow, type WindowClient } from '../../../src/terminal/window';
 import { message, TIME } from '../client/events';
 
+jest.mock('highlight.js/lib/core', () => {
+  throw new Error('the window must start without the highlighter');
+});
 jest.mock('../../../src/terminal/keyboard');
 jest.mock('../../../src/terminal/painter', () => ({
   multiplexerOf: () => undefined,
