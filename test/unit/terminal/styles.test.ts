@@ -20,7 +20,8 @@ function hearing(text: string, more: Partial<MessageEvent> = {}, theme: ThemeNam
 }
 
 const styled = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.join('\n');
-const painted = (story: Story, options: Partial<PainterOptions> = {}) => new Shown(story, undefined, true, undefined, options);
+const painted = (story: Story, options: Partial<PainterOptions> = {}) =>
+  new Shown(story, undefined, true, undefined, options);
 const fenced = (language: string, code: string) => `\`\`\`${language}\n${code}\n\`\`\``;
 
 /** The cell in which a word of ASCII letters begins. */

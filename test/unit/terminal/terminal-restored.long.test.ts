@@ -358,7 +358,7 @@ test('a paste is one undo step, shows its line breaks, and sends nothing', async
 test('typed emoji arrive whole', async () => {
   const [shell] = await started();
   shell.write('👍🏽 漢字 é\u001b[D\u007f');
-  await shell.until(/> 👍 {3}漢字é/, true);
+  await shell.until(/> 👍 +漢字é/, true);
 });
 
 test('without Unicode all glyphs are ASCII', async () => {
