@@ -1,7 +1,7 @@
 /** The terminal window's state on top of the shared chat model: its size, the draft editors, and the open overlay. Pure. */
 
 import type { AnswerEvent, ClusterEvent, MessageEvent } from '../../client/session/events';
-import type { CodePart } from '../../client/text/syntax';
+import type { codeParts } from '../../client/text/syntax';
 import { setDraft } from '../../ui/drafts';
 import { type Effect, noEffects, type Updated } from '../../ui/effects';
 import type { ChatModel } from '../../ui/model';
@@ -22,10 +22,7 @@ export interface WindowState {
   readonly size: Size;
   /** The terminal's background, once it has reported that. */
   readonly background?: 'dark' | 'light';
-  readonly code?: {
-    readonly version: number;
-    partsOf(text: string, language: string): readonly CodePart[] | undefined;
-  };
+  readonly code?: { readonly version: number; readonly partsOf: typeof codeParts };
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
   /** The text that was cut last, in any room. Ctrl-Y inserts it. */
