@@ -14,6 +14,8 @@ const ESCAPE_MS = 50;
 const SEQUENCE_MS = 1000;
 /** The escape sequences that a terminal sends when it gains (true) or loses (false) the focus. */
 const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O': false };
+/** Matches the report of the background colour (OSC 11). It captures green's first digit if that is high, as green decides the brightness. */
+const BACKGROUND = /^\u001b\]11;rgba?:\w+\/([89a-f])?/i;
 /** A paste is truncated at this length, which is more than any message may have. */
 const MAX_PASTE = 1024 * 1024;
 const [PASTE_START, PASTE_END] = ['\u001b[200~', '\u001b[201~'];
@@ -64,6 +66,7 @@ export interface KeyboardHandlers {
   onPaste(text: string): void;
   /** The terminal got or lost the focus. */
   onFocus(focused: boolean): void;
+  onBackground(isLight: boolean): void;
   /** Called when the terminal has closed. */
   onEnd(): void;
 }
@@ -144,7 +147,7 @@ export class Keyboard {
     const arrows = WHEEL_AS_ARROWS.exec(this.unread)?.[0];
     const part = arrows ?? (PART.exec(this.unread)?.[0] as string);
     this.unread = this.unread.slice(part.length);
-    const [mouse, focused] = [MOUSE.exec(part), FOCUS[part]];
+    const [mouse, focused, background] = [MOUSE.exec(part), FOCUS[part], BACKGROUND.exec(part)];
     if (part === PASTE_START) this.pasted ??= '';
     else if (part === PASTE_END) this.endPaste();
     else if (this.pasted !== undefined) {
@@ -152,6 +155,7 @@ export class Keyboard {
     } else if (arrows)
       this.handlers.onMouse({ type: part.endsWith('A') ? 'wheel-up' : 'wheel-down', row: 0, column: Infinity });
     else if (mouse) this.onMouse(mouse);
+    else if (background) this.handlers.onBackground(background[1] !== undefined);
     else if (focused !== undefined) this.handlers.onFocus(focused);
     else {
       const text = this.decode(part);
