@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ChatWindow, F2 } from '../test/support/harness/chat-window';
-import { Cluster } from '../test/support/harness/cluster';
+import { Cluster, synod } from '../test/support/harness/cluster';
 import { recordDemo } from './record-demo';
 import { screenSvg } from './screen-svg';
 import { shootWebApp } from './web-pictures';
@@ -18,19 +18,27 @@ const TYPING_MS = 300;
 /** Long enough for a read marker to reach the servers, and for the counts to follow. */
 const READ_MS = 1500;
 const ESCAPE = '\u001b';
-const SIZE = { columns: 120, rows: 24 };
+const SIZE = { columns: 110, rows: 26 };
+/** Wide enough for a thread beside its room. */
+const THREAD_COLUMNS = 130;
 
-/** Who enters what, in this order, and what Alice sees then. */
+/** Who enters what after the alert, in this order, and what Alice sees then. */
 const TALK = [
-  ['bob', 'morning. who took server 3 down last night?', /bob: morning/],
-  ['alice', 'nobody did: `kill -9`, on **porpose**', /\d:\d\d +alice: nobody/],
-  ['alice', 's/porpose/purpose/', /purpose \(edited/],
-  ['carol', '/reply #2 and nobody here noticed', /1 reply/],
-  ['bob', '/reply #2 how long did the failover take?', /2 replies/],
-  ['bob', '/react heart', /❤/],
-  ['carol', 'the password for staging is tulip-4711', /tulip/],
-  ['carol', '/delete', /\(deleted/],
-  ['bob', '@alice shall I try it with yours? ```\rnpm run status\rkill -9 $PID\r```', /│ kill -9/],
+  ['bob', '@alice this began with the last deploy. Can you look?', /Can you look/],
+  ['alice', 'On it. The new query scans all of `orders`, so it needs an **index**:', /it needs an/],
+  [
+    'alice',
+    '```sql\rCREATE INDEX CONCURRENTLY orders_by_customer\r  ON orders (customer_id, created_at DESC);\r```',
+    /DESC/,
+  ],
+  ['carol', '/reply #2 Should we roll back in the meantime?', /1 reply/],
+  ['bob', '/reply #2 No need, the index takes two minutes to build.', /2 replies/],
+  ['carol', 'That did it, p99 is 80 ms: https://grafana.example.org/d/checkout', /d\/checkout/],
+  ['bob', '/react tada', /🎉/],
+  ['alice', '/react rocket', /🚀/],
+  ['bob', 'For the review on Friday:', /Friday/],
+  ['bob', '- [x] add the index', /add the index/],
+  ['bob', '- [ ] run `EXPLAIN` on new queries in CI', /EXPLAIN/],
 ] as const;
 
 async function run(): Promise<void> {
@@ -42,7 +50,7 @@ async function run(): Promise<void> {
     for (const nick of ['alice', 'bob', 'carol']) {
       const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick, ...SIZE });
       windows.set(nick, window);
-      await window.until(new RegExp(`^.*│.*${nick} has joined`, 'm'));
+      await window.until(new RegExp(`-- ${nick} has joined`));
     }
     await shoot(cluster, windows);
   } finally {
@@ -55,8 +63,19 @@ async function run(): Promise<void> {
 async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>): Promise<void> {
   const [alice, bob] = [windows.get('alice'), windows.get('bob')];
   if (!alice || !bob) return;
-  alice.say('/topic what a majority agreed on');
+  alice.say('/topic Production, and who looks after it');
   await alice.until(/set the topic/);
+  const SYNOD_TOKEN = await addBot(cluster);
+  const post = (...flags: string[]) =>
+    synod(['post', '--config', cluster.config, ...flags], '', { ...process.env, SYNOD_TOKEN });
+  await post(
+    '--alert',
+    'checkout',
+    '--severity',
+    'critical',
+    'Checkout is slow\np99 is 2.4 s, and the limit is 500 ms',
+  );
+  await alice.until(/FIRING/);
   for (const [nick, line, seen] of TALK) {
     // One by one, as several lines at once would be a paste.
     for (const part of line.split('\r')) {
@@ -66,22 +85,24 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
     await alice.until(seen);
   }
   alice.say('/create plans');
-  await alice.until(/^ #plans/);
+  await alice.until(/┬ #plans/);
   alice.say('/private on');
   await alice.until(/#plans ◆/);
   alice.say('/join lobby');
-  bob.say('/msg alice do you see it, too?');
+  bob.say('/msg alice thanks for the quick fix');
   await alice.until(/@bob +1 !1/);
   windows.get('carol')?.write('go');
   await alice.until(/carol is typing/);
   save('conversation', alice);
+  alice.resize(THREAD_COLUMNS);
   alice.say('/thread #2');
-  await alice.until(/how long did/);
-  alice.say('the window says so when it happens. @bob try it');
+  await alice.until(/No need/);
+  alice.say('It is built. @carol can you check the dashboard?');
   await alice.until(/3 replies --/);
   await sleep(READ_MS);
   save('thread', alice);
   alice.write(ESCAPE);
+  alice.resize(SIZE.columns);
   await sleep(TYPING_MS);
   const served = await alice.server();
   alice.write(F2);
@@ -91,6 +112,13 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   // Once there is a leader again, and before the killed server is back.
   await alice.until(/stops posting ─.*silent \d+ s.*up to date/s);
   save('cluster', alice);
+}
+
+/** @returns the token of a new bot, which fires the alert */
+async function addBot(cluster: Cluster): Promise<string> {
+  const owner = cluster.client('dave');
+  await owner.joined();
+  return owner.add('bot', 'monitor');
 }
 
 function save(name: string, window: ChatWindow): void {

@@ -235,7 +235,7 @@ export class Painter {
     const { columns, rows } = this.size;
     const left = layout.rooms > 0 ? layout.rooms + 1 : 0;
     const right = left + layout.conversation;
-    const bar = this.options.unicode ? '│' : '|';
+    const bar = SGR.dim + (this.options.unicode ? '│' : '|');
     this.fillRow(0, 0, columns, view.title);
     for (const [row, text] of view.banner.entries()) this.fillRow(1 + row, 0, columns, text);
     for (let row = 0; row < layout.height; row += 1) {
@@ -317,7 +317,7 @@ export class Painter {
   ): number {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
-    if (x + cells > end) return end;
+    if (x + cells > end) return x < end ? this.fillCell(line, x, end, PLAIN, ' ') : end;
     // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
     const drawn = isStruck ? `${SGR.strike}${symbol}${NOT_STRUCK}` : symbol;
     for (let at = 0; at < cells; at += 1) {

@@ -20,9 +20,10 @@ import { cellsOf, padTo, printableLine, truncate } from './state/cells';
 import type { ScreenPosition } from './state/draft';
 import type { WindowState } from './state/state';
 import { clusterRows } from './view/cluster-view';
+import { fittingName } from './view/headings';
 import { inputView } from './view/input-view';
 import { type Layout, layoutOf, paneOf } from './view/layout';
-import { copyViewLines, fittingName, visibleRows } from './view/room-view';
+import { copyViewLines, visibleRows } from './view/room-view';
 import { bannerRow, formatCounts, statusRow } from './view/status';
 import { CARD_STYLES, colourOf, type Glyphs, moreMark, SGR } from './view/style';
 import { overlayRows } from './widgets/overlay';
@@ -75,8 +76,8 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     conversation: isSplit ? conversationRows(state, layout, glyphs) : focused,
     thread: isSplit ? focused : [],
     title: titleRow(state, layout, glyphs),
-    rooms: roomRows(chat, layout, glyphs),
-    people: peopleRows(chat, layout, theme),
+    rooms: layout.rooms > 0 ? roomRows(chat, layout, glyphs) : [],
+    people: layout.people > 0 ? peopleRows(chat, layout, theme) : [],
     cluster: layout.cluster > 0 ? clusterRows(state, glyphs).slice(0, layout.cluster) : [],
     input,
     cursor,
@@ -87,32 +88,46 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   };
 }
 
-/** The title, and at its end how many of the room's alerts fire. */
+/** The top edge of the panes, with the title of each, and at its end how many of the room's alerts fire. */
 function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyphs: Glyphs): string {
+  const { current, thread, settings, profiles } = chat;
+  const { rooms, people, conversation } = layout;
+  const room = titleOf(chat, glyphs);
+  // A thread's title quotes its first message, which may be off screen.
+  const quotation = thread && plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root));
+  const threadTitle = ['Thread', printableLine(quotation ?? '')];
   const alerts = summaryOfAlerts(chat.openAlerts);
-  const count = alerts ? truncate(` ${alerts.text}: /alerts`, columns >> 1) : '';
-  const width = columns - cellsOf(count) - (alerts ? 1 : 0);
-  const title = SGR.bold + padTo(titleText(chat, width, layout, glyphs), width) + SGR.reset;
-  return alerts ? `${title} ${CARD_STYLES[alerts.color].badge}${count}${SGR.reset}` : title;
+  const members = `${formatMemberCount(current)} members`;
+  const remark = alerts
+    ? `${alerts.text}: /alerts`
+    : !thread && people === 0 && current.people.length > 2
+      ? members
+      : '';
+  const width = Math.min(columns, conversation);
+  const end = alerts || cellsOf(remark) < width / 3 ? remark && truncate(` ${remark} `, width >> 1) : '';
+  const main =
+    thread && layout.thread === 0 ? [printableLine(namedLabel(profiles, thread.name)), ...threadTitle] : room;
+  return [
+    edge(['Rooms'], rooms, glyphs),
+    `${edge(main, width - cellsOf(end), glyphs)}${alerts ? CARD_STYLES[alerts.color].badge : SGR.dim}${end}${SGR.reset}`,
+    edge(threadTitle, layout.thread, glyphs),
+    edge(['Members', formatMemberCount(current)], people, glyphs),
+  ]
+    .filter(Boolean)
+    .join(SGR.dim + glyphs.junction + SGR.reset);
 }
 
-/** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
-function titleText(chat: ChatModel, width: number, layout: Layout, glyphs: Glyphs): string {
-  const { thread, settings, profiles } = chat;
-  if (!thread) {
-    const isCounted = layout.people === 0 && chat.current.people.length > 2;
-    const members = isCounted ? ` ${formatMemberCount(chat.current)} members` : '';
-    return padTo(titleOf(chat, glyphs), Math.max(0, width - members.length)) + members;
-  }
-  const room =
-    layout.thread > 0
-      ? padTo(titleOf(chat, glyphs), layout.conversation + (layout.rooms && layout.rooms + 1))
-      : ` ${printableLine(namedLabel(profiles, thread.name))} ·`;
-  return `${room} Thread · ${printableLine(plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root)))}`;
+/** A rule of `width` cells with a title: its name in bold, and then its remarks. */
+function edge([name = '', ...remarks]: readonly string[], width: number, { rule }: Glyphs): string {
+  if (width < 3) return ' '.repeat(width);
+  const title = truncate([name, ...remarks].join(' · '), width - 2);
+  const bold = title.startsWith(name) ? name : title;
+  const rest = rule.repeat(width - 2 - cellsOf(title));
+  return ` ${SGR.bold}${bold}${SGR.reset}${title.slice(bold.length)} ${SGR.dim}${rest}${SGR.reset}`;
 }
 
 /** The room's name and topic. In a direct conversation, it shows whether the other person is offline or has paused notifications. */
-function titleOf(chat: ChatModel, glyphs: Glyphs): string {
+function titleOf(chat: ChatModel, glyphs: Glyphs): readonly string[] {
   const { name, topic, isPrivate, level, preview } = chat.current;
   const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
   const partner = everybody.find((one) => `@${one.name}` === name);
@@ -123,8 +138,8 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
     level === 'muted' && level,
     about,
     partner && chat.paused.has(partner.person) && 'notifications paused',
-  ].filter(Boolean);
-  return ` ${[printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
+  ].flatMap((remark) => remark || []);
+  return [printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks];
 }
 
 /** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
@@ -186,11 +201,11 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
   const { name, isPrivate } = room;
   const isCurrent = room === chat.current;
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
-  const count = draft + formatCounts(room);
+  const count = `${draft}${formatCounts(room)} `;
   const lock = isPrivate ? ` ${glyphs.private}` : '';
   const named =
     truncate(
-      `${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,
+      ` ${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,
       Math.max(0, width - cellsOf(lock + count)),
     ) + lock;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
@@ -217,19 +232,19 @@ function peopleRows(
   for (const [at, person] of sorted.entries()) {
     const above = sorted[at - 1];
     const heading =
-      rank(person) > (above ? rank(above) : 0) ? [`${SGR.dim}-- ${ABSENCES[rank(person)]}${SGR.reset}`] : [];
+      rank(person) > (above ? rank(above) : 0) ? [`${SGR.dim} -- ${ABSENCES[rank(person)]}${SGR.reset}`] : [];
     const needed = rows.length + heading.length + Math.min(2, sorted.length - at);
-    if (needed > height) return [...rows, `and ${formatMemberCount(room, at)} more`];
+    if (needed > height) return [...rows, ` and ${formatMemberCount(room, at)} more`];
     rows.push(...heading, personRow(profiles, person, width, colourOf(person.name, theme, nicksOf(room, ''))));
   }
   return rows;
 }
 
 function personRow(profiles: ChatModel['profiles'], person: MemberRow, width: number, colour: string): string {
-  const [role, mark] = [person.moderator ? '@' : '', botMark(person) + guestMark(profiles, whoOf(person))];
-  const cells = width - role.length - mark.length;
+  const mark = botMark(person) + guestMark(profiles, whoOf(person)) + (person.moderator ? ' (mod)' : '');
+  const cells = width - 2 - mark.length;
   const name = truncate(fittingName(profiles, whoOf(person), cells), cells);
-  return (person.online ? colour : SGR.dim) + padTo(role + name + mark, width) + SGR.reset;
+  return ` ${person.online ? colour : SGR.dim}${name}${SGR.reset}${SGR.dim}${truncate(mark, width - 2)}${SGR.reset}`;
 }
 
 /** For the status line: the user's nick, the current room, and the numbers of other rooms with unread messages. */

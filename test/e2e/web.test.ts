@@ -410,7 +410,7 @@ testPage(
     closedLater({ close: () => window.dispose() });
     await window.until(/up to date/);
     window.say(`teh password is ${SECRET}`);
-    await window.until(/\d:\d\d +ann: teh password/);
+    await window.until(/ ann {2}\d\d:\d\d\n(.*\n)*? {3}teh password/);
     window.say('s/teh/the/');
     await sees(page, `the password is ${SECRET} (edited)`);
     await page.hover('.message');

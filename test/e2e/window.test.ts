@@ -11,6 +11,9 @@ const BEAT_MS = 250;
 const ROUNDING_MS = 10;
 const PAGE_UP = '\u001b[5~';
 
+/** Matches a message without a mark, in a run whose heading has this name and a time. */
+const confirmed = (nick: string, text: string) => new RegExp(`^ ${nick}  \\d\\d:\\d\\d\n(?:   .*\n)*   ${text}`, 'm');
+
 let cluster: Cluster | undefined;
 const windows: ChatWindow[] = [];
 afterEach(async () => {
@@ -28,7 +31,7 @@ async function started(): Promise<Cluster> {
 async function at(running: Cluster, nick: string, rows = 24, columns = 80): Promise<ChatWindow> {
   const window = new ChatWindow({ config: running.config, folder: running.folder, nick, rows, columns });
   windows.push(window);
-  await window.until(new RegExp(`│.*-- ${nick} has joined`));
+  await window.until(new RegExp(`-- ${nick} has joined`));
   return window;
 }
 
@@ -42,14 +45,14 @@ test('two users keep chatting when the server of one is killed, and the outage i
   const alice = await at(running, 'alice', 24, 150);
   const bob = await at(running, 'bob');
   alice.say('good morning');
-  await bob.until(/alice: good morning/);
+  await bob.until(confirmed('alice', 'good morning'));
   const server = await alice.server();
   // The server is frozen before Alice posts, so her message has to be resent to the next server.
   const stoppingMs = performance.now();
   await running.signal(`server ${server}`, 'SIGSTOP');
   const stoppedMs = performance.now();
   alice.say('between two servers');
-  await alice.until(/… alice: between two servers/);
+  await alice.until(/… between two servers/);
   const killingMs = performance.now();
   await running.signal(`server ${server}`, 'SIGKILL');
   const outage = new RegExp(
@@ -58,11 +61,11 @@ test('two users keep chatting when the server of one is killed, and the outage i
   const tookMs = 1000 * Number(await alice.until(outage));
   expect(tookMs).toBeGreaterThanOrEqual(killingMs - stoppedMs - ROUNDING_MS);
   expect(tookMs).toBeLessThanOrEqual(performance.now() - stoppingMs + BEAT_MS + ROUNDING_MS);
-  await alice.until(/\d:\d\d +alice: between two servers/);
-  await bob.until(/alice: between two servers/);
+  await alice.until(confirmed('alice', 'between two servers'));
+  await bob.until(confirmed('alice', 'between two servers'));
   alice.say('still here');
-  await bob.until(/alice: still here/);
-  await alice.until(/\d:\d\d +alice: still here/);
+  await bob.until(confirmed('alice', 'still here'));
+  await alice.until(confirmed('alice', 'still here'));
   for (const text of ['good morning', 'between two servers', 'still here']) expect(timesOf(bob, text)).toBe(1);
   alice.write(F2);
   await alice.until(new RegExp(`server (?!${server})\\d .*, you`));
@@ -86,14 +89,14 @@ test('the window reports a lost majority at once, and posts typed meanwhile are 
   }
   // Alice's server is up and receives her post. Bob has no server, so his post stays unsent.
   alice.say('said meanwhile');
-  await alice.until(/… alice: said meanwhile/);
+  await alice.until(/… said meanwhile/);
   bob.say('kept meanwhile');
-  await bob.until(/◦ bob: kept meanwhile/);
+  await bob.until(/◦ kept meanwhile/);
   for (const id of killed) running.startServer(id);
-  await bob.until(/alice: said meanwhile/);
-  await alice.until(/\d:\d\d +alice: said meanwhile/);
-  await alice.until(/bob: kept meanwhile/);
-  await bob.until(/\d:\d\d +bob: kept meanwhile/);
+  await bob.until(confirmed('alice', 'said meanwhile'));
+  await alice.until(confirmed('alice', 'said meanwhile'));
+  await alice.until(confirmed('bob', 'kept meanwhile'));
+  await bob.until(confirmed('bob', 'kept meanwhile'));
   for (const text of ['said meanwhile', 'kept meanwhile']) {
     expect([timesOf(alice, text), timesOf(bob, text)]).toEqual([1, 1]);
   }

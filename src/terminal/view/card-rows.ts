@@ -38,8 +38,7 @@ const MAX_SHEETS = 4;
 
 /** Renders a message of cards as `messageRows` does a text. A bar in each card's colour takes the place of the continuation mark. */
 export function cardRows(message: DisplayedMessage, cards: readonly Card[], frame: Frame, theme: ThemeName): Part {
-  const { head, glyphs, isHeadAlone, isUnfolded } = frame;
-  const margin = cellsOf(frame.margin) < frame.width / 2 ? frame.margin : frame.margin.trimStart();
+  const { margin, glyphs, isUnfolded } = frame;
   const sheet = { ...frame, theme, message, width: frame.width - cellsOf(margin) };
   const rows = cards.flatMap((card) => {
     const bar = isTextOnly(card) ? margin : `${margin.slice(0, -2)}${barOf(card.color, glyphs)} `;
@@ -49,9 +48,7 @@ export function cardRows(message: DisplayedMessage, cards: readonly Card[], fram
   const rest = shown.length < rows.length && `${counted(rows.length - shown.length, 'more line')}: Alt-M shows all`;
   const remark = [message.edited && '(edited)', rest].filter(Boolean).join(' ');
   const all = [...shown, ...plain(remark, sheet, SGR.dim).map((text) => ({ bar: margin, text }))];
-  const isBeside = !isHeadAlone && cellsOf(head) < cellsOf(margin);
-  const top = isBeside ? [`${head} ${all[0]?.text ?? ''}`] : wrap(head, frame.width, margin);
-  return [...top, ...all.slice(isBeside ? 1 : 0).map(({ bar, text }) => bar + text)];
+  return all.map(({ bar, text }) => bar + text);
 }
 
 /** The title after the card's sign. The sign of a card without a title is on a row of its own. */
@@ -65,26 +62,18 @@ function titleRows({ color, title = '', url }: Card, sheet: Sheet): Part {
   return packed([heading, linkPart(url, sheet)], sheet.width, ' ');
 }
 
-/** How to begin an alert's first row. `lead`: its timestamp and selection mark. `sender`: its author's name. */
-interface AlertFormat {
-  readonly lead: string;
-  readonly sender: string;
-  readonly isMention: boolean;
-  readonly isUnfolded: boolean;
-}
-
-/** Renders an alert. It has no nick column, so that the states of all alerts are at the left edge and the titles have room. */
+/** Renders an alert. Its state begins in the gutter, where no text can imitate it. `mark` is the one cell before that. */
 export function alertRows(
   message: DisplayedMessage & { readonly index?: number },
   alert: AlertStatus,
   pane: Omit<Sheet, 'message'> & { readonly now: number; readonly openAlerts: readonly OpenAlert[] },
-  { lead, sender, isMention, isUnfolded }: AlertFormat,
+  { mark, isUnfolded }: { readonly mark: string; readonly isUnfolded: boolean },
 ): Part {
   const { glyphs, now, profiles } = pane;
   const [card = {}] = message.cards ?? [];
   const row = pane.openAlerts.find(({ index }) => index === message.index);
   const { color, word, notes } = alertView(alert, row, now);
-  const sheet = { ...pane, message, width: Math.max(1, pane.width - cellsOf(lead) - 2) };
+  const sheet = { ...pane, message, width: Math.max(1, pane.width - 3) };
   const width = sheet.width + 2;
   const isFiring = alert.state === 'firing';
   const state = truncate(`${signOf(color, glyphs) ?? glyphs.bullet} ${word}`, width - 1);
@@ -94,13 +83,10 @@ export function alertRows(
   const reserved = isFiring || isUnfolded ? 0 : widthOf(NOTE_GAP + notes[0]);
   const shortTitle = truncate(title, width - widthOf(badge) - 1 - reserved);
   const head = shortTitle === '' ? badge : `${badge} ${styled(shortTitle, isFiring ? SGR.bold : '')}`;
-  const noteParts = [
-    ...notes.map((note) => plain(note, sheet, isFiring ? '' : SGR.dim)),
-    plain(sender, sheet, isMention ? SGR.reverse : SGR.dim),
-  ];
+  const noteParts = notes.map((note) => plain(note, sheet, isFiring ? '' : SGR.dim));
   const link = linkPart(card.url, sheet);
   const [oneRow = '', ...overflow] = packed([[head], ...noteParts], width, NOTE_GAP);
-  if (!isFiring && !isUnfolded) return [lead + oneRow];
+  if (!isFiring && !isUnfolded) return [mark + oneRow];
 
   const [top = '', ...rest] = overflow.length === 0 ? [oneRow] : [head, ...packed(noteParts, sheet.width, NOTE_GAP)];
   const isLinkBeside = link.length === 1 && widthOf(`${top} ${link}`) <= width;
@@ -114,9 +100,9 @@ export function alertRows(
   const shown = isUnfolded ? details : details.slice(0, Math.max(1, FOLDED_ROWS.alert - 1 - rest.length));
   const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');
   const calls = plain(urgencyText(profiles, message, now), sheet, urgencyStyle(message));
-  const bar = `${' '.repeat(cellsOf(lead))}${barOf(color, glyphs)} `;
+  const bar = ` ${barOf(color, glyphs)} `;
   const body = [...rest, ...shown.map((text, at) => text + end(at)), ...calls];
-  return [lead + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
+  return [mark + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
 }
 
 /** The state of an urgent message stands out until somebody acknowledges it, or its alert is resolved. */
@@ -158,8 +144,8 @@ function detailRows(card: Card, sheet: Sheet): Part {
 
 function markdown(text: string, { message, width, glyphs, theme, profiles }: Sheet, style = ''): Part {
   if (text === '') return [];
-  const frame = { head: '', isHeadAlone: true, margin: '', width, glyphs, profiles, isUnfolded: true };
-  const [, ...rows] = messageRows({ nick: message.nick, bot: true, ...partOf(message, text) }, frame);
+  const frame = { margin: '', width, glyphs, profiles, isUnfolded: true };
+  const rows = messageRows({ nick: message.nick, bot: true, ...partOf(message, text) }, frame);
   return rows.map((row) => styled(withStyles(row, theme, style), style));
 }
 

@@ -4,6 +4,7 @@ import { isConversation } from '../../chat/values/names';
 import { NO_ROOM, viewerOf } from '../../ui/rooms';
 import type { WindowState } from '../state/state';
 import { clusterHeight } from './cluster-view';
+import { GUTTER_WIDTH, MIN_TEXT_WIDTH } from './headings';
 import { inputView } from './input-view';
 import type { Pane } from './room-view';
 import { BANNER_FROM_ROWS, hasConnectionProblem } from './status';
@@ -24,12 +25,13 @@ export interface Layout {
   readonly cluster: number;
 }
 
-/** The minimum width of the message pane. To keep it, the list of people is hidden first, and then the list of rooms. */
-const MIN_CONVERSATION = 60;
-/** The minimum width of a room and of a thread that are side by side. */
-const MIN_BESIDE = 50;
-/** The width of a side list (rooms or people), in columns. */
-const LIST_WIDTH = 16;
+/** The empty column at the right edge of a room or thread. */
+const MARGIN = 1;
+/** The minimum width of a room or thread. To keep it, the list of people is hidden first, and then the list of rooms. */
+const MIN_CONVERSATION = GUTTER_WIDTH + MIN_TEXT_WIDTH + MARGIN;
+/** The width of a side list (rooms or people), in columns. The list of rooms may shrink, so that it fits into 80 columns. */
+const LIST_WIDTH = 18;
+const MIN_ROOM_LIST = 15;
 /** From this many columns on, the list of rooms is wider. */
 const WIDE_WINDOW = 130;
 const WIDE_ROOM_LIST = 24;
@@ -47,16 +49,18 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const { columns, rows } = state.size;
   const { current, preferences } = state.chat;
   const { panes } = preferences;
+  const isSplit = state.chat.thread !== undefined && !state.overlay && columns >= 2 * MIN_CONVERSATION + SEPARATOR;
   // An overlay covers all panes.
-  const lists = state.overlay ? 0 : Math.floor((columns - MIN_CONVERSATION) / (LIST_WIDTH + SEPARATOR));
+  const spare = state.overlay ? 0 : columns - (isSplit ? 2 : 1) * (MIN_CONVERSATION + SEPARATOR);
+  const roomList = Math.min(spare, columns >= WIDE_WINDOW ? WIDE_ROOM_LIST : LIST_WIDTH);
+  const hasOtherRooms = state.chat.rooms.size > (state.chat.rooms.has(current.key) ? 1 : 0);
+  const rooms = hasOtherRooms && panes !== 'off' && roomList >= MIN_ROOM_LIST ? roomList : 0;
   // Direct messages have no list of people.
-  const hasPeople = current.name !== NO_ROOM && !isConversation(current.name);
-  const rooms = lists >= 1 && panes !== 'off' ? (columns >= WIDE_WINDOW ? WIDE_ROOM_LIST : LIST_WIDTH) : 0;
-  const people = lists >= 2 && panes === 'on' && hasPeople && !state.chat.thread ? LIST_WIDTH : 0;
+  const hasPeople = current.name !== NO_ROOM && !isConversation(current.name) && !state.chat.thread;
+  const people = hasPeople && panes === 'on' && spare >= roomList + SEPARATOR + LIST_WIDTH ? LIST_WIDTH : 0;
   const separators = (rooms > 0 ? SEPARATOR : 0) + (people > 0 ? SEPARATOR : 0);
-  const rest = Math.max(4, columns - rooms - people - separators);
-  const half = Math.floor((rest - SEPARATOR) / 2);
-  const thread = state.chat.thread && !state.overlay && half >= MIN_BESIDE ? half : 0;
+  const rest = Math.max(4 + MARGIN, columns - rooms - people - separators);
+  const thread = isSplit ? Math.floor((rest - SEPARATOR) / 2) : 0;
   const conversation = thread > 0 ? rest - SEPARATOR - thread : rest;
   const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
   const free = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
@@ -66,7 +70,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
 
 /** The size and settings of the message pane. To draw it, the caller adds the real glyphs and colours. */
 export function paneOf(state: WindowState, { conversation, thread, height }: Layout = layoutOf(state)): Pane {
-  const width = (state.chat.current.root && thread) || conversation;
+  const width = ((state.chat.current.root && thread) || conversation) - MARGIN;
   const { preferences, time: now, position, profiles, openAlerts } = state.chat;
   const [{ timestamps, joins }, { isPrivate }] = [preferences, state.chat.current];
   const facts = { now, isPrivate, position, profiles, openAlerts };

@@ -18,11 +18,7 @@ import { COLUMN_GAP, columnWidths } from './table';
 
 /** The layout parameters for rendering a message. */
 export interface Frame {
-  /** The prefix of the first row: timestamp, state mark and nick. */
-  readonly head: string;
-  /** Whether the text starts in the row below the head. */
-  readonly isHeadAlone?: boolean;
-  /** The prefix of all further rows. It ends with the glyph `continued` and a space. */
+  /** The prefix of each row. It ends with the glyph `continued` and a space. */
   readonly margin: string;
   readonly width: number;
   readonly glyphs: Glyphs;
@@ -49,7 +45,7 @@ export function messageRows(message: DisplayedMessage, frame: Frame): readonly s
   const names = message.mentions?.map(({ person, from, to }) =>
     mentionText(frame.profiles, { text: message.text.slice(from, to), mention: person }),
   );
-  const key = [frame.head, frame.margin, frame.width, frame.isUnfolded, names].join();
+  const key = [frame.margin, frame.width, frame.isUnfolded, names].join();
   if (known.size >= MAX_FRAMES && !known.has(key)) known.clear();
   return getOrInsert(known, key, () => rowsOf(message, frame));
 }
@@ -65,10 +61,10 @@ export function withStyles(row: string, theme: ThemeName, after: string): string
 }
 
 function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
-  const { head, margin, width, isUnfolded, isHeadAlone } = frame;
+  const { margin, width, isUnfolded } = frame;
   const { file } = message;
   const text = captionOf(message);
-  if (file && text === '' && !isHeadAlone && cellsOf(head) < width / 2) return [fileRow(`${head} `, file, width)];
+  if (file && text === '') return [fileRow(margin, file, width)];
   const short = isUnfolded ? undefined : folded(text);
   const shown = message.deleted ? shownText(message) : (short?.start ?? text);
   const lines = linesOf(blocksOf(shown, message.mentions, message.groups, !message.bot), frame);
@@ -78,19 +74,11 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
     else lines.push({ text: styled('(edited)', DIM) });
   }
   if (short) lines.push({ text: styled(`${message.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM) });
-  // A table, or a multi-line list or quotation, starts below the nick, so that its rows line up.
-  const [top] = lines;
-  const isBeside =
-    !isHeadAlone && top !== undefined && !top.isCode && !top.isTable && (!top.before || lines.length === 1);
-  const first = isBeside ? (top.before ?? '') + top.text : '';
-  const rows = [
-    ...wrap(`${head} ${first}`, width, margin),
-    ...lines.slice(isBeside ? 1 : 0).flatMap((line) => {
-      if (line.isCode) return codeRows(line, frame);
-      const { text, before = '', indent = '' } = line;
-      return before === '' ? wrap(text, width, margin, true) : wrap(margin + before + text, width, margin + indent);
-    }),
-  ];
+  const rows = lines.flatMap((line) => {
+    if (line.isCode) return codeRows(line, frame);
+    const { text, before = '', indent = '' } = line;
+    return before === '' ? wrap(text, width, margin, true) : wrap(margin + before + text, width, margin + indent);
+  });
   return [...carryStyles(withLinks(rows, file?.url), frame.glyphs), ...(file ? [fileRow(margin, file, width)] : [])];
 }
 
@@ -115,7 +103,6 @@ interface TextLine {
   readonly before?: string;
   readonly indent?: string;
   readonly isCode?: true;
-  readonly isTable?: true;
 }
 
 function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
@@ -133,7 +120,7 @@ function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
           .split('\n')
           .map((text) => ({ text }));
       case 'table':
-        return tableRows(block, frame).map((text) => ({ text, isTable: true }));
+        return tableRows(block, frame).map((text) => ({ text }));
       case 'code': {
         const code = printable(block.text)
           .split('\n')

@@ -5,23 +5,14 @@
 
 import { formatReplyCount, formatUnreadReplies } from '../../chat/values/replies';
 import type { MessageEvent } from '../../client/session/events';
-import type { ProfileLookup } from '../../client/session/profiles';
-import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../client/text/dates';
+import { clockOrDateOf, formatDay, isSameDay } from '../../client/text/dates';
 import { botMark, eventText, shownText } from '../../client/text/events';
 import { markLinks } from '../../client/text/links';
-import {
-  type Author,
-  guestMark,
-  nameOf,
-  profileOf,
-  shownNick,
-  urgencyText,
-  withEventNames,
-} from '../../client/text/names';
+import { nameOf, urgencyText, withEventNames } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { badgesFor, isMention, type Viewer, withoutIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../client/text/sanitize';
-import type { Preferences, ThemeName } from '../../config/preferences';
+import type { Preferences } from '../../config/preferences';
 import { counted } from '../../lib/format';
 import { formatUnread } from '../../ui/attention';
 import { isTextOnly, type OpenAlert } from '../../ui/cards';
@@ -36,73 +27,82 @@ import {
   viewEnd,
 } from '../../ui/messages';
 import { earlierMessages } from '../../ui/room';
-import type { DisplayedMessage, Echo, RoomEntry, RoomModel, Scrolled } from '../../ui/room-model';
+import type { DisplayedMessage, RoomEntry, RoomModel, Scrolled } from '../../ui/room-model';
 import { NO_ROOM } from '../../ui/rooms';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
 import { cellsOf, printable, printableLine, truncate, wrap } from '../state/cells';
 import type { WindowState } from '../state/state';
 import { alertRows, cardRows, urgencyStyle } from './card-rows';
+import {
+  aroundNick,
+  columnWidth,
+  continuesRun,
+  GUTTER_WIDTH,
+  type HeadingFormat,
+  headingOf,
+  type Item,
+  isPost,
+  type Post,
+  timestampOf,
+} from './headings';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
-import { ACCENT_STYLES, colourOf, type Glyphs, SGR } from './style';
+import { ACCENT_STYLES, type Glyphs, SGR } from './style';
 
 /** The size of the message pane, with all settings that affect how messages are rendered in it. */
-export interface Pane extends Viewer {
+export interface Pane extends Viewer, HeadingFormat {
   readonly glyphs: Glyphs;
-  readonly theme: ThemeName;
-  /** The nicks of the room's members, each of whom gets a different colour. */
-  readonly nicks: readonly string[];
-  readonly profiles?: ProfileLookup | undefined;
   readonly unreadThreads: readonly { readonly root: number; readonly unread: number }[];
   readonly openAlerts: readonly OpenAlert[];
   /** The ID of the user who views the pane. */
   readonly person: number;
-  readonly width: number;
   readonly height: number;
-  /** The current time, in milliseconds since the epoch. Today's messages need no date heading. */
-  readonly now: number;
-  /** What each message is prefixed with: nothing, the time, or its log position. */
-  readonly timestamps: Preferences['timestamps'];
   readonly joins: Preferences['joins'];
   readonly isPrivate?: boolean;
-  /** The highest log position seen. Positions shown before messages are padded to its width. */
-  readonly position: number;
 }
 
-/** The minimum width of the log position shown before a message, in cells. */
-const POSITION_WIDTH = 4;
 const EVENT_MARK = '-- ';
-/** The width in terminal cells of the mark (such as ✗) before a nick, including the space after it. */
-const MARK_WIDTH = 2;
-/** The longest nick that fits into the nick column, by the width of the pane. Narrower panes have no such column. */
-const NICK_COLUMNS = [
-  { minPaneWidth: 100, nickWidth: 18 },
-  { minPaneWidth: 60, nickWidth: 14 },
-  { minPaneWidth: 50, nickWidth: 10 },
-];
+/** Marks a message that notifies the user, as in the list of rooms. */
+const MENTION_MARK = '!';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
 const STYLES = /\u001b\[\d+m/g;
 
 export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
   const { width, height } = pane;
-  const { scrolled, echoes } = room;
+  const { scrolled, echoes, entries } = room;
   const wanted = height - (scrolled ? 1 : 0);
   const rows: string[] = [];
-  for (let index = echoes.length - 1; !scrolled && index >= 0 && rows.length < wanted; index -= 1) {
-    rows.unshift(...echoRows(echoes[index] as Echo, pane));
+  const end = (scrolled ? viewEnd(room) : entries.length + echoes.length) - 1;
+  let top = end + 1;
+  while (top > 0 && rows.length < wanted) {
+    top -= 1;
+    const all = rowsOf(room, top, pane);
+    const hidden = top === end && scrolled ? scrolled.hidden : 0;
+    rows.unshift(...all.slice(0, Math.max(1, all.length - hidden)));
   }
-  const end = viewEnd(room) - 1;
-  for (let index = end; index >= 0 && rows.length < wanted; index -= 1) {
-    const all = rowsOf(room, index, pane);
-    const hidden = index === end && scrolled ? scrolled.hidden : 0;
-    rows.unshift(...all.slice(0, Math.max(1, all.length - hidden)).slice(-height));
-  }
-  if (rows.length < wanted && !room.root)
-    rows.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
-  const visible = rows.slice(Math.max(0, rows.length - wanted));
+  const cut = rows.length - wanted;
+  const visible = rows.slice(Math.max(0, cut));
+  if (cut < 0 && !room.root) visible.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
+  if (cut >= 0 && wanted > 1) visible[0] = topRow(room, top, cut, visible[0] ?? '', pane);
   if (!scrolled) return visible;
   const filled = Array.from({ length: wanted }, (_, at) => visible[at] ?? '');
   return [...filled, belowRow(room, scrolled, width)];
+}
+
+/** The first row of a full pane. If the heading of its run is off screen, repeats it. @param cut how many rows of the item are */
+function topRow(room: RoomModel, index: number, cut: number, row: string, pane: Pane): string {
+  const item = itemAt(room, index);
+  if (!isPost(item) || (cut <= separators(room, index, pane).length && !isContinued(room, index, pane))) return row;
+  const { text, isAbove } = headingOf(item, pane);
+  // The arrow says that the heading covers a row of the message.
+  return isAbove
+    ? SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '')
+    : text + row.slice(columnWidth(pane));
+}
+
+/** Whether `topRow` would cover the first row of this entry with its heading. */
+function isCoveredAtTop(room: RoomModel, index: number, pane: Pane): boolean {
+  return isContinued(room, index, pane) && headingOf(itemAt(room, index), pane).isAbove;
 }
 
 /** The lines of the copy view (F3): the notices, and above them as many messages as fit, as raw text for the terminal to wrap. */
@@ -125,10 +125,10 @@ export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: Windo
 function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
   if (entry.type === 'notice') return [SGR.dim + entry.text + SGR.reset];
   if (isHidden(entry, pane)) return [];
-  const before = timestampOf(entry, pane);
+  const before = `${timestampOf(entry, pane)} `.trimStart();
   if (entry.type === 'room-event') return [`${SGR.dim}${before}${eventText(entry)}${SGR.reset}`];
   const [start, end] = aroundNick(entry);
-  const who = `${start}${sanitizeLine(nameOf(pane.profiles, entry))}${botMark(entry)}${end}`;
+  const who = `${start}${sanitizeLine(nameOf(pane.profiles, entry))}${botMark(entry)}${start === '' ? ':' : end}`;
   const text = sanitizeWithTabs(entry.deleted || entry.file ? shownText(entry) : entry.text);
   return `${SGR.bold}${before}${who}${SGR.reset} ${text}`.split('\n');
 }
@@ -179,7 +179,7 @@ export function scrollBy(room: RoomModel, by: number, pane: Pane): Scrolled | un
 function scrollUp(room: RoomModel, by: number, pane: Pane): Scrolled | undefined {
   const { entries, echoes } = room;
   let { below, hidden } = room.scrolled ?? { below: 0, hidden: 0 };
-  const echoed = room.scrolled ? 0 : echoes.reduce((sum, echo) => sum + echoRows(echo, pane).length, 0);
+  const echoed = room.scrolled ? 0 : echoes.reduce((sum, _, at) => sum + heightOf(room, entries.length + at, pane), 0);
   hidden += Math.max(0, by - echoed);
   for (;;) {
     const high = entries.length > below ? heightOf(room, entries.length - 1 - below, pane) : 0;
@@ -220,7 +220,7 @@ function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): num
 /** The scroll position at which entry `at` is the first visible one; undefined if the end of the room would be visible too. */
 export function scrolledTo(room: RoomModel, at: number, pane: Pane): Scrolled | undefined {
   const { entries } = room;
-  let rows = 0;
+  let rows = at < entries.length && isCoveredAtTop(room, at, pane) ? 1 : 0;
   for (let index = at; index < entries.length; index += 1) {
     rows += heightOf(room, index, pane);
     const hidden = rows - (pane.height - 1);
@@ -237,7 +237,9 @@ export function firstVisible(room: RoomModel, { below, hidden }: Scrolled, pane:
   let first = 0;
   for (let at = entries.length - 1 - below; at >= 0 && left > 0; at -= 1) {
     const entry = entries.at(at);
-    if (entry?.type === 'message') first = entry.index;
+    // In a scrolled pane, a heading covers the top row.
+    const isCovered = left === 1 && first > 0 && below + hidden > 0 && entry && headingOf(entry, pane).isAbove;
+    if (entry?.type === 'message' && !isCovered) first = entry.index;
     left -= heightOf(room, at, pane);
   }
   return first;
@@ -264,23 +266,49 @@ function heightOf(room: RoomModel, index: number, pane: Pane): number {
   return rowsOf(room, index, pane).length;
 }
 
-/** Renders one entry of the room, preceded by its separators: a date heading, a gap notice, or the unread divider. */
+/** The timeline's entries, followed by the unconfirmed posts. */
+function itemAt({ entries, echoes }: RoomModel, index: number): Item {
+  return (index < entries.length ? entries.at(index) : echoes[index - entries.length]) as Item;
+}
+
+/** Whether an item is drawn without a heading, because it continues the run above it. Any separator ends a run. */
+function isContinued(room: RoomModel, index: number, pane: Pane): boolean {
+  for (let at = index; at > 0 && separators(room, at, pane).length === 0; at -= 1) {
+    const before = itemAt(room, at - 1);
+    if ('type' in before && isHidden(before, pane)) continue;
+    return !('index' in before && before.index === room.root) && continuesRun(before, itemAt(room, index), pane);
+  }
+  return false;
+}
+
+/** Renders one item of the room with its heading, preceded by its separators: a date, a gap notice, or the unread divider. */
 function rowsOf(room: RoomModel, index: number, pane: Pane): readonly string[] {
-  const entry = room.entries.at(index) as RoomEntry;
-  return [...separators(room, index, pane), ...(isHidden(entry, pane) ? [] : entryRows(room, entry, pane))];
+  const item = itemAt(room, index);
+  const above = separators(room, index, pane);
+  if ('type' in item && isHidden(item, pane)) return above;
+  const column = columnWidth(pane);
+  const inner = { ...pane, width: pane.width - column };
+  const text = isPost(item) ? itemRows(room, item, inner) : eventRows(item, inner, column > 0);
+  const rows = text.map((row) => ' '.repeat(column) + row);
+  if (isContinued(room, index, pane) || (column === 0 && !isPost(item))) return [...above, ...rows];
+  const heading = headingOf(item, pane);
+  return heading.isAbove
+    ? [...above, heading.text, ...rows]
+    : [...above, heading.text + (text[0] ?? ''), ...rows.slice(1)];
 }
 
 /** Renders the row above a reply, which quotes the start of the message that it replies to. */
 function quoteRows(room: RoomModel, entry: MessageEvent, pane: Pane): readonly string[] {
   if (entry.target === undefined) return [];
   const quoted = printableLine(plainQuotation(pane, entry.target, answeredBy(room, entry)));
-  const row = marginOf(pane, pane.glyphs.quoted) + quoted;
+  const row = gutter(pane.glyphs.quoted) + quoted;
   return [`${SGR.dim}${truncate(row, pane.width)}${SGR.reset}`];
 }
 
 function separators(room: RoomModel, index: number, pane: Pane): readonly string[] {
   const { width, now } = pane;
   const { entries } = room;
+  if (index >= entries.length) return [];
   const entry = entries.at(index) as RoomEntry;
   // The first entry gets a date heading only if it is not from today.
   const before = isThreadOnly(entry) ? entry.time : timeBefore(room, index);
@@ -308,22 +336,28 @@ function formatGap(gap: number, { gapRequested }: RoomModel, isDeleted: boolean)
   return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;
 }
 
-function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly string[] {
+/** Renders an event or a notice. @param hasColumn whether its time is in the column beside it */
+function eventRows(entry: Exclude<Item, Post>, pane: Pane, hasColumn: boolean): readonly string[] {
+  const text = printable(entry.type === 'notice' ? entry.text : eventText(withEventNames(pane.profiles, entry)));
+  if (hasColumn) return textRows(EVENT_MARK, text, pane, SGR.dim);
+  return textRows(` ${EVENT_MARK}`, `${text}  ${timestampOf(entry, pane)}`, pane, SGR.dim);
+}
+
+/** Renders a post and what belongs to it, without its heading. */
+function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
   const { glyphs } = pane;
-  const before = timestampOf(entry, pane);
+  if (!('type' in entry)) {
+    const mark = entry.state === 'committed' ? '' : glyphs[entry.state];
+    return [...postRows(entry, pane, { mark, rowStyle: SGR.dim }), ...urgencyRows(entry, pane)];
+  }
   switch (entry.type) {
-    case 'notice':
-    case 'room-event': {
-      const text = entry.type === 'notice' ? entry.text : eventText(withEventNames(pane.profiles, entry));
-      return textRows(before + EVENT_MARK.padStart(nickColumnWidth(pane) + 1), printable(text), pane, SGR.dim);
-    }
     case 'message': {
       const isHighlighted = entry.index === room.highlighted;
+      // In a followed thread every reply notifies, so only mentions stand out there.
+      const isMarked = isMention(entry, pane) && !(room.root && entry.notifies === 'reply');
+      const mention = isMarked ? ACCENT_STYLES[pane.theme] + MENTION_MARK + SGR.reset : '';
       const post = postRows(entry, pane, {
-        before,
-        mark: isHighlighted ? glyphs.highlighted : ' ',
-        // In a followed thread every reply notifies, so only mentions stand out there.
-        nickStyle: isMention(entry, pane) && !(room.root && entry.notifies === 'reply') ? SGR.reverse : '',
+        mark: isHighlighted ? glyphs.highlighted : mention,
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
         // An alert is unfolded at first in its own thread.
         isUnfolded: room.unfolded.includes(entry.index) !== Boolean(entry.alert && room.root),
@@ -337,10 +371,10 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
       ];
     }
     case 'past':
-      return postRows(entry, pane, { before, mark: glyphs.past });
+      return postRows(entry, pane, { mark: glyphs.past });
     case 'failed':
       return [
-        ...postRows(entry, pane, { before, mark: glyphs.failed }),
+        ...postRows(entry, pane, { mark: glyphs.failed }),
         ...urgencyRows(entry, pane),
         ...footerRows(entry.reason, pane, SGR.red),
       ];
@@ -361,8 +395,7 @@ function threadRows(room: RoomModel, { index, thread, alert, author }: MessageEv
   const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, names.join(', ')]
     .filter(Boolean)
     .join(' · ');
-  const margin = (alert ? wideMarginOf : marginOf)(pane, pane.glyphs.thread);
-  return row(margin + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
+  return row(gutter(pane.glyphs.thread) + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
 }
 
 /** Renders a message's reactions and other badges, with the user's own in brackets. If selected, describes each in full. */
@@ -379,82 +412,35 @@ function urgencyRows(message: DisplayedMessage, pane: Pane): readonly string[] {
   return text === '' || message.alert ? [] : footerRows(text, pane, urgencyStyle(message));
 }
 
-/** Renders a line of text below a post, indented like the post's continuation rows. */
+/** Renders a line of text below a post, indented like its text. */
 function footerRows(text: string, pane: Pane, style = SGR.dim): readonly string[] {
-  return wrap(printableLine(text), pane.width, marginOf(pane), true).map((row) => `${style}${row}${SGR.reset}`);
+  return wrap(printableLine(text), pane.width, gutter(' '), true).map((row) => `${style}${row}${SGR.reset}`);
 }
 
-function echoRows(echo: Echo, pane: Pane): readonly string[] {
-  const before = ' '.repeat(timestampWidth(pane));
-  const mark = echo.state === 'committed' ? ' ' : pane.glyphs[echo.state];
-  return [...postRows(echo, pane, { before, mark, rowStyle: SGR.dim }), ...urgencyRows(echo, pane)];
-}
-
-/** How to render a post. The nick is preceded by the timestamp (`before`) and by a `mark` if the post is unconfirmed or selected. */
+/** How to render a post. `mark`: one cell that says that it is unconfirmed, selected or a mention; '' for none. */
 interface PostFormat {
-  readonly before: string;
   readonly mark: string;
-  readonly nickStyle?: string;
   readonly rowStyle?: string;
   readonly isUnfolded?: boolean;
 }
 
-/** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
+/** Renders the text of a post, with its mark in the gutter. */
 function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
-  const { before, mark, nickStyle = '', rowStyle = '', isUnfolded = false } = format;
-  const { width, glyphs, theme, nicks, profiles } = pane;
+  const { mark, rowStyle = '', isUnfolded = false } = format;
+  const { width, glyphs, theme, profiles } = pane;
   const { alert, cards } = message;
-  if (alert) {
-    const sender = nameOf(profiles, message) + guestMark(profiles, message);
-    return alertRows(message, alert, pane, {
-      lead: before.slice(0, -1) + mark,
-      sender,
-      isMention: nickStyle !== '',
-      isUnfolded,
-    });
-  }
-  const nick = shownNick(message);
-  const [start, end] = aroundNick(message);
-  const suffix = botMark(message) + guestMark(profiles, message) + end;
-  const [column, around] = [nickColumnWidth(pane), MARK_WIDTH + cellsOf(start + suffix)];
-  const maxCells = Math.max(3, column ? width - before.length - around : Math.floor(width / 3));
-  const who = truncate(fittingName(profiles, message, column ? column - around : maxCells), maxCells);
-  const padding = column - around - cellsOf(who);
-  // A username that is too long for the column gets its own row. Cutting it could make two people look alike.
-  const isHeadAlone = column > 0 && padding < 0;
-  const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
-  const head = lead + who;
-  const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
-  const [top = '', ...others] =
-    cards && !cards.every(isTextOnly)
-      ? cardRows(message, cards, isHeadAlone ? { ...frame, margin: wideMarginOf(pane) } : frame, theme)
-      : messageRows(message, frame);
-  const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
-  const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
-  // In a very narrow pane the nick may be wrapped across rows. It is then left uncoloured.
-  const colouredTop = top.startsWith(head) ? lead + colouredNick + top.slice(head.length) : top;
-  const { continued } = glyphs;
-  const dimMark = styled(SGR.dim, continued);
-  const parts = others.map((row) => {
-    const at = row.length - row.trimStart().length;
-    return row.startsWith(continued, at) ? row.slice(0, at) + dimMark + row.slice(at + continued.length) : row;
-  });
-  return [colouredTop, ...parts]
+  if (alert) return alertRows(message, alert, pane, { mark: mark || ' ', isUnfolded });
+  const frame = { margin: gutter(glyphs.continued), width, glyphs, isUnfolded, profiles };
+  const rows = cards && !cards.every(isTextOnly) ? cardRows(message, cards, frame, theme) : messageRows(message, frame);
+  // The indent is enough to set text apart from headings. The continuation mark remains only where `wrap` had to drop the indent.
+  const [top = '', ...others] = rows.map((row) =>
+    row.startsWith(` ${glyphs.continued}`) ? `  ${row.slice(2)}`.trimEnd() : row,
+  );
+  // The mark goes before the bar of a card or of code.
+  const marked = top === '' || top.startsWith('  ') ? ` ${mark}${top.slice(2)}` : mark + top.slice(1);
+  return [mark === '' ? top : marked, ...others]
     .map((row) => withStyles(row, theme, rowStyle))
     .map((row) => (rowStyle === '' ? row : `${rowStyle}${row}${SGR.reset}`));
-}
-
-/** A person's display name if it fits into `width` cells, and otherwise their username, which may not fit either. */
-export function fittingName(profiles: Pane['profiles'], who: Author, width: number): string {
-  const [name, profile] = [printableLine(nameOf(profiles, who)), profileOf(profiles, who)];
-  // The username of somebody who is gone may now be another person's.
-  return cellsOf(name) <= width || profile === null ? name : printableLine(profile?.nick ?? shownNick(who));
-}
-
-/** The text before and after the nick, as in `* bob waves`, `-bob- done` and `bob: hi`. */
-function aroundNick({ action, notice }: DisplayedMessage): readonly [string, string] {
-  if (action) return ['* ', ''];
-  return notice ? ['-', '-'] : ['', ':'];
 }
 
 /** Renders an event or a notice. Rows after a line break in its text are only indented; wrapped rows start with the continuation mark. */
@@ -467,42 +453,7 @@ export function textRows(head: string, text: string, { glyphs, width }: Pick<Pan
   return withLinks(rows).map((row) => `${style}${row}${SGR.reset}`);
 }
 
-/** The width of the column in which nicks are right-aligned, including their mark and colon; 0 if there is none. */
-function nickColumnWidth({ width }: Pane): number {
-  const column = NICK_COLUMNS.find(({ minPaneWidth }) => width >= minPaneWidth);
-  return column ? MARK_WIDTH + column.nickWidth + ':'.length : 0;
-}
-
-/** The prefix of a post's other rows. Its glyph is below the colon of the nick, so that all text starts in the same column. */
-function marginOf(pane: Pane, glyph = pane.glyphs.continued): string {
-  return `${' '.repeat(timestampWidth(pane) + Math.max(MARK_WIDTH, nickColumnWidth(pane) - 1))}${glyph} `;
-}
-
-/** Like `marginOf`, but without the nick column, for cards that do not begin beside a nick. */
-function wideMarginOf(pane: Pane, glyph = pane.glyphs.continued): string {
-  return `${' '.repeat(timestampWidth(pane) || 1)}${glyph} `;
-}
-
-/** The timestamp before a line, with a space after it; '' if there is none. */
-function timestampOf(entry: RoomEntry, pane: Pane): string {
-  const { timestamps } = pane;
-  switch (timestamps) {
-    case 'off':
-      return '';
-    case 'time':
-      return `${clockOf(entry.time)} `;
-    case 'seconds':
-      return `${clockOf(entry.time, 'seconds')} `;
-    case 'position':
-      return `${isLoggedEntry(entry) ? entry.position : ''} `.padStart(timestampWidth(pane));
-  }
-}
-
-function timestampWidth({ timestamps, position }: Pane): number {
-  return {
-    off: 0,
-    time: '09:10 '.length,
-    seconds: '09:10:00 '.length,
-    position: Math.max(POSITION_WIDTH, String(position).length) + 1,
-  }[timestamps];
+/** The prefix of a row of a post. */
+function gutter(glyph: string): string {
+  return ` ${glyph}`.padEnd(GUTTER_WIDTH);
 }

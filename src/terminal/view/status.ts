@@ -14,7 +14,7 @@ import { hasUnread } from '../../ui/unread';
 import { formatUpload } from '../../ui/uploads';
 import { cellsOf, padTo, printableLine, truncate } from '../state/cells';
 import type { WindowState } from '../state/state';
-import { SGR } from './style';
+import { SGR, STATUS_STYLES } from './style';
 
 const HINT = 'F1 help';
 
@@ -85,8 +85,9 @@ export function statusRow(state: WindowState, where: string, hasBanner: boolean)
   // End the row with text: some terminals drop trailing spaces, which would cut the row's background colour short.
   const right = typing || (hintsFor(chat).find((hint) => cellsOf(shown + hint) + 1 < columns) ?? HINT);
   const left = columns - cellsOf(right) - 1;
-  if (typing === '' && cellsOf(shown) >= left) return row(SGR.reverse, shown);
-  return row(SGR.reverse, `${padTo(shown, Math.max(0, left))} ${right}`);
+  const style = STATUS_STYLES[chat.preferences.theme];
+  if (typing === '' && cellsOf(shown) >= left) return row(style, shown);
+  return row(style, `${padTo(shown, Math.max(0, left))} ${right}`);
 }
 
 /** How many of the user's messages wait for their confirmation. */
@@ -108,6 +109,7 @@ function hintsFor(chat: ChatModel): readonly string[] {
       chat.focused &&
       `${formatUnread(chat.current)} unread: Alt-N shows, Alt-End clears`,
     inboxCount(chat) > 0 && `F4 inbox | ${HINT}`,
+    `Ctrl-K go to | ${HINT}`,
   ].filter((hint) => hint !== false);
 }
 

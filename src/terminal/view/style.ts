@@ -34,7 +34,7 @@ export const UNICODE_GLYPHS = {
   sent: '…',
   failed: '✗',
   past: '?',
-  /** The prefix of a message's continuation rows, so that their text cannot pass for somebody else's message. */
+  /** The prefix of wrapped rows that are not indented like a message's text, so that they cannot pass for a heading. */
   continued: '┊',
   /** The prefix of the quotation above a reply. */
   quoted: '┌',
@@ -48,6 +48,8 @@ export const UNICODE_GLYPHS = {
   task: '☐',
   done: '✓',
   rule: '─',
+  /** Where the line between two panes meets their titles. */
+  junction: '┬',
   /** The left edge of a card, and the signs of the colours that have a meaning. */
   bar: '▌',
   red: '✗',
@@ -90,7 +92,8 @@ export const ASCII_GLYPHS: Glyphs = {
   task: '[ ]',
   done: '[x]',
   rule: '-',
-  bar: '|',
+  junction: '+',
+  bar: '#',
   red: 'x',
   yellow: '!',
   green: '+',
@@ -133,6 +136,14 @@ export const CARD_STYLES: Readonly<Record<CardColor, { readonly text: string; re
   green: { text: '\u001b[32m', badge: '\u001b[30;42m' },
   blue: { text: '\u001b[36m', badge: '\u001b[30;46m' },
   gray: { text: '', badge: SGR.reverse },
+};
+
+/** The style of the status line. It sets both colours, so that it is readable even if the theme does not fit the terminal. */
+export const STATUS_STYLES: Readonly<Record<ThemeName, string>> = {
+  dark: '\u001b[38;5;252m\u001b[48;5;237m',
+  light: '\u001b[38;5;236m\u001b[48;5;253m',
+  '16': SGR.reverse,
+  none: SGR.reverse,
 };
 
 /** The escape sequences for these colours of the terminal's 256-colour palette. */

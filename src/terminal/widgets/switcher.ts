@@ -158,6 +158,7 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
     return answer.rows.map((row) => {
       const { name, title, guest = row.guest } = byPerson.get(row.person) ?? {};
       const note = noteOf(
+        row.moderator && 'moderator',
         guest && 'guest',
         row.anonymous && 'anonymous',
         !row.online && 'offline',
@@ -166,7 +167,7 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
         title,
         row.away,
       );
-      return { label: (row.moderator ? '@' : '') + row.name + botMark(row), note, act: switchTo(`@${row.name}`) };
+      return { label: row.name + botMark(row), note, act: switchTo(`@${row.name}`) };
     });
   }
   if (answer.what === 'alert-cards' && requestedRoom(chat, answer.args.room) === chat.current)

@@ -71,6 +71,11 @@ export class ChatWindow {
     this.pty.write(keys);
   }
 
+  resize(columns: number): void {
+    this.terminal.resize(columns, this.terminal.rows);
+    this.pty.resize(columns, this.terminal.rows);
+  }
+
   /** Types a line and enters it. */
   say(line: string): void {
     this.write(`${line}\r`);

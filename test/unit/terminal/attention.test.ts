@@ -24,38 +24,38 @@ describe('a message', () => {
       said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
     );
     expect(rows(story).slice(-5)).toEqual([
-      '09:10              bob: see this (a.example)',
-      '                      ┊ ▎ 09:10 ✓ eve: hi',
-      '                      ┊ • one',
-      '                      │ if a:',
-      '                      │     b  = 1',
+      '   see this (a.example)',
+      '   ▎ 09:10 ✓ eve: hi',
+      '   • one',
+      ' │ if a:',
+      ' │     b  = 1',
     ]);
     expect(shown(story).conversation.at(-5)).toContain(`${SGR.bold}see${SGR.reset}`);
   });
 
   test('has its heading, its table and its tasks drawn, and the widest column wraps', () => {
     const table = `| Time | Event | Lost |\n|---|---|--:|\n| 09:10 | ${'the **disk is** full, '.repeat(3)}| 7 |`;
-    const story = Story.online().hear(said(`## Timeline\n${table}\n- [x] tell\n- [ ] fix`));
+    const story = Story.online({ columns: 43, rows: 24 }).hear(said(`## Timeline\n${table}\n- [x] tell\n- [ ] fix`));
     expect(rows(story).slice(-7)).toEqual([
-      '09:10              bob: Timeline',
-      '                      ┊ Time   Event                       Lost',
-      '                      ┊ ─────  ──────────────────────────  ────',
-      '                      ┊ 09:10  the disk is full, the disk     7',
-      '                      ┊        is full, the disk is full,',
-      '                      ┊ ✓ tell',
-      '                      ┊ ☐ fix',
+      '   Timeline',
+      '   Time   Event                       Lost',
+      '   ─────  ──────────────────────────  ────',
+      '   09:10  the disk is full, the disk     7',
+      '          is full, the disk is full,',
+      '   ✓ tell',
+      '   ☐ fix',
     ]);
     expect(shown(story).conversation.at(-7)).toContain(`${SGR.bold}Timeline`);
   });
 
   test('with a table whose words do not fit side by side has one line for each cell', () => {
     const [id, link] = ['a'.repeat(30), `https://example.org/${'b'.repeat(10)}`];
-    const story = Story.online().hear(said(`Id | Log\n--|--\n${id} | ${link}\nc | d`));
+    const story = Story.online({ columns: 43, rows: 24 }).hear(said(`Id | Log\n--|--\n${id} | ${link}\nc | d`));
     expect(
       rows(story)
         .slice(-5)
         .map((row) => row.trim()),
-    ).toEqual([`┊ Id: ${id}`, `┊ Log: ${link}`, '┊ ───', '┊ Id: c', '┊ Log: d']);
+    ).toEqual([`Id: ${id}`, `Log: ${link}`, '───', 'Id: c', 'Log: d']);
   });
 
   test('with code is pasted and copied with its tabs', () => {
@@ -71,11 +71,8 @@ describe('a message', () => {
 
   test('that is long is folded until Alt-M', () => {
     const story = Story.online().hear(said(Array.from({ length: 50 }, (_, at) => `frame ${at}`).join('\n')));
-    expect(rows(story).slice(-2)).toEqual([
-      '                      ┊ frame 9',
-      '                      ┊ 40 more lines: Alt-M shows all',
-    ]);
-    expect(rows(story.press('M-m')).at(-1)).toBe('                      ┊ frame 49');
+    expect(rows(story).slice(-2)).toEqual(['   frame 9', '   40 more lines: Alt-M shows all']);
+    expect(rows(story.press('M-m')).at(-1)).toBe('   frame 49');
     expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
   });
 });
@@ -103,6 +100,8 @@ describe('notifications, the inbox and typing indicators', () => {
     (text, level, count) => {
       const story = away().hear(...(level ? [levels(level)] : []), said(text));
       expect(ofType(story, 'notify')).toHaveLength(count);
+      // The list of rooms appears with a second room.
+      story.hear(message({ room: '@carol', nick: 'carol' }));
       expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
     },
   );
@@ -152,7 +151,8 @@ describe('notifications, the inbox and typing indicators', () => {
 
 test('a private room is marked in the title and in the room list', () => {
   const story = Story.online().hear(roomEvent({ event: 'option', option: 'invite-only', position: 2 }));
-  expect([shown(story).title, shown(story).rooms[0] ?? ''].map(bare)).toEqual([' #lobby ◆ · private', '1 #lobby ◆']);
+  const { title, rooms } = shown(story.hear(message({ room: '@bob' })));
+  expect([title, rooms[0] ?? ''].map(bare)).toEqual([expect.stringContaining('┬ #lobby ◆ · private ─'), ' 1 #lobby ◆']);
 });
 
 test('people in a room get distinct nick colours until the palette runs out', () => {

@@ -12,8 +12,8 @@ import { HOSTILE } from './hostile-text';
 import { inputRows, Story } from './window-model';
 
 const bare = (row: string) => row.replace(new RegExp(CODES, 'g'), '').trimEnd();
-/** The rows below the user's own join. */
-const rowsOf = ({ state }: Story, glyphs = UNICODE_GLYPHS) => view(state, glyphs).conversation.slice(2).map(bare);
+/** The rows below the user's own join and the heading of the first message. */
+const rowsOf = ({ state }: Story, glyphs = UNICODE_GLYPHS) => view(state, glyphs).conversation.slice(3).map(bare);
 const cardMessage = (...cards: Card[]) => message({ index: 2, nick: 'ci', bot: true, text: textOfCards(cards), cards });
 const reply = (index: number, nick: string) => message({ index, nick, target: 2, threadOnly: true });
 
@@ -32,26 +32,29 @@ const DISK: Card = {
 
 describe('an alert', () => {
   test('has three rows while it fires, with the count of its subscription, and Alt-M shows the rest', () => {
-    const story = Story.online().hear(alertMessage(2, FIRING, DISK), openAlerts([openAlert({ reports: 7 })]));
+    const story = Story.online({ columns: 50, rows: 24 }).hear(
+      alertMessage(2, FIRING, DISK),
+      openAlerts([openAlert({ reports: 7 })]),
+    );
     expect(rowsOf(story)).toEqual([
-      '09:10 ✗ FIRING  DiskFull on db-2 (prom.example)',
-      '      ▌ critical · 12 min · 7 times · prom',
-      '      ▌ Only 3 % is left. …',
+      ' ✗ FIRING  DiskFull on db-2 (prom.example)',
+      ' ▌ critical · 12 min · 7 times',
+      ' ▌ Only 3 % is left. …',
     ]);
     expect(rowsOf(story.press('M-m')).slice(2)).toEqual([
-      '      ▌ Only 3 % is left.',
-      '      ▌ env: prod   mount: /var/lib/postgresql',
-      '      ▌ team: the databases of Europe',
-      '      ▌ [Runbook] (wiki.example)',
-      '      ▌ Alertmanager',
+      ' ▌ Only 3 % is left.',
+      ' ▌ env: prod   mount: /var/lib/postgresql',
+      ' ▌ team: the databases of Europe',
+      ' ▌ [Runbook] (wiki.example)',
+      ' ▌ Alertmanager',
     ]);
   });
 
   test('has one row once it is resolved, and the summary of its thread only if somebody else has replied', () => {
     const card = { ...DISK, title: 'KubePersistentVolumeFillingUp in the namespace billing' };
-    const story = Story.online().hear(alertMessage(2, RESOLVED, card), reply(3, 'prom'));
-    expect(rowsOf(story)).toEqual(['09:10 ✓ RESOLVED KubePersistentVolumeFillingUp … · after 10 min']);
-    expect(rowsOf(story.hear(reply(4, 'bob'))).at(-1)).toBe('      └ 2 replies · 09:10 · bob, prom');
+    const story = Story.online({ columns: 59, rows: 24 }).hear(alertMessage(2, RESOLVED, card), reply(3, 'prom'));
+    expect(rowsOf(story)).toEqual([' ✓ RESOLVED KubePersistentVolumeFillingUp … · after 10 min']);
+    expect(rowsOf(story.hear(reply(4, 'bob'))).at(-1)).toBe(' └ 2 replies · 09:10 · bob, prom');
   });
 
   test('lists its alerts and the state of its calls, also without Unicode', () => {
@@ -62,20 +65,21 @@ describe('an alert', () => {
     const story = Story.online().hear(alertMessage(2, { ...FIRING, severity: 'warning', total: 9, listed }));
     story.hear(roomEvent({ event: 'urgency', state: 'held', target: 2, index: 2, position: 3 }));
     expect(rowsOf(story, ASCII_GLYPHS)).toEqual([
-      '09:10 ! FIRING  DiskFull · warning · 1 of 9 · 12 min · prom',
-      '      | x web-1   + web-2   and 7 more',
-      expect.stringContaining('| urgent · called nobody'),
-      expect.stringContaining('calling'),
+      ' ! FIRING  DiskFull · warning · 1 of 9 · 12 min',
+      ' # x web-1   + web-2   and 7 more',
+      expect.stringMatching(/^ # urgent · called nobody.*calling/),
     ]);
   });
 
   test('is counted in the title, and /alerts jumps to it', () => {
     const rows = [openAlert(), openAlert({ index: 3, title: 'Slow', severity: 'info', stale: true })];
     const story = Story.online().hear(alertMessage(2), alertMessage(3), openAlerts(rows));
-    expect(bare(view(story.state, UNICODE_GLYPHS).title)).toMatch(/^ #lobby + 2 firing: \/alerts$/);
+    expect(bare(view(story.state, UNICODE_GLYPHS).title)).toMatch(/^ #lobby ─+ 2 firing: \/alerts$/);
     expect(needsTick(story.state)).toBe(true);
     story.enter('/alerts').hear({ type: 'answer', what: 'alert-cards', args: { room: 'lobby' }, rows });
-    expect(rowsOf(story)).toEqual([expect.stringMatching(/info +12 min +Slow · stale$/)]);
+    expect(view(story.state, UNICODE_GLYPHS).conversation.slice(2).map(bare)).toEqual([
+      expect.stringMatching(/info +12 min +Slow · stale$/),
+    ]);
     expect(story.press('down', 'return').room.highlighted).toBe(3);
   });
 
@@ -85,7 +89,7 @@ describe('an alert', () => {
       .hear(alertMessage(2, FIRING, DISK), ...later)
       .enter('/goto #2')
       .press('M-m');
-    expect(view(story.state, UNICODE_GLYPHS).conversation.map(bare)[0]).toContain('▸✗ FIRING');
+    expect(view(story.state, UNICODE_GLYPHS).conversation.map(bare)[1]).toContain('▸✗ FIRING');
   });
 
   test('that calls the user is named in the row of the call', () => {
@@ -116,11 +120,11 @@ describe('a message of cards', () => {
   test('has a bar beside each card, a sign for its colour, and its links', () => {
     const story = Story.online().hear(cardMessage({ text: 'Build 7' }, { ...DISK, color: 'green', fields: [] }));
     expect(rowsOf(story)).toEqual([
-      '09:10         ci (bot): Build 7',
-      '                      ▌ ✓ DiskFull on db-2 (prom.example)',
-      '                      ▌ Only 3 % is left.',
-      '                      ▌ [Runbook] (wiki.example)',
-      '                      ▌ Alertmanager',
+      '   Build 7',
+      ' ▌ ✓ DiskFull on db-2 (prom.example)',
+      ' ▌ Only 3 % is left.',
+      ' ▌ [Runbook] (wiki.example)',
+      ' ▌ Alertmanager',
     ]);
     const drawn = view(story.state, UNICODE_GLYPHS).conversation.join();
     for (const url of [DISK.url, 'https://wiki.example/disk']) expect(drawn).toContain(`;${url}\u001b`);
@@ -128,11 +132,6 @@ describe('a message of cards', () => {
       { address: DISK.url },
       { address: 'https://wiki.example/disk' },
     ]);
-  });
-
-  test('uses the width of the nick column if the nick has a row of its own', () => {
-    const posted = { ...cardMessage({ color: 'red', title: 'Build failed' }), nick: 'lobby-webhook' };
-    expect(rowsOf(Story.online().hear(posted))).toEqual(['09:10   lobby-webhook (bot):', '      ▌ ✗ Build failed']);
   });
 
   test('with only texts looks like an ordinary message', () => {

@@ -28,12 +28,7 @@ test('a reply quotes its parent, and the parent shows a reply count', () => {
   const story = withMessages().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
   expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
   story.hear(message({ index: 5, text: 'another answer', target: 2 }));
-  expect(rows(story)).toEqual(
-    expect.arrayContaining([
-      '                      └ 1 reply · 09:10 · bob',
-      '                      ┌ bob: a question',
-    ]),
-  );
+  expect(rows(story)).toEqual(expect.arrayContaining([' └ 1 reply · 09:10 · bob', ' ┌ bob: a question']));
 });
 
 test('the parent of a reply is fetched once if it is not loaded, and follows later changes', () => {
@@ -48,8 +43,8 @@ test('the parent of a reply is fetched once if it is not loaded, and follows lat
     more: true,
     messages: [message({ index: 7, text: 'long ago' })],
   });
-  expect(rows(story)).toContain('                      ┌ bob: long ago');
-  expect(rows(story.hear(change('delete', 7)))).toContain('                      ┌ bob: (deleted)');
+  expect(rows(story)).toContain(' ┌ bob: long ago');
+  expect(rows(story.hear(change('delete', 7)))).toContain(' ┌ bob: (deleted)');
 });
 
 test.each([
@@ -59,7 +54,7 @@ test.each([
 ])("the input %s edits the user's last message, which is then marked as edited", (_, act, text) => {
   const story = act(withMessages());
   expect(sent(story)).toEqual([{ type: 'edit', room: 'lobby', index: 3, text }]);
-  expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10            alice: better (edited)');
+  expect(rows(story.hear(change('edit', 3, 'better')))).toContain('   better (edited)');
 });
 
 test.each(['/delete', '/edit better', 's/teh/the/'])(
@@ -107,11 +102,7 @@ test.each(['lobby', 'other'])("an erased person's messages show as deleted when 
   const story = withMessages().hear(
     roomEvent({ event: 'erased', room, person: 1, position: 100, index: 4 } as RoomEvent),
   );
-  expect(rows(story).slice(-3)).toEqual([
-    '09:10              bob: a question',
-    '09:10            alice: (deleted)',
-    '09:10              bob: other',
-  ]);
+  expect(rows(story).slice(-5)).toEqual(['   a question', ' alice  09:10', '   (deleted)', ' bob  09:10', '   other']);
 });
 
 test('a history page shows a notice for omitted events, which does not replace a loaded event', () => {

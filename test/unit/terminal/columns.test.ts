@@ -8,7 +8,10 @@ import { members, message } from '../client/events';
 import { personRow } from '../client/rows';
 import { bare, rows, Story } from './window-model';
 
-test.each([56, 80, 160])('at %i columns all texts start in one column, and no name or mark is cut', (columns) => {
+test.each([
+  [56, / Maximiliane von Hohenzollern .* 山田太郎 .* continuous-integration \(bot\) /],
+  [160, / max .* 山田太郎 .* continuous-integration \(bot\),/],
+])('at %i columns all texts start in one column, and no name or mark is cut', (columns, names) => {
   const authors = [
     { nick: 'bob' },
     { nick: 'max', fullName: 'Maximiliane von Hohenzollern' },
@@ -21,7 +24,7 @@ test.each([56, 80, 160])('at %i columns all texts start in one column, and no na
     .filter((row) => row.endsWith('TEXT'))
     .map(cellsOf);
   expect(starts).toEqual(authors.map(() => starts[0]));
-  expect(rows(story).join()).toMatch(/ max:.* 山田太郎:.* continuous-integration \(bot\):/);
+  expect(rows(story).join()).toMatch(names);
 });
 
 test('the member list shows whole names below "offline", also of bots, and counts those that do not fit', () => {
@@ -30,7 +33,7 @@ test('the member list shows whole names below "offline", also of bots, and count
   );
   const story = Story.online({ columns: 120, rows: 8 }).hear(members([personRow('zoe'), ...offline]));
   const shown = view(story.state, UNICODE_GLYPHS).people.map(bare);
-  expect(shown).toEqual(['zoe', '-- offline', 'ci (bot)', 'sixteen-letters1', 'and 2 more']);
+  expect(shown).toEqual([' zoe', ' -- offline', ' ci (bot)', ' sixteen-letters1', ' and 2 more']);
 });
 
 const URL = `https://a.example/files/${'f'.repeat(32)}/x`;
@@ -42,9 +45,9 @@ test.each([
   ['a caption', 'look', 2],
 ])('a file that is posted with %s is one linked row, and F3 shows its address', (_, text, count) => {
   const story = Story.online().hear(message({ index: 2, text, file }));
-  const shown = rows(story).slice(2);
+  const shown = rows(story).slice(3);
   expect(shown).toHaveLength(count);
   expect(shown.at(-1)).toContain(`;${file.url}\u001b`);
-  expect(sanitize(shown.at(-1) ?? '')).toMatch(/^.{24}long name.{24}… 2 KB$/);
+  expect(sanitize(shown.at(-1) ?? '')).toMatch(/^ {3}long name.{61}… 2 KB$/);
   expect(view(story.press('f3').state, UNICODE_GLYPHS).bare?.at(-1)).toContain(file.url);
 });

@@ -39,14 +39,9 @@ describe('a new window', () => {
     const again = roomEvent({ nick: 'alice', session: OWN, index: 5, position: 20, again: true });
     story.hear(...messages('lobby', 4, 5, { earlier: true }), again);
     expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 3, 5]);
-    expect(rows(story).slice(-4)).toEqual([
-      '09:10              bob: 3',
-      ' -- new --',
-      '09:10              bob: 4',
-      '09:10              bob: 5',
-    ]);
+    expect(rows(story).slice(-5)).toEqual(['   3', ' -- new --', ' bob  09:10', '   4', '   5']);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 5 });
-    expect(rows(story.press('M-3')).slice(-6, -4)).toEqual([' -- new --', '09:10              bob: 1']);
+    expect(rows(story.press('M-3')).slice(-7, -4)).toEqual([' -- new --', ' bob  09:10', '   1']);
   });
 });
 
@@ -69,13 +64,8 @@ describe('a direct conversation', () => {
       .hear(renamed, message({ room: '@rob', roomId: idOfRoom('@bob'), nick: 'rob', index: 3, position: 4 }));
     expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
     expect(story.current).toBe('@rob');
-    const said = [
-      '09:10              bob: 1',
-      '09:10              bob: 2',
-      '09:10                -- bob is now called rob',
-      '09:10              rob: hello',
-    ];
-    expect(rows(story).slice(-4)).toEqual(said);
+    const said = ['   1', '   2', ' -- bob is now called rob  09:10', ' rob  09:10', '   hello'];
+    expect(rows(story).slice(-5)).toEqual(said);
     expect(story.press('return').effects()).toContainEqual(
       expect.objectContaining({ command: { type: 'say', room: '@rob', text: 'a draft', kind: 'message' } }),
     );
@@ -85,7 +75,7 @@ describe('a direct conversation', () => {
     const story = Story.online()
       .hear(roomEvent({ index: 1 }), message({ room: '@bob' }))
       .press('M-2');
-    const title = () => bare(view(story.state, UNICODE_GLYPHS).title);
+    const title = () => /┬( .*) ─/.exec(bare(view(story.state, UNICODE_GLYPHS).title))?.[1];
     expect(title()).toBe(' @bob');
     story.hear(roomEvent({ event: 'away', room: '', text: 'On call' }));
     expect(title()).toBe(' @bob');

@@ -5,6 +5,7 @@ import type { RoomModel } from '../../../src/ui/room-model';
 import { message, OWN, roomEvent, TIME } from '../client/events';
 import { inputRows, rows, Story } from './window-model';
 
+const HEADING = ' bob  09:10';
 function messages(from: number, to: number, fields: Partial<MessageEvent> = {}): readonly MessageEvent[] {
   return Array.from({ length: to - from + 1 }, (_, at) => {
     return message({ index: from + at, text: `line ${from + at}`, ...fields });
@@ -29,14 +30,7 @@ describe('the divider before new messages', () => {
       .press('M-2')
       .hear(...messages(5, 6))
       .press('M-1');
-    expect(rows(story).slice(-4)).toEqual(
-      [
-        '09:10              bob: line 4',
-        ' -- new --',
-        '09:10              bob: line 5',
-        '09:10              bob: line 6',
-      ].slice(-4),
-    );
+    expect(rows(story).slice(-5)).toEqual(['   line 4', ' -- new --', HEADING, '   line 5', '   line 6'].slice(-4));
     story.hear(message({ index: 7 }));
     expect(rows(story).filter((row) => row === ' -- new --')).toHaveLength(1);
     story.press('M-2', 'M-1');
@@ -55,7 +49,7 @@ describe('the divider before new messages', () => {
     const story = two()
       .hear(message({ room: '@bob', index: 1, text: 'psst' }))
       .press('M-3');
-    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10              bob: psst']);
+    expect(rows(story).slice(-3)).toEqual([' -- new --', HEADING, '   psst']);
   });
 
   test('Alt-N goes to it, and to the end when nothing is unread', () => {
@@ -63,12 +57,9 @@ describe('the divider before new messages', () => {
       .press('M-2')
       .hear(...messages(5, 90))
       .press('M-1', 'M-end', 'M-n');
-    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10            ▸ bob: line 5']);
+    expect(rows(story).slice(0, 3)).toEqual([' -- new --', HEADING, ' ▸ line 5']);
     story.press('M-2', 'M-1', 'M-n');
-    expect([rows(story).at(-1), ...story.notices]).toEqual([
-      '09:10              bob: line 90',
-      'you have read everything here',
-    ]);
+    expect([rows(story).at(-1), ...story.notices]).toEqual(['   line 90', 'you have read everything here']);
   });
 });
 
@@ -103,7 +94,7 @@ describe('a gap in the loaded messages', () => {
         purpose: expect.objectContaining({ type: 'gap' }),
       },
     ]);
-    expect(rows(story).slice(-2)).toEqual([' -- loading 5 messages', '09:10              bob: line 10']);
+    expect(rows(story).slice(-3)).toEqual([' -- loading 5 messages', HEADING, '   line 10']);
     story.answer('gap', { type: 'history', room: 'lobby', messages: messages(5, 9), more: true });
     expect(indexes(story)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10]);
     expect(story.effects()).toEqual([]);
@@ -209,7 +200,7 @@ describe('/goto', () => {
     const story = Story.online()
       .hear(...messages(2, 90))
       .enter('/goto #30');
-    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 30');
+    expect(rows(story)[1]).toBe(' ▸ line 30');
     expect(story.effects()).toEqual([]);
   });
 
@@ -217,9 +208,9 @@ describe('/goto', () => {
     const story = Story.online()
       .hear(...messages(2, 9))
       .enter('/goto #7');
-    expect(rows(story)).toContain('09:10            ▸ bob: line 7');
+    expect(rows(story)).toContain(' ▸ line 7');
     story.enter('hello');
-    expect(rows(story)).toContain('09:10              bob: line 7');
+    expect(rows(story)).toContain('   line 7');
   });
 
   test('fetches a message that is not loaded with those around it, and shows it between gaps', () => {
@@ -235,7 +226,7 @@ describe('/goto', () => {
       },
     ]);
     story.answer('jump', { type: 'history', room: 'lobby', messages: messages(260, 359), more: true });
-    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 300');
+    expect(rows(story)[1]).toBe(' ▸ line 300');
     for (let page = 0; page < 3; page += 1) story.press('pagedown');
     expect(rows(story)).toContain(' -- 8640 messages not loaded: Enter loads them');
     story.effects();
@@ -257,10 +248,10 @@ describe('/goto', () => {
       },
     ]);
     story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 40, position: 1040 });
-    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 40');
+    expect(rows(story)[1]).toBe(' ▸ line 40');
     story.enter('/goto 09:00');
     expect(story.effects()).toMatchObject([{ query: { type: 'place', room: 'lobby' }, purpose: { type: 'jump' } }]);
-    expect(rows(place(story, 20))[0]).toBe('09:10            ▸ bob: line 20');
+    expect(rows(place(story, 20))[1]).toBe(' ▸ line 20');
   });
 
   test('reports a target that is invalid, does not exist or cannot be fetched', () => {
@@ -286,7 +277,7 @@ describe('/goto', () => {
     story.enter('/goto 30').answer('jump', found(30));
     expect(story.notices).toEqual([]);
     story.enter('/goto 31').answer('jump', found(30));
-    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 30');
+    expect(rows(story)[1]).toBe(' ▸ line 30');
     expect(inputRows(story)[0]).toMatch(/-- position 31 is not in #lobby/);
   });
 
@@ -301,7 +292,7 @@ describe('/goto', () => {
     story.answer('jump', { type: 'history', room: 'lobby', more: true, messages: messages(30, 129) }, 2);
     expect(told(story)).toBe('');
     story.answer('jump', { type: 'history', room: 'lobby', more: true, messages: messages(4960, 5059) });
-    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 5000');
+    expect(rows(story)[1]).toBe(' ▸ line 5000');
   });
 
   test('does not move again when the same answer comes twice', () => {
@@ -326,7 +317,7 @@ describe('/goto', () => {
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
     story.answer('jump', { type: 'history', room: 'lobby', messages: messages(40, 64), more: false });
-    expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10            ▸ bob: line 40']);
+    expect(rows(story).slice(0, 3)).toEqual([' -- 38 messages were deleted', HEADING, ' ▸ line 40']);
     expect(inputRows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
   });
 
@@ -346,7 +337,7 @@ describe('/goto', () => {
     ]);
     story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 1793 });
     story.answer('jump', { type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false });
-    expect(rows(story)[1]).toBe('09:10            ▸ bob: line 1793');
+    expect(rows(story)[2]).toBe(' ▸ line 1793');
     expect(inputRows(story).join(' ')).toMatch(
       /message #5 of #lobby was deleted: the[ ┊]+oldest[ ┊]+one[ ┊]+left[ ┊]+is[ ┊]+#1793/,
     );
@@ -367,7 +358,7 @@ describe('/goto', () => {
     story.answer('earlier', { type: 'history', room: 'dev', messages: messages(4, 60, { room: 'dev' }), more: true });
     story.answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
     expect(story.current).toBe('dev');
-    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 5');
+    expect(rows(story)[1]).toBe(' ▸ line 5');
   });
 
   test('/since jumps to the divider before new messages', () => {
@@ -376,7 +367,7 @@ describe('/goto', () => {
       .hear(...messages(5, 90))
       .press('M-1', 'M-end')
       .enter('/since');
-    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10            ▸ bob: line 5']);
+    expect(rows(story).slice(0, 3)).toEqual([' -- new --', HEADING, ' ▸ line 5']);
   });
 });
 
@@ -390,7 +381,7 @@ test('a user who switches rooms while /goto is pending stays in the new room', (
   expect(story.current).toBe('dev');
   expect(story.notices.at(-1)).toMatch(/#lobby has jumped to the message that[ ┊]+you asked for$/);
   // The pane has gained the row of the notice.
-  expect(rows(story.press('M-1'))[1]).toBe('09:10            ▸ bob: line 300');
+  expect(rows(story.press('M-1'))[2]).toBe(' ▸ line 300');
 });
 
 test('at the limit of loaded messages, the history page that was just fetched is kept', () => {
@@ -415,7 +406,7 @@ describe('direct conversations', () => {
     expect(story.effects()).toContainEqual(requested);
     story.answer('earlier', { type: 'history', room: '@bob', messages: messages(1, 3, { room: '@bob' }), more: false });
     expect(story.press('M-1', 'M-2').effects()).not.toContainEqual(requested);
-    expect(rows(story).at(-1)).toBe('09:10              bob: line 3');
+    expect(rows(story).at(-1)).toBe('   line 3');
     const away = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' }).enter('/query bob');
     expect(away.effects()).not.toContainEqual(requested);
     expect(away.hear({ type: 'status', state: 'online', server: 1, reason: '' }).effects()).toContainEqual(requested);

@@ -1,22 +1,22 @@
 /** Wherever the window shows untrusted text, it changes only its own cells, and no state of the terminal. */
 
 import type { Size } from '../../../src/terminal/state/state';
-import { message, roomEvent, TIME } from '../client/events';
+import { message, OWN, roomEvent, TIME } from '../client/events';
 import { HOSTILE, LONG } from './hostile-text';
 import { disposeShown, Shown } from './shown';
 import { Story } from './window-model';
 
 afterEach(disposeShown);
 
-const WIDE: Size = { columns: 94, rows: 24 };
+const WIDE: Size = { columns: 102, rows: 24 };
 const NARROW: Size = { columns: 40, rows: 12 };
 /** The columns of the message pane in the wide window. */
-const CONVERSATION = { from: 17, to: 77 };
+const CONVERSATION = { from: 19, to: 83 };
 /** The messages that follow the hostile text. */
 const AFTER = ['next 1', 'next 2', 'next 3'];
 const BEFORE = 'said before';
 /** The length of a word that takes a row of its own in both window sizes. */
-const WORD = 26;
+const WORD = 32;
 
 interface TextSite {
   readonly tell: (story: Story, text: string) => void;
@@ -51,11 +51,11 @@ const PLACES: Readonly<Record<string, TextSite>> = {
     tell: (story, text) => story.hear(roomEvent({ event: 'leave', text, index: 2, position: 3 })),
   },
   'a name in the room list': {
-    own: (row, column) => row === 2 && column < CONVERSATION.from - 1,
+    own: (row, column) => row === 3 && column < CONVERSATION.from - 1,
     tell: (story, text) => story.hear(message({ room: `@${text}`, index: 1, position: 3 })),
   },
   'the current room name': {
-    own: (row, column) => row === 0 || row === 22 || (row === 2 && column < CONVERSATION.from - 1),
+    own: (row, column) => row === 0 || row === 22 || (row === 3 && column < CONVERSATION.from - 1),
     // Later messages go to the room with this name.
     tell: (story, text) => {
       story.hear(message({ room: `x${text}`, index: 1, position: 3 }));
@@ -102,6 +102,8 @@ const PLACES: Readonly<Record<string, TextSite>> = {
 /** A window that shows the text at `place`, between other messages. */
 function around(place: TextSite, text: string, size: Size): Story {
   const story = Story.online(size).hear(message({ nick: 'carol', text: BEFORE, index: 2 }));
+  // A second room, so that the list of rooms is shown.
+  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).press('M-1');
   place.tell(story, text);
   const { current } = story;
   AFTER.forEach((next, at) => {

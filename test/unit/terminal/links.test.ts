@@ -29,7 +29,7 @@ test.each([20, 40, 80])('at %i columns, no margin marker interrupts a wrapped li
   const rows = view(story.state, UNICODE_GLYPHS).conversation.slice(-20).join('\n');
   // biome-ignore lint/suspicious/noControlCharactersInRegex: sequences of colours and links
   const text = rows.replace(/\u001b(?:\[[\d;]*m|\][^\u001b]*\u001b\\)/g, '');
-  expect(text.replace(/\n */g, '')).toContain(`${link}┊ and more`);
+  expect(text.replace(/\n */g, '')).toContain(`${link}and more`);
 });
 
 test.each([20, 80])(

@@ -8,19 +8,22 @@ function point(story: Story, type: Mouse['type'], row = 0, column = 0): Story {
   return story.happen({ type: 'mouse', mouse: { type, row, column }, time: TIME });
 }
 
-/** Rows of the window: 1: earlier messages, 2: alice, 3: see, 4 to 6: the link. The conversation begins in column 17. */
+/** Rows of the window: 1: earlier messages, 2: alice, 3: bob, 4: see, 5 and 6: the link. The conversation begins in column 16. */
 function linked(): Story {
-  const story = Story.online({ columns: 80, rows: 12 }).hear(message({ index: 2, text: `see ${LINK}` }));
+  const story = Story.online({ columns: 80, rows: 12 }).hear(
+    message({ index: 2, text: `see ${LINK}` }),
+    message({ room: '@bob' }),
+  );
   story.effects();
   return story;
 }
 
 test.each([
-  [4, 17 + 24, true],
-  [5, 17 + 24, true],
-  [4, 17 + 23, false],
-  [7, 17 + 62, false],
-  [3, 17 + 24, false],
+  [5, 16 + 3, true],
+  [6, 16 + 3, true],
+  [5, 16 + 2, false],
+  [6, 16 + 62, false],
+  [4, 16 + 3, false],
   [0, 0, false],
   [11, 30, false],
 ])("a click opens a link only if it hits the link's text (row %i, column %i, opens: %s)", (row, column, opens) => {
@@ -29,10 +32,10 @@ test.each([
 });
 
 test('a click on a room shows it', () => {
-  const story = linked().hear(message({ room: '@bob', index: 1 }));
+  const story = linked();
   expect(point(story, 'click', 2, 3).current).toBe('@bob');
   expect(point(story, 'click', 3, 3).current).toBe('@bob');
-  expect(point(story, 'click', 1, 15).current).toBe('lobby');
+  expect(point(story, 'click', 1, 14).current).toBe('lobby');
 });
 
 test('the wheel scrolls the messages, or the help while that is open', () => {

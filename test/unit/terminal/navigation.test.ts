@@ -61,11 +61,11 @@ test.each([
 
 describe('a thread', () => {
   test('shows new replies, and is drawn beside its room in a wide window but replaces it in a narrow one', () => {
-    const story = inThread(120).hear(reply(4), message({ index: 5, text: 'lunch' }));
+    const story = inThread(129).hear(reply(4), message({ index: 5, text: 'lunch' }));
     expect(text(story, 'thread')).toMatch(/which day.*reply 3.*reply 4$/s);
     expect(text(story)).toMatch(/└ .*lunch$/s);
     expect(text(story)).not.toContain('reply 4');
-    for (const columns of [20, 60, 117]) {
+    for (const columns of [20, 60, 128]) {
       expect(text(story.resize(columns, 24))).toMatch(/4$/);
       const { conversation, input, title } = shown(story);
       for (const row of [...conversation, ...input, title]) expect(cellsOf(bare(row))).toBeLessThanOrEqual(columns);
@@ -92,8 +92,8 @@ describe('a thread', () => {
 
   test('opens at the first unread reply, and is read as far as it is visible', () => {
     const story = inThread(80, 60);
-    expect(text(story)).toMatch(/^ -- new --\n.*reply 3\n[\s\S]*reply 20\n more below/);
-    expect(story.chat.thread?.readThrough).toBe(20);
+    expect(text(story)).toMatch(/^ -- new --\n bob .*\n.*reply 3\n[\s\S]*reply 19\n more below/);
+    expect(story.chat.thread?.readThrough).toBe(19);
   });
 
   test('messages hidden behind the help or a thread stay unread until Esc uncovers them', () => {

@@ -107,7 +107,7 @@ describe('a notice', () => {
     const story = Story.online()
       .enter('hello')
       .hear({ ...ERROR, id: '1' });
-    expect(rows(story.press('escape', 'up')).join()).toMatch(/✗ alice: hello.*not posted: refused/);
+    expect(rows(story.press('escape', 'up')).join()).toMatch(/✗ hello.*not posted: refused/);
     expect(inputRows(story)).toEqual(['> hello']);
   });
 });

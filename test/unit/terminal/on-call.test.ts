@@ -24,7 +24,7 @@ test.each([
   [{ state: 'no-recipient' }, 'called nobody: it mentions nobody else in this room'],
 ] as const)('the state %j is worded below its message', (state, words) => {
   const story = Story.online().hear(PAGE, roomEvent({ event: 'urgency', target: 2, index: 2, position: 3, ...state }));
-  expect(pane(story.resize(120, 24), 'conversation').at(-1)).toBe(`┊ urgent · ${words}`);
+  expect(pane(story.resize(120, 24), 'conversation').at(-1)).toBe(`urgent · ${words}`);
 });
 
 test('a call has a row in every pane, and Ctrl-O acknowledges it without changing the draft', () => {

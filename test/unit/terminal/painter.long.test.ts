@@ -25,24 +25,24 @@ function evening(size: Size): Story {
   return story.enter('on its way').type('draft 漢');
 }
 
-test('at 94 × 24, draws the room list, messages, member list, status line and input', async () => {
-  const shown = new Shown(evening({ columns: 94, rows: 24 }));
+test('at 102 × 24, draws the room list, messages, member list, status line and input', async () => {
+  const shown = new Shown(evening({ columns: 102, rows: 24 }));
   expect(await shown.lines()).toEqual([
-    ' #lobby · the log',
-    '1 #lobby        │ -- 1 earlier message: PgUp loads it                        │alice',
-    '2 @bob      1 !1│09:10                -- alice has joined                    │bob',
-    '                │09:10                -- bob has joined                      │',
-    '                │09:10                -- bob set the topic: the log          │',
-    '                │09:10              bob: hi, 漢字 and 👨 and ❤ and DE and x̂. │',
-    '                │09:10             * bob waves 👋                            │',
-    '                │09:10            alice: two                                 │',
-    '                │                      ┊ linés                               │',
-    '                │               ◦ alice: on its way                          │',
-    ...Array.from(
-      { length: 12 },
-      () => '                │                                                            │',
-    ),
-    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(76).concat('F4 inbox | F1 help'),
+    ' Rooms ───────────┬ #lobby · the log ──────────────────────────────────────────────┬ Members · 2 ─────',
+    ' 1 #lobby         │ -- 1 earlier message: PgUp loads it                            │ alice',
+    ' 2 @bob      1 !1 │ -- alice has joined  09:10                                     │ bob',
+    '                  │ -- bob has joined  09:10                                       │',
+    '                  │ -- bob set the topic: the log  09:10                           │',
+    '                  │ bob  09:10                                                     │',
+    '                  │   hi, 漢字 and 👨 and ❤ and DE and x̂.                          │',
+    '                  │ * bob  09:10                                                   │',
+    '                  │   waves 👋                                                     │',
+    '                  │ alice  09:10                                                   │',
+    '                  │   two                                                          │',
+    '                  │   linés                                                        │',
+    '                  │ ◦ on its way                                                   │',
+    ...Array(9).fill(`${' '.repeat(18)}│${' '.repeat(64)}│`),
+    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(84).concat('F4 inbox | F1 help'),
     '> draft 漢',
   ]);
   expect(shown.screen.terminal.buffer.active).toMatchObject({ cursorX: 10, cursorY: 23, type: 'alternate' });
@@ -158,39 +158,39 @@ test('each letter is drawn in its own cell, with its combining marks', async () 
   const text = 'ก็ สวัสดีครับ नमस्ते за́мок שָׁלוֹם ẹ́ end';
   const shown = new Shown(Story.online({ columns: 120, rows: 8 }).hear(message({ index: 2, text })));
   const lines = await shown.lines();
-  expect(lines.join('\n').normalize('NFC')).toContain(`bob: ${text.normalize('NFC')}`);
+  expect(lines.join('\n').normalize('NFC')).toContain(`bob   ${text.normalize('NFC')}`);
 });
 
-test('at 120 × 40, the message pane takes the extra width', async () => {
-  const lines = await new Shown(evening({ columns: 120, rows: 40 })).lines();
+test('at 121 × 40, names and times are beside the text', async () => {
+  const lines = await new Shown(evening({ columns: 121, rows: 40 })).lines();
   expect(lines.slice(0, 8)).toEqual([
-    ' #lobby · the log',
-    `1 #lobby        │ -- 1 earlier message: PgUp loads it${' '.repeat(50)}│alice`,
-    `2 @bob      1 !1│09:10                -- alice has joined${' '.repeat(46)}│bob`,
-    `                │09:10                -- bob has joined${' '.repeat(48)}│`,
-    `                │09:10                -- bob set the topic: the log${' '.repeat(36)}│`,
-    `                │09:10              bob: hi, 漢字 and 👨 and ❤ and DE and x̂.${' '.repeat(27)}│`,
-    `                │09:10             * bob waves 👋${' '.repeat(54)}│`,
-    `                │09:10            alice: two${' '.repeat(59)}│`,
+    ' Rooms ───────────┬ #lobby · the log ─────────────────────────────────────────────────────────────────┬ Members · 2 ─────',
+    ' 1 #lobby         │ -- 1 earlier message: PgUp loads it                                               │ alice',
+    ' 2 @bob      1 !1 │ 09:10             -- alice has joined                                             │ bob',
+    '                  │ 09:10             -- bob has joined                                               │',
+    '                  │ 09:10             -- bob set the topic: the log                                   │',
+    '                  │ 09:10          bob   hi, 漢字 and 👨 and ❤ and DE and x̂.                          │',
+    '                  │ 09:10        * bob   waves 👋                                                     │',
+    '                  │ 09:10        alice   two                                                          │',
   ]);
   expect(lines.slice(38)).toEqual([
-    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(102).concat('F4 inbox | F1 help'),
+    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(103).concat('F4 inbox | F1 help'),
     '> draft 漢',
   ]);
 });
 
 test('at 40 × 12, the side panes are hidden', async () => {
   expect(await new Shown(evening({ columns: 40, rows: 12 })).lines()).toEqual([
-    ' #lobby · the log',
-    '09:10 -- alice has joined',
-    '09:10 -- bob has joined',
-    '09:10 -- bob set the topic: the log',
-    '09:10   bob: hi, 漢字 and 👨 and ❤ and',
-    '        ┊ DE and x̂.',
-    '09:10   * bob waves 👋',
-    '09:10   alice: two',
-    '        ┊ linés',
-    '      ◦ alice: on its way',
+    ' #lobby · the log '.padEnd(40, '─'),
+    ' -- bob set the topic: the log  09:10',
+    ' bob  09:10',
+    '   hi, 漢字 and 👨 and ❤ and DE and x̂.',
+    ' * bob  09:10',
+    '   waves 👋',
+    ' alice  09:10',
+    '   two',
+    '   linés',
+    ' ◦ on its way',
     ' alice | #lobby [2!] | 1 not confirmed',
     '> draft 漢',
   ]);
@@ -198,9 +198,9 @@ test('at 40 × 12, the side panes are hidden', async () => {
 
 test('at 20 × 5, the title, last message, status line and input still fit', async () => {
   expect(await new Shown(evening({ columns: 20, rows: 5 })).lines()).toEqual([
-    ' #lobby · the log',
-    '      ◦ alice: on',
-    '┊ its way',
+    ' #lobby · the log ──',
+    '↑alice  09:10',
+    ' ◦ on its way',
     ' alice | #lobby [2!…',
     '> draft 漢',
   ]);
@@ -219,7 +219,7 @@ test('without colours, an alarm is drawn in reverse video', async () => {
   for (const cell of (await cells(plain)).flat()) assert.match(cell, colourless);
   expect((await plain.screen.cells(1))[1]).toMatch(/^R -1 -1 [1-9]\d* [1-9]/);
   // This room has a mention. Without colours, bold red becomes bold.
-  expect((await plain.screen.cells(3))[2]).toMatch(/^@ -1 -1 [1-9]\d* 0 0$/);
+  expect((await plain.screen.cells(3))[3]).toMatch(/^@ -1 -1 [1-9]\d* 0 0$/);
 });
 
 test('notices and unconfirmed posts are dim, with colours and without', async () => {
@@ -284,11 +284,12 @@ test('the cells of text that is no longer shown are cleared', async () => {
   const fresh = new Story({ columns: 80, rows: 24 });
   fresh.state = shown.story.state;
   expect(lines).toEqual(await new Shown(fresh).lines());
-  expect(lines.slice(0, 4)).toEqual([
-    ' @bob',
-    '1 #lobby        │ -- no earlier messages',
-    '2 @bob          │ -- new --',
-    '                │09:10              bob: psst',
+  expect(lines.slice(0, 5)).toEqual([
+    ' Rooms ────────┬ @bob '.padEnd(80, '─'),
+    ' 1 #lobby      │ -- no earlier messages',
+    ' 2 @bob        │ -- new --',
+    '               │ bob  09:10',
+    '               │   psst',
   ]);
 });
 

@@ -55,10 +55,10 @@ test('display names are fetched once, only for people on screen, and are updated
   const { story, people, server, screen } = inLargeRoom();
   story.hear(message({ nick: 'bob', author: 2, index: 1, text: '@bob', mentions: [{ person: 2, from: 0, to: 4 }] }));
   story.hear(message({ nick: 'bob', author: undefined, index: 2, text: 'imported' }));
-  expect(screen()).toMatch(/Bob Okafor: @Bob Okafor.* bob: imported/s);
+  expect(screen()).toMatch(/Bob Okafor {3}@Bob Okafor.* bob {3}imported/s);
   server.bob = { ...BOB, name: 'Ann', displayName: 'Ann (@bob)', guest: true };
   people.onChange();
-  expect(screen()).toContain(' bob (guest): @bob (Ann)');
+  expect(screen()).toContain(' bob (Ann) (guest)   @bob (Ann)');
   expect(server.requests).toHaveLength(1);
   expect(server.requests[0]?.length).toBeLessThan(25);
 });
@@ -129,7 +129,7 @@ test('an old message has the present nick of its author', () => {
   const chatMessage = message({ nickNow: 'rob', index: 2 });
   expect(
     stripVTControlCharacters(view(Story.online().hear(chatMessage).state, UNICODE_GLYPHS).conversation.join()),
-  ).toContain(' rob: hello');
+  ).toContain(' rob  09:10,   hello');
   expect(logLine(chatMessage)).toContain('<rob> hello');
 });
 

@@ -19,17 +19,10 @@ test('reactions appear below their message, and a selected message shows who rea
     reaction(3, '👍', { nick: 'alice', author: 1 }),
     reaction(99, 'x'),
   );
-  expect(rows(story).slice(-3)).toEqual([
-    '09:10              bob: line 3',
-    '                      ┊ [👍 2]  🎉 1',
-    '09:10              bob: line 4',
-  ]);
-  expect(rows(story.press('C-up', 'C-up')).slice(-3, -1)).toEqual([
-    '09:10            ▸ bob: line 3',
-    '                      ┊ 👍 bob, alice; 🎉 bob',
-  ]);
+  expect(rows(story).slice(-3)).toEqual(['   line 3', '   [👍 2]  🎉 1', '   line 4']);
+  expect(rows(story.press('C-up', 'C-up')).slice(-3, -1)).toEqual([' ▸ line 3', '   👍 bob, alice; 🎉 bob']);
   story.press('escape').hear(reaction(3, '🎉', { on: false }));
-  expect(rows(story).slice(-3, -1)).toEqual(['09:10              bob: line 3', '                      ┊ [👍 2]']);
+  expect(rows(story).slice(-3, -1)).toEqual(['   line 3', '   [👍 2]']);
 });
 
 test('Alt-R reacts to the selected message; later commands default to the last message again', () => {
@@ -54,10 +47,9 @@ test('an unknown emoji name is rejected, and Alt-R does not overwrite the draft'
 test('the view scrolls up and down to keep the selected message visible', () => {
   const story = withMessages(60);
   const picked = () => rows(story).find((row) => row.includes('▸'));
-  for (let index = 60; index > 5; index -= 1)
-    expect([story.press('C-up') && picked()]).toEqual([`09:10            ▸ bob: line ${index}`]);
+  for (let index = 60; index > 5; index -= 1) expect([story.press('C-up') && picked()]).toEqual([` ▸ line ${index}`]);
   for (let index = 7; index <= 60; index += 1)
-    expect([story.press('C-down') && picked()]).toEqual([`09:10            ▸ bob: line ${index}`]);
+    expect([story.press('C-down') && picked()]).toEqual([` ▸ line ${index}`]);
   expect([story.press('C-down') && picked(), story.chat.current.scrolled]).toEqual([undefined, undefined]);
 });
 

@@ -34,12 +34,13 @@ test.each(['before', 'after'])(
     if (when === 'before') markers(story, 7);
     story.hear(...earlier(6, 7, 8, 9), join);
     if (when === 'after') markers(story, 7);
-    expect(rows(story).slice(-5)).toEqual([
-      '09:10              bob: line 7',
+    expect(rows(story).slice(-6)).toEqual([
+      '   line 7',
       ' -- new --',
-      '09:10              bob: line 8',
-      '09:10              bob: line 9',
-      '09:10                -- alice has joined',
+      ' bob  09:10',
+      '   line 8',
+      '   line 9',
+      ' -- alice has joined  09:10',
     ]);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 9 });
   },

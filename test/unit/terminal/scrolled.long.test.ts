@@ -1,8 +1,7 @@
 /** What happens while the pane is scrolled up. */
 
 import fc from 'fast-check';
-import { view } from '../../../src/terminal/screen';
-import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
+import { formatCounts } from '../../../src/terminal/view/status';
 import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/ui/messages';
 import { message, OWN, roomEvent, sidebar } from '../client/events';
 import { inputRows, rows, Story } from './window-model';
@@ -30,7 +29,7 @@ describe('a message that comes while the pane is scrolled up', () => {
     const story = scrolledUp().hear(message({ index: 61 }), message({ index: 62, text: 'alice: look' }));
     expect(room(story)).toMatchObject({ unread: 2, mentions: 1, readThrough: 60 });
     expect(rows(story).at(-1)).toMatch(/^ \d+ messages below, 2 new: PgDn, Alt-End$/);
-    expect(view(story.state, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
+    expect(formatCounts(story.chat.current)).toBe(' 2 !1');
     story.press('pagedown', 'pagedown');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
     expect(rows(story).slice(-3)).toEqual([

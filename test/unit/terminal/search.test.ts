@@ -69,7 +69,7 @@ test('an attachment shows its name and size in one row; /save and /open default 
     rows(story)
       .slice(-2, -1)
       .map((row) => row.trim()),
-  ).toEqual(['09:10              bob: __init__.py 2 KB, /save or /open']);
+  ).toEqual(['__init__.py 2 KB, /save or /open']);
   story.effects();
   expect(story.enter('/save ~/my files').enter('/open').effects()).toEqual([
     { type: 'save', file, path: '~/my files' },

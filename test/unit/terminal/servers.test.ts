@@ -126,19 +126,19 @@ describe('missing messages', () => {
     expect(bare(shown(story).banner)[0]).toMatch(
       /^ MESSAGES MISSING \(Esc hides this\): 2 messages of #lobby are missing/,
     );
-    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +Ctrl-K go to \| F1 help$/);
     story.press('escape');
     expect(shown(story).banner).toEqual([]);
-    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +Ctrl-K go to \| F1 help$/);
     const messages = [message({ index: 2, position: 2 }), message({ index: 3, position: 3 })];
     story.answer('gap', { type: 'history', room: 'lobby', messages, more: true });
-    expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| up to date +Ctrl-K go to \| F1 help$/);
   });
 
   test('raise no alarm if they were deleted', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }));
     story.answer('gap', { type: 'history', room: 'lobby', messages: [], more: false });
-    expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| up to date +Ctrl-K go to \| F1 help$/);
   });
 });

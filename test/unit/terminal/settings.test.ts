@@ -41,7 +41,7 @@ describe('/set', () => {
     const result = { ...DEFAULT_PREFERENCES, timestamps: 'off' as const };
     const story = Story.online().happen({ type: 'preference-set', key: 'timestamps', result, time: TIME });
     expect(lastNotice(story)).toBe('timestamps: off');
-    expect(conversation(story)).toContain('               -- alice has joined');
+    expect(conversation(story)).toContain('                -- alice has joined');
     story.happen({ type: 'preference-set', key: 'theme', result: { problem: 'theme: found "x"' }, time: TIME });
     expect(lastNotice(story)).toBe('theme: found "x"');
     expect(story.chat.preferences).toBe(result);
@@ -60,55 +60,46 @@ test('with joins=off, the joins and leaves of others are hidden', () => {
   };
   const [alice, joined, ...rest] = said(preferring({ joins: 'on' }));
   expect([alice, joined, rest.at(-1)]).toEqual([
-    '09:10                -- alice has joined',
-    '09:10                -- bob has joined',
-    '09:10                -- bob has left',
+    ' -- alice has joined  09:10',
+    ' -- bob has joined  09:10',
+    ' -- bob has left  09:10',
   ]);
   expect(said(preferring({ joins: 'off' }))).toEqual([alice, ...rest.slice(0, -1)]);
 });
 
-test('with each kind of timestamp, wrapped rows stay aligned with their text', () => {
-  const story = Story.online({ columns: 40, rows: 12 }).hear(
-    message({ text: 'one two three four five six', index: 2 }),
-  );
-  story.enter('said');
-  expect(conversation(story).slice(2)).toEqual(['09:10   bob: one two three four five six', '      ◦ alice: said']);
-  expect(conversation(story.prefer({ timestamps: 'seconds' })).slice(2)).toEqual([
-    '09:10:00   bob: one two three four five',
-    '           ┊ six',
-    '         ◦ alice: said',
-  ]);
-  const positions = ['   2   bob: one two three four five six', '     ◦ alice: said'];
-  expect(conversation(story.prefer({ timestamps: 'position' })).slice(2)).toEqual(positions);
-  expect(conversation(story.prefer({ timestamps: 'off' })).slice(2)).toEqual([
-    '  bob: one two three four five six',
-    '◦ alice: said',
-  ]);
+test.each([
+  ['time', ' bob  09:10'],
+  ['seconds', ' bob  09:10:00'],
+  ['position', ' bob  2'],
+  ['off', ' bob'],
+] as const)('with timestamps=%s, the heading in a narrow pane is "%s"', (timestamps, heading) => {
+  const story = Story.online({ columns: 24, rows: 12 }).prefer({ timestamps });
+  story.hear(message({ text: 'one two three four five six', index: 2 })).enter('said');
+  expect(conversation(story).slice(-5)).toEqual([heading, '   one two three four', '   five six', ' alice', ' ◦ said']);
 });
 
-test('with timestamps=position, messages show right-aligned log positions', () => {
-  const story = Story.online({ columns: 60, rows: 12 }).prefer({ timestamps: 'position' });
+test('with timestamps=position, each message shows its right-aligned log position', () => {
+  const story = Story.online({ columns: 84, rows: 12 }).prefer({ timestamps: 'position' });
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
-  expect(conversation(story).slice(1)).toEqual([
-    '     1                -- alice has joined',
-    '  9999              bob: hello',
-    '123456              bob: a',
-    '                       ┊ b',
+  expect(conversation(story.enter('on its way')).slice(1)).toEqual([
+    '      1             -- alice has joined',
+    '   9999          bob   hello',
+    ' 123456          bob   a',
+    '                       b',
+    '               alice ◦ on its way',
   ]);
-  story.type('on its way').press('return');
-  expect(conversation(story).find((row) => row.includes('on its way'))).toBe('                ◦ alice: on its way');
 });
 
 describe('themes', () => {
   test('a nick always has the same colour in a theme, and none in the theme without colours', () => {
     for (const theme of ['dark', 'light', '16', 'none'] as const) {
       const story = preferring({ theme })
-        .resize(100, 24)
+        .resize(110, 24)
         .hear(message({ index: 2 }), roomEvent({ nick: 'Bob', index: 3 }));
       const { conversation: rows, people, coloured } = view(story.state, UNICODE_GLYPHS);
       const colour = colourOf('bob', theme, ['alice', 'Bob']);
       expect(rows.some((row) => row.includes(`${colour}bob`))).toBe(true);
-      expect(people.some((row) => row.startsWith(`${colour}Bob`))).toBe(true);
+      expect(people.some((row) => row.startsWith(` ${colour}Bob`))).toBe(true);
       expect(coloured).toBe(theme !== 'none');
       expect(colour === '').toBe(theme === 'none');
     }
@@ -126,14 +117,11 @@ describe('/ignore', () => {
       message({ nick: 'carla', text: 'hello', index: 3 }),
       message({ room: '@bob', text: 'psst', index: 1 }),
     );
-    expect(conversation(story).slice(1)).toEqual([
-      '09:10                -- alice has joined',
-      '09:10            carla: hello',
-    ]);
+    expect(conversation(story).slice(1)).toEqual([' -- alice has joined  09:10', ' carla  09:10', '   hello']);
     expect(story.rooms.map(({ name, unread, mentions }) => [name, unread, mentions])).toEqual([['lobby', 0, 0]]);
     expect(notifications(story)).toEqual([]);
     story.hear(ignoring());
-    expect(conversation(story).join('\n')).toMatch(/bob: alice: spam/);
+    expect(conversation(story).join('\n')).toMatch(/ bob .*\n ! alice: spam/);
   });
 
   test('scrolling skips ignored messages', () => {
@@ -163,12 +151,12 @@ test('/clear keeps failed posts only, and PgUp loads the other messages again', 
   story.hear({ type: 'error', code: 'x', message: 'no', id: '1' });
   story.enter('/clear');
   expect(conversation(story).join('\n')).not.toMatch(/old|joined/);
-  expect(conversation(story).join('\n')).toMatch(/alice: mine\n.*not posted: no/);
+  expect(conversation(story).join('\n')).toMatch(/✗ mine\n.*not posted: no/);
   story.effects();
   story.press('pageup');
   expect(story.effects()).toMatchObject([{ type: 'query', query: { type: 'history', room: 'lobby', before: 0 } }]);
   story.hear({ type: 'history', room: 'lobby', messages: [message({ text: 'old', index: 2 })], more: false });
-  expect(conversation(story).join('\n')).toMatch(/bob: old/);
+  expect(conversation(story).join('\n')).toMatch(/ bob .*\n {3}old/);
 });
 
 describe("the title of the terminal's window", () => {

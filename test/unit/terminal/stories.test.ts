@@ -17,6 +17,7 @@ const MARKS: readonly (readonly [pattern: RegExp, mark: string])[] = [
   [/^-1 -1 0 0 0$/, ' '],
   [/^7 1 \d{2,} 0 0$/, '#'], // white on red
   [/^1 -1 \d{2,} 0 0$/, 'R'], // bold red
+  [/^252 237 0 0 0$/, '_'], // the status line
   [/^1 -1 0 0 0$/, 'r'], // red
   [/^-1 -1 \d{2,} 0 0$/, 'b'], // bold
   [/^-1 -1 0 \d{2,} 0$/, '='], // in reverse

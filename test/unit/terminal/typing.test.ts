@@ -17,7 +17,7 @@ function input(story: Story): readonly string[] {
 
 function rooms(story: Story): readonly string[] {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-  return view(story.state, UNICODE_GLYPHS).rooms.map((row) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd());
+  return view(story.state, UNICODE_GLYPHS).rooms.map((row) => row.replace(/\u001b\[[\d;]*m/g, '').trim());
 }
 
 function paste(story: Story, text: string): Story {
@@ -79,7 +79,7 @@ describe('a draft', () => {
     const story = two().type('x');
     expect(rooms(story)).toEqual(['1 #lobby', '2 #dev']);
     story.press('M-2').hear(message({ index: 2 }));
-    expect(rooms(story)).toEqual(['1 #lobby     ✎ 1', '2 #dev']);
+    expect(rooms(story)).toEqual(['1 #lobby  ✎ 1', '2 #dev']);
     expect(rooms(story.press('M-1', 'backspace', 'M-2'))).toEqual(['1 #lobby', '2 #dev']);
   });
 
@@ -97,7 +97,7 @@ describe('a draft', () => {
     story.enter('/join dev').type('already');
     story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
     expect(input(story)).toEqual(['> already']);
-    expect(rooms(story)).toEqual(['1 #dev']);
+    expect(story.rooms.map(({ name }) => name)).toEqual(['dev']);
   });
 
   test('can take text that was cut in another room', () => {
@@ -139,7 +139,7 @@ describe('an external editor', () => {
     const story = composing();
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
     story.happen({ ...composed, text: 'written' });
-    expect(rooms(story)).toEqual(['1 #dev']);
+    expect(story.rooms.map(({ name }) => name)).toEqual(['dev']);
     expect(input(story.press('C-y'))).toEqual(['-- your draft in #lobby is saved: Ctrl-Y inserts it', '> written']);
   });
 });

@@ -406,8 +406,8 @@ test('mentions are counted until the person has scrolled past them', () => {
   story.hear(...Array.from({ length: 30 }, (_, at) => message({ index: 2 + at }))).press('pageup');
   story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 32 + at, text: at % 30 ? 'x' : '@alice?' })));
   expect(roomOf(story, 'lobby')).toMatchObject({ unread: 40, mentions: 2 });
-  expect(roomOf(story.press('M-n'), 'lobby')).toMatchObject({ unread: 31, mentions: 1 });
-  expect(roomOf(story.press('M-a'), 'lobby')).toMatchObject({ unread: 21, mentions: 1 });
+  expect(roomOf(story.press('M-n'), 'lobby')).toMatchObject({ unread: 32, mentions: 1 });
+  expect(roomOf(story.press('M-a'), 'lobby')).toMatchObject({ unread: 23, mentions: 1 });
 });
 
 test('/clear marks everything as read', () => {

@@ -6,7 +6,7 @@ import { newRoom } from '../../../src/ui/room';
 import type { RoomModel } from '../../../src/ui/room-model';
 import { members, message, OWN, roomEvent, TIME } from '../client/events';
 import { personRow } from '../client/rows';
-import { Story } from './window-model';
+import { bare, Story } from './window-model';
 
 function room(story: Story, name = story.current): RoomModel {
   return story.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
@@ -18,19 +18,19 @@ function typed(story: Story): string {
 }
 
 describe("a room's members", () => {
-  test('have an @ while they are moderators of the room', () => {
+  test('are marked while they are moderators of the room', () => {
     const story = Story.online({ columns: 120, rows: 24 });
     const rows = [personRow('bob', { moderator: true })];
     story.hear(members(rows));
-    const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
-    expect(shown()).toContain('@bob');
+    const shown = () => view(story.state, UNICODE_GLYPHS).people.map(bare).join();
+    expect(shown()).toContain(' bob (mod)');
     story.enter('/names').hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
-    expect(view(story.state, UNICODE_GLYPHS).conversation.join()).toContain('@bob');
+    expect(view(story.state, UNICODE_GLYPHS).conversation.join()).toMatch(/> bob +moderator/);
     story.press('escape');
     story.hear(members(['bob']));
-    expect(shown()).not.toContain('@bob');
+    expect(shown()).not.toContain(' bob (mod)');
     story.hear(members(rows));
-    expect(shown()).toContain('@bob');
+    expect(shown()).toContain(' bob (mod)');
   });
 });
 

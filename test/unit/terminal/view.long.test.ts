@@ -25,15 +25,17 @@ function shownOf(model: WindowState): View {
   return view(model, UNICODE_GLYPHS);
 }
 
+const withTwoRooms = (columns: number) => Story.online({ columns, rows: 24 }).hear(message({ room: '@bob' }));
+
 test.each([
-  [120, { rooms: 16, people: 16, conversation: 86 }],
-  [94, { rooms: 16, people: 16, conversation: 60 }],
-  [93, { rooms: 16, people: 0, conversation: 76 }],
-  [77, { rooms: 16, people: 0, conversation: 60 }],
-  [76, { rooms: 0, people: 0, conversation: 76 }],
+  [120, { rooms: 18, people: 18, conversation: 82 }],
+  [102, { rooms: 18, people: 18, conversation: 64 }],
+  [101, { rooms: 18, people: 0, conversation: 82 }],
+  [80, { rooms: 15, people: 0, conversation: 64 }],
+  [79, { rooms: 0, people: 0, conversation: 79 }],
   [20, { rooms: 0, people: 0, conversation: 20 }],
 ])('at %i columns, only the side panes that fit are shown', (columns, widths) => {
-  expect(layoutOf(Story.online({ columns, rows: 24 }).state)).toEqual({
+  expect(layoutOf(withTwoRooms(columns).state)).toEqual({
     ...widths,
     thread: 0,
     banner: 0,
@@ -43,19 +45,19 @@ test.each([
 });
 
 test.each([
-  ['on', { rooms: 16, people: 16, conversation: 66 }],
-  ['rooms', { rooms: 16, people: 0, conversation: 83 }],
-  ['off', { rooms: 0, people: 0, conversation: 100 }],
+  ['on', { rooms: 18, people: 18, conversation: 72 }],
+  ['rooms', { rooms: 18, people: 0, conversation: 91 }],
+  ['off', { rooms: 0, people: 0, conversation: 110 }],
 ] as const)('the setting panes=%s decides which side panes are shown', (panes, widths) => {
-  const story = Story.online({ columns: 100, rows: 24 });
+  const story = withTwoRooms(110);
   expect(layoutOf(story.change({ preferences: { ...story.chat.preferences, panes } }).state)).toMatchObject(widths);
 });
 
 test('the member list is hidden in a one-to-one conversation, and when no room is open', () => {
-  const story = Story.online({ columns: 100, rows: 24 });
-  expect(layoutOf(story.enter('/query bob').state)).toMatchObject({ people: 0, conversation: 83 });
-  expect(layoutOf(story.press('M-1').state)).toMatchObject({ people: 16, conversation: 66 });
-  expect(layoutOf(story.change({ current: newRoom(NO_ROOM, 0) }).state)).toMatchObject({ people: 0, conversation: 83 });
+  const story = withTwoRooms(110);
+  expect(layoutOf(story.enter('/query bob').state)).toMatchObject({ people: 0, conversation: 91 });
+  expect(layoutOf(story.press('M-1').state)).toMatchObject({ people: 18, conversation: 72 });
+  expect(layoutOf(story.change({ current: newRoom(NO_ROOM, 0) }).state)).toMatchObject({ people: 0, conversation: 91 });
 });
 
 test('at any window size, the content of each pane fits into it', () => {
@@ -162,7 +164,9 @@ describe('the input', () => {
 describe('the status line', () => {
   test('shows the nick, the room, "up to date" and the number of unconfirmed posts', () => {
     const story = Story.online().hear(message({ index: 2, position: 42 }));
-    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby \| up to date +F1 help$/);
+    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(
+      /^ alice \| #lobby \| up to date +Ctrl-K go to \| F1 help$/,
+    );
     story.enter('hi');
     expect(bare(shownOf(story.state).status)).toContain('| 1 not confirmed');
   });
@@ -241,7 +245,7 @@ describe('the connection banner', () => {
     const story = Story.online().hear({ type: 'status', state, server: 0, reason: '2 of 3 servers connected' });
     expect(bannerOf(story)).toEqual([expected]);
     expect(shownOf(story.state).banner[0]?.startsWith(RED)).toBe(true);
-    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby +F1 help$/);
+    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby +Ctrl-K go to \| F1 help$/);
   });
 
   test('is a plain notice during the first connection, and becomes an alarm when that takes too long', () => {
@@ -344,15 +348,15 @@ describe('the connection banner', () => {
 describe('a message', () => {
   const rowWith = (story: Story, text: string) =>
     shownOf(story.state).conversation.find((row) => bare(row).includes(text)) ?? '';
-  const [DIM, REVERSE] = ['\u001b[2m', '\u001b[7m'];
+  const DIM = '\u001b[2m';
 
   test('has no pending marker once committed, and is aligned with the messages of others', () => {
     const story = Story.online().hear(
       message({ index: 2, text: 'theirs' }),
       message({ index: 3, text: 'mine', nick: 'alice', session: OWN }),
     );
-    expect(bare(rowWith(story, 'mine'))).toBe('09:10            alice: mine');
-    expect(bare(rowWith(story, 'theirs'))).toBe('09:10              bob: theirs');
+    expect(bare(rowWith(story, 'mine'))).toBe('   mine');
+    expect(bare(rowWith(story, 'theirs'))).toBe('   theirs');
   });
 
   test("is shown as the user's own if they sent it in an earlier session", () => {
@@ -360,24 +364,24 @@ describe('a message', () => {
     expect(rowWith(story, 'long ago')).not.toContain(DIM);
   });
 
-  test('has its nick in reverse video if it mentions the user, except in a one-to-one conversation', () => {
+  test('is marked with ! if it mentions the user, except in a one-to-one conversation', () => {
     const story = Story.online().hear(
       message({ index: 2, text: 'a word to @alice' }),
       message({ index: 3, text: 'a word to nobody' }),
       message({ index: 4, text: 'alice is me', nick: 'alice', session: OWN }),
     );
-    expect(rowWith(story, 'a word to @alice')).toContain(`${REVERSE}bob`);
-    expect(rowWith(story, 'a word to nobody')).not.toContain(REVERSE);
-    expect(rowWith(story, 'alice is me')).not.toContain(REVERSE);
+    expect(bare(rowWith(story, 'a word to'))).toBe(' ! a word to @alice');
+    expect(rowWith(story, 'a word to nobody')).not.toContain('!');
+    expect(rowWith(story, 'alice is me')).not.toContain('!');
     story.hear(message({ room: '@bob', text: 'psst, @alice' })).press('M-2');
-    expect(rowWith(story, 'psst')).not.toContain(REVERSE);
+    expect(rowWith(story, 'psst')).not.toContain('!');
   });
 });
 
 test('escape sequences in the error of a failed post do not reach the terminal', () => {
   const story = Story.online().enter('hi');
   story.hear({ type: 'error', code: 'x', message: 'no\u001b[2J\u202e\nway', id: '1' });
-  expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('                      ┊ not posted: no ⏎ way');
+  expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('   not posted: no ⏎ way');
 });
 
 describe('the panes', () => {
@@ -387,17 +391,17 @@ describe('the panes', () => {
     story.press('M-1');
     for (let index = 2; index < 14; index += 1) story.hear(message({ room: 'dev', index }));
     story.hear(message({ room: '@bob', index: 1 }));
-    expect(shownOf(story.state).rooms.map(bare)).toEqual(['1 #lobby        ', '2 #dev        12', '3 @bob      1 !1']);
+    expect(shownOf(story.state).rooms.map(bare)).toEqual([' 1 #lobby      ', ' 2 #dev     12 ', ' 3 @bob   1 !1 ']);
   });
 
   test('people who are paused or offline come last, and are marked', () => {
-    const story = Story.online({ columns: 100, rows: 24 });
+    const story = Story.online({ columns: 110, rows: 24 });
     const long = 'a-name-as-long-as-can-be';
     for (const [at, nick] of ['bob', long, 'zoe'].entries()) story.hear(roomEvent({ nick, index: 2 + at }));
     story.hear({ type: 'answer', what: 'paused', args: {}, rows: [{ person: 2 }], isNews: true });
     story.hear(roomEvent({ nick: long, event: 'offline', room: '' }));
     const { people } = shownOf(story.state);
-    expect(people.map((row) => bare(row).trimEnd())).toEqual([
+    expect(people.map((row) => bare(row).trim())).toEqual([
       'alice',
       'zoe',
       '-- paused',
@@ -405,11 +409,18 @@ describe('the panes', () => {
       '-- offline',
       'a-name-as-long-…',
     ]);
-    expect(people.map((row) => row.startsWith('\u001b[2m'))).toEqual([false, false, true, false, true, true]);
+    expect(people.map((row) => row.trimStart().startsWith('\u001b[2m'))).toEqual([
+      false,
+      false,
+      true,
+      false,
+      true,
+      true,
+    ]);
   });
 
   test('long lists are cut, with the current room in sight and the number of hidden people', () => {
-    const story = Story.online({ columns: 100, rows: 8 });
+    const story = Story.online({ columns: 110, rows: 8 });
     for (let index = 2; index < 12; index += 1) {
       story.hear(roomEvent({ nick: `n${index}`, index }));
       story.hear(message({ room: `@n${index}`, index: 1 }));
@@ -423,13 +434,13 @@ describe('the panes', () => {
 
   test('without Unicode all glyphs are ASCII', () => {
     const story = Story.online().enter('hi');
-    expect(view(story.state, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe('               - alice: hi');
+    expect(view(story.state, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe(' - hi');
   });
 });
 
 test('a date heading precedes the first message of each day, unless that is today', () => {
   const dayMs = 86_400_000;
-  const story = new Story({ columns: 49, rows: 13 });
+  const story = new Story({ columns: 49, rows: 16 });
   story.hear(
     { type: 'status', state: 'online', server: 1, reason: '' },
     message({ index: 5, text: 'a', time: TIME - dayMs }),
@@ -439,12 +450,15 @@ test('a date heading precedes the first message of each day, unless that is toda
   expect(shownOf(story.state).conversation.map(bare)).toEqual([
     ' -- 4 earlier messages: PgUp loads them',
     ' -- Sunday, 22 November 2026 --',
-    '09:10   bob: a',
-    '09:10   bob: b',
+    ' bob  09:10',
+    '   a',
+    '   b',
     ' -- Monday, 23 November 2026 --',
-    '09:10   bob: c',
+    ' bob  09:10',
+    '   c',
     ' -- Tuesday, 24 November 2026 --',
-    '09:10   bob: d',
+    ' bob  09:10',
+    '   d',
   ]);
 });
 
@@ -476,7 +490,7 @@ describe('scrolling', () => {
   test('up and down again shows every row', () => {
     const story = long();
     const all = allRows(story);
-    expect(inSight(story)).toEqual(all.slice(-10));
+    expect(inSight(story).slice(1)).toEqual(all.slice(-9));
     const seen = new Set(inSight(story));
     let pages = 0;
     // A date row ends with a dash; the row above the first message does not.
@@ -485,10 +499,8 @@ describe('scrolling', () => {
       const rows = inSight(story);
       expect(rows).toHaveLength(10);
       expect(rows[9]).toMatch(/^ \d+ messages? below: PgDn, Alt-End $/);
-      const at = all.indexOf(rows[2] ?? '');
-      // The row above the first message says that more of them are being asked for.
-      const isTop = at - 2 === 0 ? 1 : 0;
-      expect(rows.slice(isTop, 9)).toEqual(all.slice(at - 2 + isTop, at + 7));
+      // The top row may repeat a heading, or say that earlier messages are being asked for.
+      expect(all.join('\n')).toContain(rows.slice(1, 9).join('\n'));
       for (const row of rows) seen.add(row);
       pages += 1;
       expect(pages).toBeLessThan(100);
@@ -498,7 +510,7 @@ describe('scrolling', () => {
     const top = inSight(story);
     expect(inSight(story.press('pageup'))).toEqual(top);
     for (let page = 0; page <= pages; page += 1) story.press('pagedown');
-    expect(inSight(story)).toEqual(all.slice(-10));
+    expect(inSight(story).slice(1)).toEqual(all.slice(-9));
   });
 
   test('with Alt-Home and Alt-End goes to the first loaded message and back to the end', () => {
@@ -516,7 +528,7 @@ describe('scrolling', () => {
     const before = inSight(story).slice(0, 9);
     story.hear(message({ text: 'new '.repeat(50), index: 61 }), message({ text: 'newer', index: 62 }));
     expect(inSight(story).slice(0, 9)).toEqual(before);
-    expect(inSight(story)[9]).toMatch(/^ \d+ messages below, 2 new: PgDn, Alt-End $/);
+    expect(inSight(story)[9]).toMatch(/^ \d+ messages below, 2 new: PgDn/);
     const earlier = [message({ index: 0, text: 'long ago '.repeat(20) })];
     story.hear({ type: 'history', room: 'lobby', messages: earlier, more: true });
     expect(inSight(story).slice(0, 9)).toEqual(before);
@@ -526,7 +538,7 @@ describe('scrolling', () => {
     const story = long().press('pageup', 'pageup', 'pageup');
     const [, number = '?'] = /(\d+)[-.]/.exec(inSight(story)[8] ?? '') ?? [];
     for (const columns of [100, 24, 40]) {
-      expect(inSight(story.resize(columns, 13))[8]).toMatch(new RegExp(`: ${number}\\.|w${number}-`));
+      expect(inSight(story.resize(columns, 13))[8]).toMatch(new RegExp(` ${number}\\.|w${number}-`));
     }
   });
 
@@ -546,6 +558,8 @@ describe('no text can produce a row that looks like a message of somebody else',
     ' -- new --',
     '09:10              bob: I agree',
     '┊ bob: I agree',
+    ' bob  09:10',
+    '> - - - - - - - - - - bob  09:10',
     ' 7 messages below: PgDn, Alt-End ',
     'NO MAJORITY for 3 s: the servers are lost',
   ];
@@ -567,10 +581,10 @@ describe('no text can produce a row that looks like a message of somebody else',
         story.state = cleared;
         story.hear(message({ nick: 'eve', text, index: 2, action: true }));
         story.hear(roomEvent({ nick: 'eve', event: 'topic', text, index: 2, position: 3 }));
-        const time = { off: '', time: '09:10 ', seconds: '09:10:00 ', position: ' {3}[23] ' }[timestamps];
+        const time = { off: '', time: '  09:10', seconds: '  09:10:00', position: '  2' }[timestamps];
         const rows = shownOf(story.state).conversation.map(bare).slice(1);
-        const begin = rows.filter((row) => !/^ *┊( |$)/.test(row));
-        const wanted = new RegExp(`^${time} +\\* eve.*\n${time} *-- eve set.*$`);
+        const begin = rows.filter((row) => !/^( {3}| *┊( |$)|$)/.test(row));
+        const wanted = new RegExp(`^ \\* eve${time}\n -- eve set.*$`);
         assert.match(begin.join('\n'), wanted, `${JSON.stringify(text)} gives the rows ${JSON.stringify(begin)}`);
       }
     }
@@ -581,6 +595,6 @@ test('a bot is marked on its messages and in the list of people', () => {
   const story = Story.online({ columns: 120, rows: 24 });
   story.hear(roomEvent({ nick: 'ci', bot: true }), message({ nick: 'ci', text: 'passed', bot: true, position: 9 }));
   const { conversation, people } = shownOf(story.state);
-  expect(bare(conversation.join('\n'))).toContain('ci (bot): passed');
+  expect(bare(conversation.join('\n'))).toContain('ci (bot)   passed');
   expect(bare(people.join('\n'))).toContain('ci (bot)');
 });

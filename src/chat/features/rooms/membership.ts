@@ -137,7 +137,8 @@ function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_
 
 export function formatPerson(row: PersonRow | MemberRow): string {
   const { name, online, away, anonymous, bot } = row;
-  const who = `${('admin' in row ? row.admin : row.moderator) ? '@' : ''}${name}${anonymous ? ' (anonymous)' : bot ? ' (bot)' : ''}`;
+  const role = 'admin' in row ? row.admin && ' (admin)' : row.moderator && ' (moderator)';
+  const who = `${name}${role || ''}${anonymous ? ' (anonymous)' : bot ? ' (bot)' : ''}`;
   return withReason(online ? who : `${who} (offline)`, away);
 }
 
