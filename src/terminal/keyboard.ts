@@ -12,6 +12,8 @@ import type { Key, Mouse } from './state/keys';
 const ESCAPE_MS = 50;
 /** The escape sequences that a terminal sends when it gains (true) or loses (false) the focus. */
 const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O': false };
+/** Matches the report of the background colour (OSC 11). It captures green's first digit if that is high, as green decides the brightness. */
+const BACKGROUND = /\u001b\]11;rgba?:\w+\/([89a-f])?/i;
 /** A paste is truncated at this length, which is more than any message may have. */
 const MAX_PASTE = 1024 * 1024;
 const [PASTE_START, PASTE_END] = ['\u001b[200~', '\u001b[201~'];
@@ -43,6 +45,8 @@ export interface KeyboardHandlers {
   onPaste(text: string): void;
   /** The terminal got or lost the focus. */
   onFocus(focused: boolean): void;
+  /** The terminal reported the colour of its background. */
+  onBackground(isLight: boolean): void;
   /** Called when the terminal has closed. */
   onEnd(): void;
 }
@@ -105,6 +109,8 @@ export class Keyboard {
   }
 
   private readonly onData = (chunk: Buffer) => {
+    const background = BACKGROUND.exec(chunk.toString('latin1'));
+    if (background) this.handlers.onBackground(background[1] !== undefined);
     const text = keysIn(this.withoutMouse(chunk.toString('latin1')));
     if (this.pause) this.pause.refresh();
     else if (this.pasted === undefined && !text.includes('\u001b') && FIVE_LINES.test(text)) {

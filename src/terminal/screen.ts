@@ -25,7 +25,7 @@ import { inputView } from './view/input-view';
 import { type Layout, layoutOf, paneOf } from './view/layout';
 import { copyViewLines, visibleRows } from './view/room-view';
 import { bannerRow, formatCounts, statusRow } from './view/status';
-import { CARD_STYLES, colourOf, type Glyphs, moreMark, SGR } from './view/style';
+import { BADGES, colourOf, type Glyphs, moreMark, PALETTES, SGR, themeOf } from './view/style';
 import { overlayRows } from './widgets/overlay';
 import { menuOf } from './widgets/suggestions';
 
@@ -48,6 +48,10 @@ export interface View {
   /** The title of the terminal's window: safe to print, on one line. */
   readonly windowTitle: string;
   readonly coloured: boolean;
+  /** The style of a link, besides its underline. */
+  readonly linkStyle: string;
+  /** Whether the terminal has reported its background, which mosh never does. */
+  readonly hasAnswered: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
   /** The lines of the copy view (F3), which replace all panes and are wrapped by the terminal; undefined in the normal view. */
@@ -59,12 +63,14 @@ const MAX_ROOM_NUMBERS = 5;
 /** Max width of the room name in the terminal's title bar. */
 const MAX_TITLE_CELLS = 64;
 const MAX_MENU_ROWS = 8;
+/** The title of a narrower pane has no room for the number of members. */
+const MIN_COUNTED_WIDTH = 40;
 /** The headings in the list of people, by rank. */
 const ABSENCES = ['', 'paused', 'offline', 'off, paused'];
 
 export function view(state: WindowState, glyphs: Glyphs): View {
   const { chat, bareRoom } = state;
-  const { theme, mouse } = chat.preferences;
+  const theme = themeOf(state);
   const { rows: input, cursor } = inputView(state, glyphs);
   const layout = layoutOf(state, input.length);
   const focused = conversationRows(state.overlay ? state : { ...state, chat: threadAsCurrent(chat) }, layout, glyphs);
@@ -83,7 +89,9 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     cursor,
     windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
-    mouse: mouse === 'on' && !bareRoom,
+    linkStyle: PALETTES[theme].blue || SGR.bold,
+    hasAnswered: state.background !== undefined,
+    mouse: chat.preferences.mouse === 'on' && !bareRoom,
     bare: bareRoom && copyViewLines(bareRoom, paneOf(state), state),
   };
 }
@@ -97,19 +105,15 @@ function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyp
   const quotation = thread && plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root));
   const threadTitle = ['Thread', printableLine(quotation ?? '')];
   const alerts = summaryOfAlerts(chat.openAlerts);
-  const members = `${formatMemberCount(current)} members`;
-  const remark = alerts
-    ? `${alerts.text}: /alerts`
-    : !thread && people === 0 && current.people.length > 2
-      ? members
-      : '';
   const width = Math.min(columns, conversation);
-  const end = alerts || cellsOf(remark) < width / 3 ? remark && truncate(` ${remark} `, width >> 1) : '';
+  const isCounted = !thread && people === 0 && current.people.length > 2 && width >= MIN_COUNTED_WIDTH;
+  const members = isCounted ? ` ${formatMemberCount(current)} members ` : '';
+  const end = alerts ? truncate(` ${alerts.text}: /alerts `, width >> 1) : members;
   const main =
     thread && layout.thread === 0 ? [printableLine(namedLabel(profiles, thread.name)), ...threadTitle] : room;
   return [
     edge(['Rooms'], rooms, glyphs),
-    `${edge(main, width - cellsOf(end), glyphs)}${alerts ? CARD_STYLES[alerts.color].badge : SGR.dim}${end}${SGR.reset}`,
+    `${edge(main, width - cellsOf(end), glyphs)}${alerts ? BADGES[alerts.color] : SGR.dim}${end}${SGR.reset}`,
     edge(threadTitle, layout.thread, glyphs),
     edge(['Members', formatMemberCount(current)], people, glyphs),
   ]
@@ -150,7 +154,8 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   const pane = {
     ...paneOf(state, layout),
     glyphs,
-    theme: preferences.theme,
+    theme: themeOf(state),
+    code: preferences.theme === 'none' ? undefined : state.code,
     nicks: nicksOf(current, chat.nick),
     unreadThreads: unreadThreadsIn(state.chat, current),
   };
@@ -202,7 +207,7 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
   const isCurrent = room === chat.current;
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
   const count = `${draft}${formatCounts(room)} `;
-  const lock = isPrivate ? ` ${glyphs.private}` : '';
+  const lock = (isPrivate ? ` ${glyphs.private}` : '') + (room.level === 'muted' ? ` ${glyphs.muted}` : '');
   const named =
     truncate(
       ` ${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,

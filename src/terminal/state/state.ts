@@ -7,6 +7,7 @@ import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';
 import { roomAsCurrent, roomsOf } from '../../ui/rooms';
 import { inThread } from '../../ui/thread';
+import type { Highlighter } from '../highlighter';
 import type { Choice } from './actions';
 import { textOf } from './draft';
 import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './editor';
@@ -19,6 +20,9 @@ export interface Size {
 export interface WindowState {
   readonly chat: ChatModel;
   readonly size: Size;
+  /** The terminal's background, once it has reported that. */
+  readonly background?: 'dark' | 'light';
+  readonly code?: Pick<Highlighter, 'version' | 'partsOf'>;
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
   readonly kills: KillRing;

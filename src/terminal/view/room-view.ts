@@ -47,11 +47,12 @@ import {
 } from './headings';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
-import { ACCENT_STYLES, type Glyphs, SGR } from './style';
+import { type Glyphs, PALETTES, SGR } from './style';
 
 /** The size of the message pane, with all settings that affect how messages are rendered in it. */
 export interface Pane extends Viewer, HeadingFormat {
   readonly glyphs: Glyphs;
+  readonly code?: WindowState['code'];
   readonly unreadThreads: readonly { readonly root: number; readonly unread: number }[];
   readonly openAlerts: readonly OpenAlert[];
   /** The ID of the user who views the pane. */
@@ -110,7 +111,7 @@ export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: Windo
   const rowsFor = (text: string) => Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / size.columns));
   // Secrets come last, where a long answer cannot push them off the screen.
   const notices = chat.notices.toSorted((a, b) => Number(a.kind === 'secret') - Number(b.kind === 'secret'));
-  const shown = notices.flatMap(({ text }) => sanitize(text).split('\n')).map((line) => SGR.dim + line + SGR.reset);
+  const shown = notices.flatMap(({ text }) => sanitize(text).split('\n')).map((line) => SGR.bold + line + SGR.reset);
   let left = shown.reduce((rest, line) => rest - rowsFor(line), size.rows);
   for (let at = viewEnd(room) - 1; at >= 0; at -= 1) {
     const texts = copyViewEntry(room.entries.at(at) as RoomEntry, pane);
@@ -121,12 +122,12 @@ export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: Windo
   return shown;
 }
 
-/** Renders one entry of the copy view (F3). Message text is never bold or dim, so that it cannot imitate an author's name. */
+/** Renders one entry of the copy view (F3). All but message text is bold, so that a text cannot imitate it. mosh would drop dim. */
 function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
-  if (entry.type === 'notice') return [SGR.dim + entry.text + SGR.reset];
+  if (entry.type === 'notice') return [SGR.bold + entry.text + SGR.reset];
   if (isHidden(entry, pane)) return [];
   const before = `${timestampOf(entry, pane)} `.trimStart();
-  if (entry.type === 'room-event') return [`${SGR.dim}${before}${eventText(entry)}${SGR.reset}`];
+  if (entry.type === 'room-event') return [`${SGR.bold}${before}${eventText(entry)}${SGR.reset}`];
   const [start, end] = aroundNick(entry);
   const who = `${start}${sanitizeLine(nameOf(pane.profiles, entry))}${botMark(entry)}${start === '' ? ':' : end}`;
   const text = sanitizeWithTabs(entry.deleted || entry.file ? shownText(entry) : entry.text);
@@ -355,7 +356,7 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
       const isHighlighted = entry.index === room.highlighted;
       // In a followed thread every reply notifies, so only mentions stand out there.
       const isMarked = isMention(entry, pane) && !(room.root && entry.notifies === 'reply');
-      const mention = isMarked ? ACCENT_STYLES[pane.theme] + MENTION_MARK + SGR.reset : '';
+      const mention = isMarked ? SGR.bold + PALETTES[pane.theme].yellow + MENTION_MARK + SGR.reset : '';
       const post = postRows(entry, pane, {
         mark: isHighlighted ? glyphs.highlighted : mention,
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
@@ -395,7 +396,7 @@ function threadRows(room: RoomModel, { index, thread, alert, author }: MessageEv
   const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, names.join(', ')]
     .filter(Boolean)
     .join(' · ');
-  return row(gutter(pane.glyphs.thread) + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
+  return row(gutter(pane.glyphs.thread) + summary, unread ? SGR.bold + PALETTES[pane.theme].yellow : SGR.dim);
 }
 
 /** Renders a message's reactions and other badges, with the user's own in brackets. If selected, describes each in full. */
@@ -427,10 +428,10 @@ interface PostFormat {
 /** Renders the text of a post, with its mark in the gutter. */
 function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
   const { mark, rowStyle = '', isUnfolded = false } = format;
-  const { width, glyphs, theme, profiles } = pane;
+  const { glyphs, theme } = pane;
   const { alert, cards } = message;
   if (alert) return alertRows(message, alert, pane, { mark: mark || ' ', isUnfolded });
-  const frame = { margin: gutter(glyphs.continued), width, glyphs, isUnfolded, profiles };
+  const frame = { ...pane, margin: gutter(glyphs.continued), isUnfolded };
   const rows = cards && !cards.every(isTextOnly) ? cardRows(message, cards, frame, theme) : messageRows(message, frame);
   // The indent is enough to set text apart from headings. The continuation mark remains only where `wrap` had to drop the indent.
   const [top = '', ...others] = rows.map((row) =>

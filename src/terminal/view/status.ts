@@ -14,7 +14,7 @@ import { hasUnread } from '../../ui/unread';
 import { formatUpload } from '../../ui/uploads';
 import { cellsOf, padTo, printableLine, truncate } from '../state/cells';
 import type { WindowState } from '../state/state';
-import { SGR, STATUS_STYLES } from './style';
+import { SGR, statusStyle, themeOf } from './style';
 
 const HINT = 'F1 help';
 
@@ -85,7 +85,7 @@ export function statusRow(state: WindowState, where: string, hasBanner: boolean)
   // End the row with text: some terminals drop trailing spaces, which would cut the row's background colour short.
   const right = typing || (hintsFor(chat).find((hint) => cellsOf(shown + hint) + 1 < columns) ?? HINT);
   const left = columns - cellsOf(right) - 1;
-  const style = STATUS_STYLES[chat.preferences.theme];
+  const style = statusStyle(themeOf(state));
   if (typing === '' && cellsOf(shown) >= left) return row(style, shown);
   return row(style, `${padTo(shown, Math.max(0, left))} ${right}`);
 }
