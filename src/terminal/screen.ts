@@ -161,7 +161,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   };
   const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
   if (!menu) return rows;
-  const last = menuRows(menu, pane.width, layout.height, glyphs);
+  const last = menuRows(menu, (current.root && layout.thread) || layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;
   // If the menu leaves too little space, keep the latest messages visible.
   const kept = rows.slice(Math.max(0, rows.length - above));

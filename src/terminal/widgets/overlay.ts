@@ -18,7 +18,7 @@ import { chordOf, type Key } from '../state/keys';
 import { editOf, focusOf, type Overlay, type Switcher, type WindowState, type WindowUpdated } from '../state/state';
 import { HELP_TITLES, helpRows } from '../view/help';
 import { type Layout, layoutOf, pageOf } from '../view/layout';
-import { SGR } from '../view/style';
+import { SGR, statusStyle, themeOf } from '../view/style';
 import { withChat } from './model-adapter';
 import { onSwitcherKey, switcherChoices } from './switcher';
 
@@ -130,7 +130,7 @@ export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout
   // Search results are loaded page by page, so the number of rows is not their total.
   const which = isCut && overlay.type !== 'search' ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
   const heading = ` ${titleOf(overlay)}${which}: ${KEY_HINTS[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
-  return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
+  return [statusStyle(themeOf(state)) + padTo(heading, layout.conversation) + SGR.reset, ...visible];
 }
 
 /** Limits a scroll position, so that the pane stays full if there are enough rows. */
@@ -155,7 +155,7 @@ function switcherRows({ chat }: WindowState, switcher: Switcher, width: number):
   return switcherChoices(chat, switcher).map(({ label, note }, at) => {
     const name = printableLine(label);
     const row = `${at === switcher.at ? '>' : ' '} ${padTo(name, Math.max(cellsOf(name), Math.min(LABEL_CELLS, width >> (switcher.listing ? 2 : 1))))} ${printableLine(note)}`;
-    return `${at === switcher.at ? SGR.bold : ''}${truncate(row.trimEnd(), width)}${SGR.reset}`;
+    return at === switcher.at ? SGR.reverse + padTo(row, width) + SGR.reset : truncate(row.trimEnd(), width);
   });
 }
 

@@ -30,7 +30,7 @@ describe('the divider before new messages', () => {
       .press('M-2')
       .hear(...messages(5, 6))
       .press('M-1');
-    expect(rows(story).slice(-5)).toEqual(['   line 4', ' -- new --', HEADING, '   line 5', '   line 6'].slice(-4));
+    expect(rows(story).slice(-5)).toEqual(['   line 4', ' -- new --', HEADING, '   line 5', '   line 6']);
     story.hear(message({ index: 7 }));
     expect(rows(story).filter((row) => row === ' -- new --')).toHaveLength(1);
     story.press('M-2', 'M-1');

@@ -45,7 +45,7 @@ test('from 64 columns on, text and code get 60 columns and a margin, whatever el
         expect(lines.filter((row) => /^\S/.test(row) || cellsOf(row) >= width)).toEqual([]);
       }
     }),
-    { numRuns: 150, examples: [80, 128, 129, 145].map((columns) => [{ ...crowded, columns }]) },
+    { numRuns: 150, examples: [80, 128, 129, 145].map((columns): [typeof crowded & { columns: number }] => [{ ...crowded, columns }]) },
   );
 });
 

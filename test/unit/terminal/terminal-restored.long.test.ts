@@ -165,7 +165,7 @@ test("back in the foreground, the window uses the terminal's new size", async ()
   // Only the shell gets the resize signal.
   shell.resize(40, 12);
   shell.write('fg\r');
-  await shell.until(/^ #lobby\n(?:.*\n){9} alice \| #lobby.*\n> draft$/, true);
+  await shell.until(/^ #lobby ─{32}\n(?:.*\n){9} alice \| #lobby.*\n> draft$/, true);
   shell.write('x');
   await shell.until(/^> draftx$/m, true);
 });
@@ -187,7 +187,7 @@ test('after another process stopped and continued it, the window is drawn again 
 test('shrinking the terminal and enlarging it again restores the same screen', async () => {
   const [shell] = await started();
   shell.write('/me says 漢字 and é to nobody in particular, at some length, so that it takes more than one row\r');
-  await shell.until(/so that it\n.*one row \(said\)/, true);
+  await shell.until(/so that it takes\n.*one row \(said\)/, true);
   shell.write('a draft');
   await shell.until(/^> a draft$/m, true);
   const { text, cells } = shell;
@@ -348,7 +348,7 @@ test('a paste is one undo step, shows its line breaks, and sends nothing', async
   expect(shell.text).not.toContain('(said)');
   shell.write('\r');
   await shell.until(/three \(said\)/, true);
-  expect(shell.text).toMatch(/alice: one.*\n.*│ {22}┊ two.*\n.*│ {22}┊ three/);
+  expect(shell.text).toMatch(/^ {3}one *\n {3}two *\n {3}three/m);
 });
 
 test('typed emoji arrive whole', async () => {
