@@ -192,7 +192,7 @@ test('shrinking the terminal and enlarging it again restores the same screen', a
   await shell.until(/^> a draft$/m, true);
   const { text, cells } = shell;
   shell.resize(20, 5);
-  await shell.until(/^ #lobby\n.*one row\n.*\(said\)\n alice \| #lobby.*\n> a draft$/, true);
+  await shell.until(/^ #lobby ─+\n↑alice .*\n.*\(said\)\n alice \| #lobby.*\n> a draft$/, true);
   shell.resize(80, 24);
   await shell.until(new RegExp(`^${text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`), true);
   expect(shell.cells).toEqual(cells);
