@@ -28,7 +28,7 @@ import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
 import { clipboardSequence, multiplexerOf, notificationSequence, Painter, takesLinks } from './painter';
 import { view } from './screen';
-import { chordOf, type Key } from './state/keys';
+import { chordOf, type Key, withoutPrefix } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
 import { needsTick, openWindow, update, type WindowEvent } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
@@ -157,8 +157,9 @@ class ChatWindow {
 
   /** The demo's keys act only while the pane shows on which process. */
   private onKey(key: Key): void {
-    const { cluster, overlay, bareRoom } = this.state;
-    if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chordOf(key))?.catch(this.onLocalError);
+    const { cluster, overlay, bareRoom, isPrefixed } = this.state;
+    const chord = chordOf(isPrefixed ? withoutPrefix(key) : key);
+    if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chord)?.catch(this.onLocalError);
     this.onInput({ type: 'key', key });
   }
 
@@ -413,13 +414,17 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
   return savedIn === '' ? posts : `${posts}. Start synod chat again to send them from ${savedIn}`;
 }
 
-/** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */
+/**
+ * The preferences, adapted to the environment; `/set` can override that. NO_COLOR turns colours off (no-color.org). GNU screen
+ * gets no mouse, because it would hold back Esc until the next key (findings/screen-holds-escape.sh).
+ */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
   const { NO_COLOR, STY, TERM = '' } = process.env;
-  if (NO_COLOR) return { ...preferences, theme: 'none' };
+  const isScreen = STY || TERM.startsWith('screen.');
   // These would round the 256 colours to 16, some of which are unreadable.
-  const hasFewColours = TERM === 'linux' || (STY && !TERM.includes('256'));
-  return hasFewColours && preferences.theme === 'auto' ? { ...preferences, theme: '16' } : preferences;
+  const hasFewColours = TERM === 'linux' || (isScreen && !TERM.includes('256'));
+  const theme = hasFewColours && preferences.theme === 'auto' ? '16' : preferences.theme;
+  return { ...preferences, theme: NO_COLOR ? 'none' : theme, ...(isScreen && { mouse: 'off' }) };
 }
 
 function printError(message: string): void {

@@ -23,8 +23,10 @@ export class Shown {
     size: Size = story.state.size,
     private readonly colours = true,
     options: Partial<PainterOptions> = {},
+    prompt = '',
   ) {
     this.screen = new Screen(size);
+    this.screen.output.write(prompt);
     this.painter = new Painter({ output: this.screen.output, unicode: true, links: true, ...options });
     painters.push(this.painter);
   }
