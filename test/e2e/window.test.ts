@@ -12,7 +12,7 @@ const ROUNDING_MS = 10;
 const PAGE_UP = '\u001b[5~';
 
 /** Matches a message without a mark, in a run whose heading has this name and a time. */
-const confirmed = (nick: string, text: string) => new RegExp(`^ ${nick}  \\d\\d:\\d\\d\n(?:   .*\n)*   ${text}`, 'm');
+const confirmed = (nick: string, text: string) => new RegExp(`\\d:\\d\\d +${nick}(?:.*\n(?= {20}))*? {3,}${text}`);
 
 let cluster: Cluster | undefined;
 const windows: ChatWindow[] = [];
