@@ -12,7 +12,8 @@ const ROUNDING_MS = 10;
 const PAGE_UP = '\u001b[5~';
 
 /** Matches a message without a mark, in a run whose heading has this name and a time. */
-const confirmed = (nick: string, text: string) => new RegExp(`\\d:\\d\\d +${nick}(?:.*\n(?= {20}))*? {3,}${text}`);
+const confirmed = (nick: string, text: string) =>
+  new RegExp(`(?:\\d:\\d\\d +${nick}|${nick} +\\d\\d:\\d\\d)(?:.*\n(?= {3}))*? {3,}${text}`);
 
 let cluster: Cluster | undefined;
 const windows: ChatWindow[] = [];
@@ -112,6 +113,8 @@ test(`PgUp scrolls back through all ${EARLIER} earlier messages, and shows each 
   const seen = new Set<number>();
   await alice.until(new RegExp(`line ${EARLIER}\\.`));
   while (!seen.has(1)) {
+    // Earlier messages take the rows of this notice and of the heading below it.
+    await alice.until(/^(?!.*loading earlier)/s);
     const before = Math.min(...note(alice, seen));
     if (before === 1) break;
     alice.write(PAGE_UP);

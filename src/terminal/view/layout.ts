@@ -77,7 +77,7 @@ export function paneOf(state: WindowState, { conversation, thread, height }: Lay
   return { ...viewerOf(state.chat), width, height, timestamps, joins, ...facts, ...UNSTYLED };
 }
 
-/** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */
+/** How many rows PgUp and PgDn scroll. Pages overlap by one row, which a repeated heading may cover. */
 export function pageOf(state: WindowState): number {
   return Math.max(1, layoutOf(state).height - 2);
 }
