@@ -152,7 +152,7 @@ describe('a private room', () => {
     for (const who of [BOB, CAROL]) world.does(who, leave);
     expect(verdicts(world.does(BOB, joinLobby))).toEqual(['invite-only']);
     world.does(ALICE, inviteToRoom('bob'));
-    expect(invitedOf(world)).toEqual(['@carol', 'bob']);
+    expect(invitedOf(world)).toEqual(['carol (moderator)', 'bob']);
     expect(told(world.does(ALICE, kick('bob'), kick('carol')))).toEqual([
       expect.stringMatching(/^uninvited lobby bob: 2: alice/),
       expect.stringMatching(/^uninvited lobby carol: 4: alice/),

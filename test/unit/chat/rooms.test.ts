@@ -232,7 +232,7 @@ describe('people can look up', () => {
     world.does(BOB, { type: 'away', text: 'offline' });
     expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([false, true]);
     expect(formattedQuery(world.state, keyFor(BOB), 'names', { room: 'lobby' })).toEqual([
-      '@alice (offline)',
+      'alice (moderator) (offline)',
       'bob: offline',
     ]);
   });
