@@ -256,7 +256,7 @@ export class Painter {
     const { columns, rows } = this.size;
     const left = layout.rooms > 0 ? layout.rooms + 1 : 0;
     const right = left + layout.conversation;
-    const bar = this.options.unicode ? '│' : '|';
+    const bar = SGR.dim + (this.options.unicode ? '│' : '|');
     this.fillRow(0, 0, columns, view.title);
     for (const [row, text] of view.banner.entries()) this.fillRow(1 + row, 0, columns, text);
     for (let row = 0; row < layout.height; row += 1) {
@@ -350,7 +350,7 @@ export class Painter {
   ): number {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
-    if (x + cells > end) return end;
+    if (x + cells > end) return x < end ? this.fillCell(line, x, end, PLAIN, ' ') : end;
     const [first = ''] = symbol;
     const isComposite = cells > cellsOfCharacter(first) || /\ufe0f|\u{e007f}/u.test(symbol);
     const text = isComposite ? this.pinned(symbol, x, cells) : symbol;

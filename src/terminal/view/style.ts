@@ -36,7 +36,7 @@ export const UNICODE_GLYPHS = {
   sent: '…',
   failed: '✗',
   past: '?',
-  /** The prefix of a message's continuation rows, so that their text cannot pass for somebody else's message. */
+  /** The prefix of wrapped rows that are not indented like a message's text, so that they cannot pass for a heading. */
   continued: '┊',
   /** The prefix of the quotation above a reply. */
   quoted: '┌',
@@ -50,6 +50,8 @@ export const UNICODE_GLYPHS = {
   task: '☐',
   done: '✓',
   rule: '─',
+  /** Where the line between two panes meets their titles. */
+  junction: '┬',
   /** The left edge of a card, and the signs of the colours that have a meaning. */
   bar: '▌',
   red: '✗',
@@ -93,7 +95,8 @@ export const ASCII_GLYPHS: Glyphs = {
   task: '[ ]',
   done: '[x]',
   rule: '-',
-  bar: '|',
+  junction: '+',
+  bar: '#',
   red: 'x',
   yellow: '!',
   green: '+',
@@ -142,6 +145,12 @@ export const BADGES: Readonly<Record<CardColor, string>> = {
   blue: '\u001b[30;46m',
   gray: SGR.reverse,
 };
+
+/** The style of the status line: a gray bar where the terminal has 256 colours. */
+export function statusStyle(theme: ThemeName): string {
+  if (theme === 'light') return '\u001b[38;5;236m\u001b[48;5;253m';
+  return theme === 'dark' || theme === 'auto' ? '\u001b[38;5;252m\u001b[48;5;237m' : SGR.reverse;
+}
 
 /** The escape sequence for a nick's colour. @param nicks the room's members, who get distinct colours where possible */
 export function colourOf(nick: string, theme: ThemeName, nicks: readonly string[] = []): string {
