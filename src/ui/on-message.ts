@@ -153,8 +153,11 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   }
   const isOwnAction = event.author === before.person;
   if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event));
-  if (event.event === 'room-deleted')
-    return noEffects(notice(loseRoom(before, event.room), `${event.nick} deleted ${roomLabel(event.room)}`));
+  if (event.event === 'room-deleted') {
+    // Unless the user deleted the room here, they may be about to write in it.
+    const lost = loseRoom(before, event.room, event.session !== before.session);
+    return noEffects(notice(lost, `${event.nick} deleted ${roomLabel(event.room)}`));
+  }
   const isDirect = isConversation(event.room);
   // An event such as a nick change must not open a direct conversation.
   const room = roomOf(before, event) ?? (isDirect ? undefined : roomToOpen(before, event.room, event.roomId));

@@ -6,7 +6,7 @@
 import type { RowOf } from '../chat/api/queries';
 import { roomLabel } from '../chat/values/names';
 import type { AnswerEvent } from '../client/session/events';
-import { leaveRoom } from './drafts';
+import { loseRoom } from './drafts';
 import { noEffects, sendQuery, type Updated } from './effects';
 import { HISTORY_MESSAGES } from './fetch-messages';
 import { messagesIn } from './messages';
@@ -35,7 +35,7 @@ export function refreshPreview(model: ChatModel, { args, rows }: AnswerEvent<'re
   const { id, name, preview, entries } = model.current;
   if (!preview || !args.ids.includes(id)) return noEffects(model);
   const row = rows.find((one) => one.id === id);
-  if (!row) return noEffects(notice(leaveRoom(model, name), `you can no longer read ${roomLabel(name)}`));
+  if (!row) return noEffects(notice(loseRoom(model, name, true), `you can no longer read ${roomLabel(name)}`));
   const next = changeCurrent(nameRoom(model, { room: row.name, roomId: id }), (room) => ({
     ...aboveFloor(room, row.floor),
     topic: row.topic,

@@ -57,7 +57,9 @@ test('a search result opens a preview, which stays current, closes when it is le
     expect([findRoom(bea.model, 'studio'), bea.model.search?.messages.length]).toEqual([undefined, 1]);
     await open();
     await annDoes({ type: 'set-room-option', room: 'studio', option: 'invite-only', on: true });
-    await until(() => !findRoom(bea.model, 'studio'));
+    await until(() => !findRoom(bea.model, 'studio')?.preview);
+    // Her next line must not go to another room.
+    expect(bea.model.current).toMatchObject({ name: 'studio', isPlaceholder: true, entries: { length: 0 } });
     await annDoes({ type: 'set-room-option', room: 'studio', option: 'invite-only', on: false });
     await open();
     expect(bea.client.state.roomNames).toEqual(['dev']);

@@ -102,6 +102,18 @@ describe('while online,', () => {
     expect(sent(story, ' tulip')).toEqual(['say incident']);
   });
 
+  test('a line does not go to the next room when its room is deleted just before the first key', () => {
+    const story = Story.online().enter('/join incident').hear(joinOf('incident'));
+    story.hear(roomEvent({ room: 'incident', event: 'room-deleted', position: 91 }));
+    expect(sent(story, 'secret')).toEqual(['say incident']);
+  });
+
+  test('the user moves on to the next room after deleting a room in this window', () => {
+    const story = Story.online().enter('/join incident').hear(joinOf('incident'));
+    story.hear(roomEvent({ room: 'incident', event: 'room-deleted', session: OWN, position: 91 }));
+    expect(names(story)).toEqual(['lobby']);
+  });
+
   test('a line waits while a link is being opened, and confirming it ends the jump', () => {
     const story = Story.online().enter('/goto synod://incident/7');
     expect(sent(story, 'secret')).toEqual([]);

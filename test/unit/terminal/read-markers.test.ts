@@ -140,12 +140,12 @@ describe('a room with 300 unread messages', () => {
   });
 });
 
-test('the notice that the shown room was deleted is visible, even if the next room has many unread messages', () => {
+test('the notice that the shown room was deleted is visible, and the next room stays unread', () => {
   const story = Story.online()
     .hear(message({ room: 'dev' }))
     .press('M-2');
   story.hear(...Array.from({ length: 60 }, (_, at) => message({ index: at + 2 })));
   story.hear(roomEvent({ room: 'dev', event: 'room-deleted', position: 99 }));
   expect(inputRows(story).join()).toContain('bob deleted #dev');
-  expect(story.room.unread).toBe(60 - rows(story).filter((row) => row.endsWith('hello')).length);
+  expect(story.rooms[0]?.unread).toBe(60);
 });
