@@ -6,7 +6,7 @@
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
 import type { View } from './screen';
-import { cellsOf, cellsOfCharacter, graphemes } from './state/cells';
+import { cellsOf, cellsOfCharacter, DISPUTED_WIDTH, graphemes } from './state/cells';
 import type { Size, WindowEffect } from './state/state';
 import { CODES } from './view/links';
 import { SGR, withoutColours } from './view/style';
@@ -353,12 +353,13 @@ export class Painter {
     if (x + cells > end) return x < end ? this.fillCell(line, x, end, PLAIN, ' ') : end;
     const [first = ''] = symbol;
     const isComposite = cells > cellsOfCharacter(first) || /\ufe0f|\u{e007f}/u.test(symbol);
-    const text = isComposite ? this.pinned(symbol, x, cells) : symbol;
+    const isPinned = isComposite || DISPUTED_WIDTH.test(symbol);
+    const text = isPinned ? this.pinned(symbol, x, cells) : symbol;
     // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
     const drawn = isStruck ? `${SGR.strike}${text}${NOT_STRUCK}` : text;
     for (let at = 0; at < cells; at += 1) {
       const cell = line[x + at];
-      const covered = isComposite ? toColumn(x + at + 1) : COVERED;
+      const covered = isPinned ? toColumn(x + at + 1) : COVERED;
       const character = at > 0 ? covered : link === '' ? drawn : `${link}${drawn}${LINK_STOP}`;
       if (!cell || (cell[0] === attributes && cell[1] === character)) continue;
       cell[0] = attributes;
@@ -369,7 +370,7 @@ export class Painter {
   }
 
   /**
-   * Draws a composite grapheme on blanks, and then places the cursor, so that the row is right whatever width the terminal gives
+   * Draws a grapheme of uncertain width on blanks, and then places the cursor, so that the row is right whatever width the terminal gives
    * it (ADR 88). A multiplexer or mosh redraws rows by its own widths, so there the parts are drawn unjoined.
    */
   private pinned(symbol: string, x: number, cells: number): string {

@@ -14,6 +14,10 @@ const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
 /** Matches an Arabic or Persian letter with a non-joiner after it, which is a part of the spelling there. */
 const UNJOINED = /^(?=\p{L})\p{sc=Arabic}.*\u200c$/u;
+/** Matches wide scripts that `stringWidth` does not know, such as Tangut and old kana. */
+const WIDE_SCRIPT = /^[\u{16fe0}-\u{18dff}\u{1aff0}-\u{1b2ff}]/u;
+/** Matches symbols such as trigrams, which are wide in glibc or since Unicode 16, and narrow elsewhere. They count as wide. */
+export const DISPUTED_WIDTH = /^[\u2630-\u2637\u268a-\u268f\u3248-\u324f\u4dc0-\u4dff\u{1d300}-\u{1d376}]/u;
 
 /** Created lazily, because constructing them is slow. */
 let segmenter: Intl.Segmenter | undefined;
@@ -100,6 +104,7 @@ export function cellsOfCharacter(character: string): number {
   // The vowels and final consonants of a Korean syllable are drawn into the cells of its first letter.
   if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
   if (/^\p{Emoji_Presentation}/u.test(character)) return 2;
+  if (WIDE_SCRIPT.test(character) || DISPUTED_WIDTH.test(character)) return 2;
   const isEastAsian = (code >= 0x3000 && code < 0x3400) || (code >= 0x1f200 && code < 0x1f300);
   if (/^\p{Extended_Pictographic}/u.test(character) && !isEastAsian) return 1;
   return stringWidth(character);

@@ -31,6 +31,8 @@ test.each([
   ['\u{10ffff}', '\ufffd', 1],
   ['©™', '©™', 2],
   ['㊙🈂〰', '㊙🈂〰', 6],
+  ['\u{16fe0}\u{17000}\u{18b00}\u{1b002}\u{1b170}', '\u{16fe0}\u{17000}\u{18b00}\u{1b002}\u{1b170}', 10],
+  ['☰䷀㉈𝌀', '☰䷀㉈𝌀', 8],
 ])('the text %s is displayed as %s, which is %i terminal cells wide', (text, expected, cells) => {
   // Only the first few combining marks are kept, and NFC may merge one into the letter.
   const shown = normalizeWidth(text);

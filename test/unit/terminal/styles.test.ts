@@ -117,7 +117,7 @@ describe.each(['dark', '16', 'none'] as const)('in the theme %s', (theme) => {
 });
 
 describe('composite emoji', () => {
-  const EMOJI = ['👨‍👩‍👧', '👍🏽', '🇩🇪', '1️⃣', '❤️', '🏳️‍🌈', '👍', 'x'];
+  const EMOJI = ['👨‍👩‍👧', '👍🏽', '🇩🇪', '1️⃣', '❤️', '🏳️‍🌈', '👍', '䷀', 'x'];
   /** The columns of the bars between the panes, and of the letter after the emoji. */
   const columns = async (shown: Shown) => {
     shown.paint();
@@ -133,7 +133,7 @@ describe('composite emoji', () => {
       const wcwidth = (code: number) =>
         (/[\u200d\u20e3]|\ufe0f/u.test(String.fromCodePoint(code))
           ? 0
-          : /\p{Emoji_Presentation}(?<!\p{RI})/u.test(String.fromCodePoint(code))
+          : /\p{Emoji_Presentation}(?<!\p{RI})|䷀/u.test(String.fromCodePoint(code))
             ? most
             : 1) as 0 | 1 | 2;
       unicode.register({ version: 'odd', wcwidth, charProperties: (code) => wcwidth(code) << 1 || 3 });
