@@ -439,8 +439,9 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
  * gets no mouse, because it would hold back Esc until the next key (findings/screen-holds-escape.sh).
  */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
-  const { NO_COLOR, STY, TERM = '' } = process.env;
-  const isScreen = STY || TERM.startsWith('screen.');
+  const { NO_COLOR, STY, TMUX, TERM = '' } = process.env;
+  // ssh passes on only `TERM`, so there a tmux that imitates screen has to be treated like it.
+  const isScreen = STY || (TERM.startsWith('screen') && !TMUX);
   // These would round the 256 colours to 16, some of which are unreadable.
   const hasFewColours = TERM === 'linux' || (isScreen && !TERM.includes('256'));
   const theme = hasFewColours && preferences.theme === 'auto' ? '16' : preferences.theme;

@@ -378,7 +378,11 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test('in GNU screen, which would then hold back Esc, the window does not ask for mouse reports', async () => {
-  const [shell] = await started('', { STY: '1.pts-0.host' });
-  expect(shell.state).toMatchObject({ mouse: false, paste: true });
+test.each([
+  ['in GNU screen', false, { STY: '1.pts-0.host' }],
+  ['over ssh from GNU screen', false, { TERM: 'screen', TMUX: '' }],
+  ['in a tmux that imitates screen', true, { TERM: 'screen-256color', TMUX: '/tmp/tmux' }],
+])('%s, mouse reports are on: %s, because GNU screen would then hold back Esc', async (_, mouse, environment) => {
+  const [shell] = await started('', environment);
+  expect(shell.state).toMatchObject({ mouse, paste: true });
 });
