@@ -47,15 +47,15 @@ export interface EditedDraft {
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const chord = chordOf(key);
+  // Without mouse reports, terminals send Up and Down for the wheel, and VTE adds Ctrl or Alt if that is held. So these keys
+  // only scroll, and have their usual effect after Ctrl-X.
+  const mayBeWheel = state.chat.preferences.mouse === 'off' && (key.name === 'up' || key.name === 'down') && !key.shift;
   if (state.isPrefixed) {
     const ready = { ...state, isPrefixed: false };
-    return chord === 'escape' ? noEffects(ready) : onPlainKey(ready, withoutPrefix(key));
+    return chord === 'escape' ? noEffects(ready) : onPlainKey(ready, mayBeWheel ? key : withoutPrefix(key));
   }
   if (chord === 'C-x') return noEffects({ ...state, isPrefixed: true });
-  if (state.bareRoom || state.chat.preferences.mouse === 'on' || !/^(C-)?(up|down)$/.test(chord) || key.shift)
-    return onPlainKey(state, key);
-  // Without mouse reports, terminals send Up and Down for the wheel. So these only scroll, and need Ctrl for their usual effect.
-  return key.ctrl ? onPlainKey(state, { ...key, ctrl: false }) : scrollFocused(state, chord === 'up' ? 1 : -1);
+  return mayBeWheel ? scrollFocused(state, key.name === 'up' ? 1 : -1) : onPlainKey(state, key);
 }
 
 function onPlainKey(state: WindowState, key: Key): WindowUpdated {

@@ -22,7 +22,7 @@ const COMMON_TASKS: Sections = {
   Write: [
     ['Enter, Alt-Enter', 'send; insert a line break (often Shift-Enter too)'],
     ['Tab', 'complete a username, room, command, :emoji: or path'],
-    ['Up', 'edit your last message; Esc cancels'],
+    ['Up', 'edit your last message (with the mouse off: Ctrl-X Up)'],
     ['Shift-Up, Enter', 'select a message; open its thread to reply'],
     ['Alt-R', 'react to the last or selected message'],
     ['/upload PATH', 'upload a file; a caption may follow the path'],

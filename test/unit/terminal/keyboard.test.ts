@@ -203,10 +203,21 @@ test('the wheel scrolls the copy view', () => {
   expect(story.state.bareRoom?.scrolled).toMatchObject({ below: 3 });
 });
 
-test('Ctrl-Up does what Up does while the mouse is off', () => {
+test.each([
+  ['Ctrl', '\u001b[1;5A'],
+  ['Alt', '\u001b[1;3A'],
+])("VTE's wheel with %s only scrolls while the mouse is off", (_, arrow) => {
+  const story = Story.online().hear(message({ room: '@bob', index: 1 }));
+  story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at, nick: 'alice', author: 1 })));
+  story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
+  read([arrow, arrow.repeat(2)], 0, story);
+  expect([story.current, story.state.edits, story.chat.current.scrolled?.below]).toEqual(['lobby', [], 3]);
+});
+
+test('Ctrl-X Up does what Up does while the mouse is off', () => {
   const story = Story.online().enter('/me waves').enter('/rooms');
   story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
-  expect(story.press('C-up').chat.current.draft).toBe('/rooms');
+  expect(story.press('C-x', 'up').chat.current.draft).toBe('/rooms');
 });
 
 test.each([
