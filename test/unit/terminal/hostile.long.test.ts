@@ -103,7 +103,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
 function around(place: TextSite, text: string, size: Size): Story {
   const story = Story.online(size).hear(message({ nick: 'carol', text: BEFORE, index: 2 }));
   // A second room, so that the list of rooms is shown.
-  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).press('M-1');
+  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).change({ notices: [] });
   place.tell(story, text);
   const { current } = story;
   AFTER.forEach((next, at) => {
