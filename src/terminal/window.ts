@@ -31,8 +31,8 @@ import { ExternalEditor } from './external-editor';
 import { Highlighter } from './highlighter';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
-import { type Remembered, toRemember } from './remembered-rooms';
 import { clipboardSequence, multiplexerOf, notificationSequence, Painter, takesLinks } from './painter';
+import { type Remembered, toRemember } from './remembered-rooms';
 import { view } from './screen';
 import { chordOf, type Key, withoutPrefix } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
@@ -192,6 +192,8 @@ class ChatWindow {
     const unlisten = this.listen();
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
+    // Until now the terminal has echoed its input, such as the focus report that VTE sends at once.
+    this.painter.forget();
     this.painter.askBackground();
     this.drawSoon();
     const intervals = [setInterval(() => this.tick(), TICK_MS), setInterval(() => this.poll(), POLL_MS)];

@@ -386,3 +386,8 @@ test.each([
   const [shell] = await started('', environment);
   expect(shell.state).toMatchObject({ mouse, paste: true });
 });
+
+test('input that the terminal echoes while the window starts does not stay on the screen', async () => {
+  const [shell] = await started('echoes');
+  expect(shell.text).not.toContain('^');
+});

@@ -1,5 +1,5 @@
 // The real window with a fake client, for the tests that the terminal is restored.
-// Usage: window-program.js [never-ends POSTS [kept] | tidies FILE]
+// Usage: window-program.js [never-ends POSTS [kept] | tidies FILE | echoes]
 // Posts are confirmed at once; the first line names the process. "throw" and "reject" make the program fail. SIGUSR2
 // delivers a message from another user.
 'use strict';
@@ -26,6 +26,8 @@ process.stdout.on('error', (error) => {
 const [nick, room, server] = ['alice', 'lobby', 1];
 
 function connect(onEvent) {
+  // Stands for the echo of a focus report that arrives before the terminal is in raw mode.
+  if (manner === 'echoes') process.stdout.write('^[[I');
   let position = 0;
   const say = (text, seq, by = session) => {
     position += 1;
