@@ -6,10 +6,10 @@
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
 import type { View } from './screen';
-import { cellsOf, cellsOfCharacter, DISPUTED_WIDTH, graphemes } from './state/cells';
+import { cellsOf, cellsOfCharacter, DISPUTED_WIDTH, graphemes, RIGHT_TO_LEFT } from './state/cells';
 import type { Size, WindowEffect } from './state/state';
 import { CODES } from './view/links';
-import { SGR, withoutColours } from './view/style';
+import { SGR, UNICODE_GLYPHS, withoutColours } from './view/style';
 
 type Notification = Extract<WindowEffect, { readonly type: 'notify' }>;
 
@@ -256,15 +256,14 @@ export class Painter {
     const { columns, rows } = this.size;
     const left = layout.rooms > 0 ? layout.rooms + 1 : 0;
     const right = left + layout.conversation;
-    const bar = SGR.dim + (this.options.unicode ? '│' : '|');
     this.fillRow(0, 0, columns, view.title);
     for (const [row, text] of view.banner.entries()) this.fillRow(1 + row, 0, columns, text);
     for (let row = 0; row < layout.height; row += 1) {
       const y = 1 + layout.banner + row;
       this.fillRow(y, 0, layout.rooms, view.rooms[row]);
-      if (layout.rooms > 0) this.fillRow(y, left - 1, 1, bar);
+      if (layout.rooms > 0) this.fillBar(y, left - 1, view.rooms[row]);
       this.fillRow(y, left, layout.conversation, view.conversation[row]);
-      if (layout.people + layout.thread > 0) this.fillRow(y, right, 1, bar);
+      if (layout.people + layout.thread > 0) this.fillBar(y, right, view.conversation[row]);
       this.fillRow(y, right + 1, layout.people, view.people[row]);
       this.fillRow(y, right + 1, layout.thread, view.thread[row]);
     }
@@ -274,6 +273,13 @@ export class Painter {
     this.fillRow(input - 1, 0, columns, view.status);
     for (const [row, text] of view.input.entries()) this.fillRow(input + row, 0, columns, text);
     this.closeGaps();
+  }
+
+  /** Draws the line after a pane's row. Right-to-left text must end in the pane's margin, or it would take in the next pane. */
+  private fillBar(y: number, x: number, row = ''): void {
+    const { unicode } = this.options;
+    if (unicode && RIGHT_TO_LEFT.test(row)) this.fillRow(y, x - 1, 1, UNICODE_GLYPHS.directionStop);
+    this.fillRow(y, x, 1, SGR.dim + (unicode ? '│' : '|'));
   }
 
   /**

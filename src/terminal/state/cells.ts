@@ -19,6 +19,9 @@ const WIDE_SCRIPT = /^[\u{16fe0}-\u{18dff}\u{1aff0}-\u{1b2ff}]/u;
 /** Matches symbols such as trigrams, which are wide in glibc or since Unicode 16, and narrow elsewhere. They count as wide. */
 export const DISPUTED_WIDTH = /^[\u2630-\u2637\u268a-\u268f\u3248-\u324f\u4dc0-\u4dff\u{1d300}-\u{1d376}]/u;
 
+/** Matches a character of a script that is written from right to left, such as Hebrew or Arabic. */
+export const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
+
 /** Created lazily, because constructing them is slow. */
 let segmenter: Intl.Segmenter | undefined;
 let listedEmoji: RegExp | undefined;

@@ -30,7 +30,7 @@ import { earlierMessages } from '../../ui/room';
 import type { DisplayedMessage, RoomEntry, RoomModel, Scrolled } from '../../ui/room-model';
 import { NO_ROOM } from '../../ui/rooms';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
-import { cellsOf, printable, printableLine, truncate, wrap } from '../state/cells';
+import { cellsOf, printable, printableLine, RIGHT_TO_LEFT, truncate, wrap } from '../state/cells';
 import type { WindowState } from '../state/state';
 import { alertRows, cardRows, urgencyStyle } from './card-rows';
 import {
@@ -98,7 +98,7 @@ function topRow(room: RoomModel, index: number, cut: number, row: string, pane: 
   // The arrow says that the heading covers a row of the message.
   return isAbove
     ? SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '')
-    : text + row.slice(columnWidth(pane));
+    : besideHeading(text, row.slice(columnWidth(pane)), pane);
 }
 
 /** Whether `topRow` would cover the first row of this entry with its heading. */
@@ -295,7 +295,11 @@ function rowsOf(room: RoomModel, index: number, pane: Pane): readonly string[] {
   const heading = headingOf(item, pane);
   return heading.isAbove
     ? [...above, heading.text, ...rows]
-    : [...above, heading.text + (text[0] ?? ''), ...rows.slice(1)];
+    : [...above, besideHeading(heading.text, text[0] ?? '', pane), ...rows.slice(1)];
+}
+
+function besideHeading(heading: string, row: string, { glyphs }: Pane): string {
+  return heading + (RIGHT_TO_LEFT.test(heading) ? row.replace(' ', glyphs.directionStop) : row);
 }
 
 /** Renders the row above a reply, which quotes the start of the message that it replies to. */

@@ -52,6 +52,11 @@ export const UNICODE_GLYPHS = {
   rule: '─',
   /** Where the line between two panes meets their titles. */
   junction: '┬',
+  /**
+   * A blank that counts as a left-to-right letter. VTE reverses all that is between two right-to-left words of a row, so without it
+   * a message would be shown beside a name from the list of people.
+   */
+  directionStop: '\u2800',
   /** The left edge of a card, and the signs of the colours that have a meaning. */
   bar: '▌',
   red: '✗',
@@ -96,6 +101,7 @@ export const ASCII_GLYPHS: Glyphs = {
   done: '[x]',
   rule: '-',
   junction: '+',
+  directionStop: ' ',
   bar: '#',
   red: 'x',
   yellow: '!',

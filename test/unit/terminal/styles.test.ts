@@ -162,6 +162,19 @@ describe('composite emoji', () => {
   });
 });
 
+describe('in a terminal that reorders right-to-left text,', () => {
+  const [NAME, TEXT] = ['مریم', 'سلام'];
+  const rowWith = async (story: Story) => (await painted(story).lines()).find((line) => line.includes(TEXT));
+
+  test('a left-to-right blank keeps a name, its message and the list of people from changing places', async () => {
+    expect(await rowWith(hearing(TEXT, { fullName: NAME }))).toMatch(new RegExp(`${NAME}\u2800 +${TEXT} +\u2800│`));
+  });
+
+  test('rows without such text have only spaces', async () => {
+    expect((await painted(hearing('hello')).lines()).join()).not.toContain('\u2800');
+  });
+});
+
 describe('code blocks', () => {
   const { green, red, purple, gray } = PALETTES.dark;
   const highlighted = (text: string, theme?: ThemeName) => {
