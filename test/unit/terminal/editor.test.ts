@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { graphemes } from '../../../src/terminal/state/cells';
-import { draftOf, textOf } from '../../../src/terminal/state/draft';
+import { draftOf, MAX_DRAFT_UNITS, textOf } from '../../../src/terminal/state/draft';
 import {
   type Edited,
   type Editor,
@@ -168,6 +168,34 @@ describe('undo', () => {
     for (let index = 0; index < 10; index += 1) editor = replaceDraft(editor, String(index).repeat(60_000));
     expect(editor.undos).toHaveLength(4);
   });
+});
+
+test("Up and Down keep the cursor's column, then continue into the input history", () => {
+  const wide = '漢'.repeat(25);
+  const editor = pressed({ ...line(`${wide}\nab\nabcdef|`), history: ['earlier'], historyAt: 1 }, 'left');
+  expect(shown(pressed(editor, 'up'))).toBe(`${wide}\nab|\nabcdef`);
+  expect(shown(pressed(editor, 'up', 'down'))).toBe(`${wide}\nab\nabcde|f`);
+  // The first line wraps into rows of 20 and 5 characters.
+  expect(shown(pressed(editor, 'up', 'up'))).toBe(`${'漢'.repeat(22)}|漢漢漢\nab\nabcdef`);
+  expect(shown(pressed(editor, 'up', 'up', 'up'))).toBe(`漢漢|${'漢'.repeat(23)}\nab\nabcdef`);
+  expect(shown(pressed(editor, 'up', 'up', 'up', 'up'))).toBe('earlier|');
+  expect(shown(pressed(editor, 'up', 'up', 'up', 'up', 'down'))).toBe(`${wide}\nab\nabcdef|`);
+});
+
+test('the Up key at the end of a full-width input row moves the cursor to the row above', () => {
+  expect(shown(pressed(line(`${'x'.repeat(80)}|`), 'up'))).toBe(`${'x'.repeat(39)}|${'x'.repeat(41)}`);
+});
+
+test('text that would make the draft too long is not inserted', () => {
+  const full = paste(EMPTY_EDITOR, 'x'.repeat(MAX_DRAFT_UNITS));
+  expect(pressed(full, 'y').before).toHaveLength(MAX_DRAFT_UNITS);
+  expect(textOf(pressed(paste(EMPTY_EDITOR, 'ß'.repeat(MAX_DRAFT_UNITS)), 'home', 'M-u'))).toBe(
+    'ß'.repeat(MAX_DRAFT_UNITS),
+  );
+});
+
+test('a paste is one undo step, at the cursor', () => {
+  expect(shown(paste(line('a|b'), '1\n2'))).toBe('a1\n2|b');
 });
 
 describe('the cursor never ends up inside a grapheme', () => {

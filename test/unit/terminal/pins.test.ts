@@ -31,7 +31,7 @@ test('/pins lists the pinned messages, and deleting one removes its text and its
   story.hear({ type: 'answer', what: 'pins', args: { room: 'lobby' }, rows: [{ index: 2 }], isNews: true });
   expect(screen(story)).toMatch(/#lobby bob: the plan *\n *1 pinned message/);
   expect(screen(story.hear(about('delete', 2)))).not.toContain('the plan');
-  expect(screen(story.press('escape'))).not.toMatch(/the plan|┊ pinned/);
+  expect(screen(story.press('escape'))).not.toMatch(/the plan|^ +pinned/m);
   expect(story.subscribed.map(({ what }) => what)).not.toContain('pins');
 });
 

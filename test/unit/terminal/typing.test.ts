@@ -135,7 +135,7 @@ describe('an external editor', () => {
     expect(input(story.press('escape'))).toEqual(['> draft']);
   });
 
-  test('returns its text to the kill ring when the room was closed meanwhile', () => {
+  test('leaves its text for Ctrl-Y when the room was closed meanwhile', () => {
     const story = composing();
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 })).press('M-1');
     story.happen({ ...composed, text: 'written' });
