@@ -13,7 +13,7 @@ import { roomsOf } from '../../ui/rooms';
 import { hasUnread } from '../../ui/unread';
 import { formatUpload } from '../../ui/uploads';
 import { cellsOf, padTo, printableLine, truncate } from '../state/cells';
-import type { WindowState } from '../state/state';
+import { editOf, type WindowState } from '../state/state';
 import { SGR, statusStyle, themeOf } from './style';
 
 const HINT = 'F1 help';
@@ -83,7 +83,8 @@ export function statusRow(state: WindowState, where: string, hasBanner: boolean)
     upload && truncate(printableLine(`sending ${formatUpload(upload)} (/cancel)`), Math.floor(0.6 * columns));
   const typing = sending ?? printableLine(formatTyping(chat));
   // End the row with text: some terminals drop trailing spaces, which would cut the row's background colour short.
-  const right = typing || (hintsFor(chat).find((hint) => cellsOf(shown + hint) + 1 < columns) ?? HINT);
+  const right =
+    typing || (hintsFor(chat, editOf(state) !== undefined).find((hint) => cellsOf(shown + hint) + 1 < columns) ?? HINT);
   const left = columns - cellsOf(right) - 1;
   const style = statusStyle(themeOf(state));
   if (typing === '' && cellsOf(shown) >= left) return row(style, shown);
@@ -97,7 +98,7 @@ export function unconfirmedIn(chat: ChatModel): number {
 }
 
 /** The keys that are most useful at the moment, the best first. */
-function hintsFor(chat: ChatModel): readonly string[] {
+function hintsFor(chat: ChatModel, isEditing: boolean): readonly string[] {
   const { highlighted, draft, scrolled } = chat.current;
   if (chat.covered || chat.thread) return [];
   const selected = draft === '' ? messageAt(chat.current, highlighted) : undefined;
@@ -109,7 +110,8 @@ function hintsFor(chat: ChatModel): readonly string[] {
       chat.focused &&
       `${formatUnread(chat.current)} unread: Alt-N shows, Alt-End clears`,
     inboxCount(chat) > 0 && `F4 inbox | ${HINT}`,
-    `Ctrl-K go to | ${HINT}`,
+    // In a draft or an edit, Ctrl-K cuts text.
+    `${draft === '' && !isEditing ? 'Ctrl-K' : 'Alt-K'} go to | ${HINT}`,
   ].filter((hint) => hint !== false);
 }
 

@@ -162,6 +162,16 @@ describe('the input', () => {
 });
 
 describe('the status line', () => {
+  test('names Alt-K in a draft and in an edit, where Ctrl-K would cut text', () => {
+    const edit = Story.online()
+      .hear(message({ index: 2, nick: 'alice', session: OWN }))
+      .press('up');
+    for (const story of [Story.online().type('draft'), edit]) {
+      expect(shownOf(story.state).status).toContain('Alt-K go to');
+      expect(story.press('M-k').state.overlay?.type).toBe('switcher');
+    }
+  });
+
   test('shows the nick, the room, "up to date" and the number of unconfirmed posts', () => {
     const story = Story.online().hear(message({ index: 2, position: 42 }));
     expect(bare(shownOf(story.state).status).trimEnd()).toMatch(
