@@ -238,7 +238,9 @@ export function copiedOf(text: string): string {
 
 /** A message as one line of plain text without Markdown syntax, for excerpts. Struck words keep their marks, or they would read as valid. */
 export function plainOf(text: string): string {
-  const textOf = (spans: readonly Span[]) => spans.map(({ text, strike }) => (strike ? `~~${text}~~` : text)).join('');
+  const tildes = (span: Span, beside?: Span) => (span.strike && !beside?.strike ? '~~' : '');
+  const textOf = (spans: readonly Span[]) =>
+    spans.map((span, at) => tildes(span, spans[at - 1]) + span.text + tildes(span, spans[at + 1])).join('');
   const textOfBlock = (block: Block): string => {
     if (block.type === 'code') return block.text;
     if (block.type === 'text') return textOf(block.spans);

@@ -49,10 +49,9 @@ test.each([
 
 describe('without any style', () => {
   test('struck words keep their tildes, also in the quotation above a reply', () => {
-    const story = hearing('on ~~next **Friday**~~ Monday').hear(message({ text: 'on ~~Friday~~ Monday', index: 3 }));
-    const shown = rows(story.hear(message({ text: 'ok', index: 4, target: 3 }))).join('\n');
-    expect(shown).toContain('on ~~next Friday~~ Monday');
-    expect(shown).toMatch(/┌.*on ~~Friday~~ Monday/);
+    const story = hearing('on ~~next **Friday**~~ Monday');
+    const shown = rows(story.hear(message({ text: 'ok', index: 3, target: 2 }))).join('\n');
+    expect(shown).toMatch(/ on ~~next Friday~~ Monday\n.*┌ bob: on ~~next Friday~~ Monday/s);
   });
 
   test('a muted room has a sign in the list', () => {
