@@ -37,10 +37,10 @@ export class Highlighter {
     const syntax = await import('../client/text/syntax').catch(() => undefined);
     const began = performance.now();
     try {
-      // Only the timeout of `node:vm` can interrupt a regular expression.
       // A grammar is compiled at its first use, which must not count against the limit.
       syntax?.codeParts('', language);
       const run = () => syntax?.codeParts(text, language);
+      // Only the timeout of `node:vm` can interrupt a regular expression.
       this.known.set(key, runInNewContext('run()', { run }, { timeout: this.limitMs }));
     } catch {
       this.known.set(key, undefined);

@@ -15,17 +15,8 @@ const LINE_BREAK: Key = { name: 'return', meta: true };
 const CONTROL_KEYS = byCode({ return: '\r', enter: '\n', tab: '\t', backspace: '\b \u007f', escape: ESC });
 /** The keys whose sequences end with a letter, and those with a number before `~`. */
 const NAMED_KEYS = byCode({
-  ...{
-    up: 'A',
-    down: 'B',
-    right: 'C',
-    left: 'D',
-    home: 'H 1 7',
-    end: 'F 4 8',
-    delete: '3',
-    pageup: '5',
-    pagedown: '6',
-  },
+  ...{ up: 'A', down: 'B', right: 'C', left: 'D' },
+  ...{ home: 'H 1 7', end: 'F 4 8', delete: '3', pageup: '5', pagedown: '6' },
   ...{ f1: 'P 11 [A', f2: 'Q 12 [B', f3: 'R 13 [C', f4: 'S 14 [D', f5: '15 [E' },
   ...{ f6: '17', f7: '18', f8: '19', f9: '20', f12: '24', tab: 'Z' },
 });

@@ -21,7 +21,7 @@ import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } fro
 import { hasUnread } from '../ui/unread';
 import { MAX_DRAFT_UNITS, textOf } from './state/draft';
 import { cleanText, edit, endAction, enterLine, paste, replaceDraft } from './state/editor';
-import { chordOf, type Key, withoutPrefix } from './state/keys';
+import { afterPrefix, chordOf, type Key } from './state/keys';
 import { splitCaption } from './state/paths';
 import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from './state/state';
 import { inputWidth } from './view/input-view';
@@ -49,7 +49,7 @@ export function onKey(state: WindowState, key: Key): WindowUpdated {
   const chord = chordOf(key);
   if (state.isPrefixed) {
     const ready = { ...state, isPrefixed: false };
-    return chord === 'escape' ? noEffects(ready) : onPlainKey(ready, withoutPrefix(key));
+    return chord === 'escape' ? noEffects(ready) : onPlainKey(ready, afterPrefix(key));
   }
   if (chord === 'C-x') return noEffects({ ...state, isPrefixed: true });
   if (state.bareRoom || state.chat.preferences.mouse === 'on' || !/^(C-)?(up|down)$/.test(chord) || key.shift)

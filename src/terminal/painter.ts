@@ -374,7 +374,7 @@ export class Painter {
    */
   private pinned(symbol: string, x: number, cells: number): string {
     const { unicode, multiplexer } = this.options;
-    const parts = this.view?.hasAnswered && !multiplexer ? symbol : symbol.replace(JOINING, '');
+    const parts = this.view?.hasReportedBackground && !multiplexer ? symbol : symbol.replace(JOINING, '');
     return toColumn(x) + ' '.repeat(cells) + toColumn(x) + (unicode ? parts : '?') + toColumn(x + 1);
   }
 

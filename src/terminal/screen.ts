@@ -50,8 +50,8 @@ export interface View {
   readonly coloured: boolean;
   /** The style of a link, besides its underline. */
   readonly linkStyle: string;
-  /** Whether the terminal has reported its background, which mosh never does. */
-  readonly hasAnswered: boolean;
+  /** Whether the terminal has reported its background, which mosh never does. Only then are emoji joined (ADR 88). */
+  readonly hasReportedBackground: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
   /** The lines of the copy view (F3), which replace all panes and are wrapped by the terminal; undefined in the normal view. */
@@ -90,7 +90,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
     linkStyle: PALETTES[theme].blue || SGR.bold,
-    hasAnswered: state.background !== undefined,
+    hasReportedBackground: state.background !== undefined,
     mouse: chat.preferences.mouse === 'on' && !bareRoom,
     bare: bareRoom && copyViewLines(bareRoom, paneOf(state), state),
   };
@@ -207,12 +207,12 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
   const isCurrent = room === chat.current;
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
   const count = `${draft}${formatCounts(room)} `;
-  const lock = (isPrivate ? ` ${glyphs.private}` : '') + (room.level === 'muted' ? ` ${glyphs.muted}` : '');
+  const signs = (isPrivate ? ` ${glyphs.private}` : '') + (room.level === 'muted' ? ` ${glyphs.muted}` : '');
   const named =
     truncate(
       ` ${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,
-      Math.max(0, width - cellsOf(lock + count)),
-    ) + lock;
+      Math.max(0, width - cellsOf(signs + count)),
+    ) + signs;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
   return `${isCurrent ? SGR.reverse : roomStyle(room)}${truncate(label, width)}${SGR.reset}`;
 }

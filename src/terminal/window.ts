@@ -31,10 +31,10 @@ import { ExternalEditor } from './external-editor';
 import { Highlighter } from './highlighter';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
-import { type Remembered, toRemember } from './remembered-rooms';
 import { clipboardSequence, multiplexerOf, notificationSequence, Painter, takesLinks } from './painter';
+import { type Remembered, toRemember } from './remembered-rooms';
 import { view } from './screen';
-import { chordOf, type Key, withoutPrefix } from './state/keys';
+import { afterPrefix, chordOf, type Key } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
 import { needsTick, openWindow, update, type WindowEvent, type WindowOpening } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
@@ -178,7 +178,7 @@ class ChatWindow {
   /** The demo's keys act only while the pane shows on which process. */
   private onKey(key: Key): void {
     const { cluster, overlay, bareRoom, isPrefixed } = this.state;
-    const chord = chordOf(isPrefixed ? withoutPrefix(key) : key);
+    const chord = chordOf(isPrefixed ? afterPrefix(key) : key);
     if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chord)?.catch(this.onLocalError);
     this.onInput({ type: 'key', key });
   }

@@ -29,7 +29,7 @@ export function chordOf({ name, sequence = '', ctrl, meta }: Key): string {
 }
 
 /** What a key means after Ctrl-X, which stands in for keys that a terminal may lack: 1 to 9 are F1 to F9, 0 is F12, others get Alt. */
-export function withoutPrefix(key: Key): Key {
+export function afterPrefix(key: Key): Key {
   const { sequence = '' } = key;
   if (/^\d$/.test(sequence)) return { name: sequence === '0' ? 'f12' : `f${sequence}` };
   return { ...key, sequence: `\u001b${sequence}`, meta: true };

@@ -22,6 +22,7 @@ export interface WindowState {
   readonly size: Size;
   /** The terminal's background, once it has reported that. */
   readonly background?: 'dark' | 'light';
+  /** The highlighter of code blocks (highlighter.ts). */
   readonly code?: { readonly version: number; readonly partsOf: typeof codeParts };
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;

@@ -90,7 +90,10 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
   return [...filled, belowRow(room, scrolled, width)];
 }
 
-/** The first row of a full pane. If the heading of its run is off screen, repeats it. @param cut how many rows of the item are */
+/**
+ * The first row of a full pane. If the heading of its run is off screen, repeats it.
+ * @param cut how many rows of the item are above the pane
+ */
 function topRow(room: RoomModel, index: number, cut: number, row: string, pane: Pane): string {
   const item = itemAt(room, index);
   if (!isPost(item) || (cut <= separators(room, index, pane).length && !isContinued(room, index, pane))) return row;

@@ -2,8 +2,7 @@
 
 import { ChatSession } from '../../client/session/chat-session';
 import { Client, type ConnectOptions } from '../../client/session/client';
-import type { ErrorEvent } from '../../client/session/events';
-import { isAccessRevoked } from '../../client/session/events';
+import { type ErrorEvent, isAccessRevoked } from '../../client/session/events';
 import type { Greeting } from '../../client/session/gateway-dealer';
 import type { DeviceKey } from '../../client/session/identity';
 import { deferred } from '../../lib/deferred';
