@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ThemeName } from '../../../src/config/preferences';
-import { BADGES, PALETTES, SGR } from '../../../src/terminal/view/style';
+import { BADGES, PALETTES, SGR, statusStyle } from '../../../src/terminal/view/style';
 
 /** The first 16 colours of common terminals, as they are installed. */
 const SIXTEEN = Object.entries({
@@ -73,6 +73,11 @@ test('the red of errors is readable on black and on light backgrounds', () => {
 test.each(SIXTEEN)('the text of badges and banners is readable on their own backgrounds in %s', (_, sixteen) => {
   for (const sgr of [SGR.loud, ...Object.values(BADGES)].filter((one) => one !== SGR.reverse))
     expect(contrast(colourIn(sgr, sixteen), colourIn(sgr, sixteen, 40))).toBeGreaterThan(3);
+});
+
+test.each(['auto', 'dark', 'light'] as const)('the status line of the theme %s is readable', (theme) => {
+  const [text = '', bar = ''] = statusStyle(theme).split('m');
+  expect(contrast(colourIn(text, ''), colourIn(bar.replace('[48', '[38'), ''))).toBeGreaterThan(4.5);
 });
 
 test('no other file of the window has a colour of its own, which these tests would miss', () => {

@@ -45,7 +45,10 @@ test('from 64 columns on, text and code get 60 columns and a margin, whatever el
         expect(lines.filter((row) => /^\S/.test(row) || cellsOf(row) >= width)).toEqual([]);
       }
     }),
-    { numRuns: 150, examples: [80, 128, 129, 145].map((columns): [typeof crowded & { columns: number }] => [{ ...crowded, columns }]) },
+    {
+      numRuns: 150,
+      examples: [80, 128, 129, 145].map((columns): [typeof crowded & { columns: number }] => [{ ...crowded, columns }]),
+    },
   );
 });
 
@@ -70,6 +73,9 @@ describe.each([80, 160])('at %i columns', (columns) => {
   test.each([
     ['another author', [said(3, { nick: 'carol' }), said(4)]],
     ['another person with the same name', [said(3, { author: 77 })]],
+    ['the same author under another name', [said(3, { fullName: 'bob two' })]],
+    ['a notice', [said(3, { notice: true })]],
+    ['a bot', [said(3, { bot: true })]],
     ['a pause', [said(3, { time: TIME + 5 * 60_000 })]],
     ['an event', [roomEvent({ event: 'topic', text: 'x', index: 2, position: 3 }), said(3, { position: 4 })]],
     ['an action', [said(3, { action: true })]],

@@ -1,5 +1,6 @@
 /** What colours and styles say, and that it is still said where a terminal drops them. */
 import type { MessageEvent } from '../../../src/client/session/events';
+import { MAX_HIGHLIGHTED } from '../../../src/client/text/code';
 import { codeParts } from '../../../src/client/text/syntax';
 import type { ThemeName } from '../../../src/config/preferences';
 import { Highlighter } from '../../../src/terminal/highlighter';
@@ -116,7 +117,7 @@ describe.each(['dark', '16', 'none'] as const)('in the theme %s', (theme) => {
 });
 
 describe('composite emoji', () => {
-  const EMOJI = ['👨‍👩‍👧', '👍🏽', '🇩🇪', '1️⃣', '❤️', '🏳️‍🌈', '👍', 'x'];
+  const EMOJI = ['👨‍👩‍👧', '👍🏽', '1️⃣', '🇩🇪', '❤️', '🏳️‍🌈', '👍', 'x'];
   /** The columns of the bars between the panes, and of the letter after the emoji. */
   const columns = async (shown: Shown) => {
     shown.paint();
@@ -125,9 +126,9 @@ describe('composite emoji', () => {
   };
 
   test.each([1, 2])(
-    'frames stay in place in a terminal that gives each part of an emoji up to %i cells',
+    'borders stay in place in a terminal that gives each part of an emoji up to %i cells',
     async (most) => {
-      const shown = painted(hearing('x'));
+      const shown = painted(hearing('Z'.repeat(20)));
       const { unicode } = shown.screen.terminal;
       const wcwidth = (code: number) =>
         (/[\u200d\u20e3]|\ufe0f/u.test(String.fromCodePoint(code))
@@ -137,9 +138,10 @@ describe('composite emoji', () => {
             : 1) as 0 | 1 | 2;
       unicode.register({ version: 'odd', wcwidth, charProperties: (code) => wcwidth(code) << 1 || 3 });
       unicode.activeVersion = 'odd';
-      // One screen shows them all in turn, because only changed cells are drawn.
-      for (const emoji of EMOJI.filter((one) => one !== '👍')) {
-        shown.story = hearing(`${emoji}${emoji}Z`);
+      // One screen shows them all in turn, because only changed cells are drawn. No earlier Z may stay, and the last one moves.
+      shown.paint();
+      for (const [at, emoji] of EMOJI.filter((one) => one !== '👍').entries()) {
+        shown.story = hearing(`${emoji}${emoji}${'x'.repeat(at)}Z`);
         expect(await columns(shown)).toEqual(await columns(painted(shown.story)));
       }
     },
@@ -204,10 +206,17 @@ describe('code blocks', () => {
     const hostile = 'a '.repeat(2500);
     code.partsOf(hostile, 'csharp');
     await turn();
-    const work = jest.spyOn(performance, 'now');
     expect(code.partsOf(hostile, 'csharp')).toBeUndefined();
-    expect(code.partsOf('x'.repeat(5001), 'js')).toBeUndefined();
-    expect(work).not.toHaveBeenCalled();
-    work.mockRestore();
+    expect(code).toHaveProperty('isBusy', false);
+  });
+
+  test.each([
+    [MAX_HIGHLIGHTED, true],
+    [MAX_HIGHLIGHTED + 1, false],
+  ])('a block of %i characters gets a turn: %s', async (length, isBusy) => {
+    const { code, turn } = highlighter(60_000);
+    code.partsOf(' '.repeat(length), 'diff');
+    expect(code).toHaveProperty('isBusy', isBusy);
+    if (isBusy) await turn();
   });
 });
