@@ -96,14 +96,15 @@ const PLACES: Readonly<Record<string, TextSite>> = {
         before: 0,
       }),
   },
-  'a draft': { isTyped: true, tell: (story, text) => story.happen({ type: 'paste', text, time: TIME }) },
+  // The draft is never empty, because the status line's hint depends on that.
+  'a draft': { isTyped: true, tell: (story, text) => story.type('x').happen({ type: 'paste', text, time: TIME }) },
 };
 
 /** A window that shows the text at `place`, between other messages. */
 function around(place: TextSite, text: string, size: Size): Story {
   const story = Story.online(size).hear(message({ nick: 'carol', text: BEFORE, index: 2 }));
   // A second room, so that the list of rooms is shown.
-  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).press('M-1');
+  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).change({ notices: [] });
   place.tell(story, text);
   const { current } = story;
   AFTER.forEach((next, at) => {
