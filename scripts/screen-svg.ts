@@ -11,7 +11,7 @@ const BACKGROUND = '#16181d';
 const FOREGROUND = '#d7dae0';
 /** The sixteen, as dark terminals have them. */
 const PALETTE = [
-  ...['#3b4048', '#e06c75', '#98c379', '#e5c07b', '#61afef', '#c678dd', '#56b6c2', '#d7dae0'],
+  ...['#3b4048', '#e5484d', '#98c379', '#e5c07b', '#61afef', '#c678dd', '#56b6c2', '#d7dae0'],
   ...['#6b717d', '#ff7b86', '#b5e890', '#ffd68a', '#7cc4ff', '#de8ff5', '#6fd3df', '#ffffff'],
 ];
 /** Steps of the colours from 16 to 231, and of the greys behind them. */
@@ -22,6 +22,7 @@ interface Looks {
   readonly background: string;
   readonly bold: boolean;
   readonly dim: boolean;
+  readonly underline: boolean;
 }
 
 /** Cells in a row that look alike. */
@@ -103,14 +104,15 @@ function isNarrow(text: string): boolean {
 
 function isAlike(one: Looks, other: Looks): boolean {
   const isSame = one.foreground === other.foreground && one.background === other.background;
-  return isSame && one.bold === other.bold && one.dim === other.dim;
+  return isSame && one.bold === other.bold && one.dim === other.dim && one.underline === other.underline;
 }
 
 function looksOf(cell: IBufferCell): Looks {
   const foreground = cell.isFgDefault() ? FOREGROUND : colourOf(cell.getFgColor(), cell.isFgRGB());
   const background = cell.isBgDefault() ? BACKGROUND : colourOf(cell.getBgColor(), cell.isBgRGB());
   const [front, behind] = cell.isInverse() ? [background, foreground] : [foreground, background];
-  return { foreground: front, background: behind, bold: cell.isBold() !== 0, dim: cell.isDim() !== 0 };
+  const styles = { bold: cell.isBold() !== 0, dim: cell.isDim() !== 0, underline: cell.isUnderline() !== 0 };
+  return { foreground: front, background: behind, ...styles };
 }
 
 function colourOf(colour: number, isRgb: boolean): string {
@@ -122,7 +124,7 @@ function colourOf(colour: number, isRgb: boolean): string {
   return `#${parts.map((part) => part.toString(16).padStart(2, '0')).join('')}`;
 }
 
-function drawn({ column, cells, text, foreground, background, bold, dim }: Run): readonly string[] {
+function drawn({ column, cells, text, foreground, background, bold, dim, underline }: Run): readonly string[] {
   const [x, y, width] = [MARGIN + column * CELL_WIDTH, MARGIN, cells * CELL_WIDTH];
   const box =
     background === BACKGROUND
@@ -131,8 +133,9 @@ function drawn({ column, cells, text, foreground, background, bold, dim }: Run):
   if (text.trim() === '') return box;
   // Blanks at an end count in some programs and not in others.
   const [before, after] = [text.length - text.trimStart().length, text.length - text.trimEnd().length];
-  const looks = `${bold ? ' style="font-weight:bold"' : ''}${dim ? ' opacity="0.6"' : ''}`;
-  const length = fixed(width - (before + after) * CELL_WIDTH);
+  const looks = `${bold ? ' style="font-weight:bold"' : ''}${dim ? ' opacity="0.6"' : ''}${underline ? ' text-decoration="underline"' : ''}`;
+  // The emulator gives an emoji one cell, and the window leaves it two.
+  const length = fixed(/\p{Emoji_Presentation}/u.test(text) ? 2 * CELL_WIDTH : width - (before + after) * CELL_WIDTH);
   const place = `x="${fixed(x + before * CELL_WIDTH)}" y="${fixed(y + BASELINE)}" textLength="${length}"`;
   return [
     ...box,

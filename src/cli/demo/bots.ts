@@ -23,7 +23,7 @@ type Line = readonly [bot: number, text: string, kind?: 'reply'];
 /** The script of the bots: a welcome, then made-up builds. Each text is unique, as `Tally` needs. @param link signs a browser in */
 export function* conversation(user: string, link: string): Generator<Line> {
   yield [ADA, `Welcome, @${user}. Break what you like, we keep talking.`];
-  yield [LIN, 'All that we need is a majority:\n```\nconst quorum = Math.floor(n / 2) + 1;\n```'];
+  yield [LIN, 'All that we need is a majority:\n```js\nconst quorum = Math.floor(n / 2) + 1;\n```'];
   yield [ADA, 'So of our three servers, one may fail.', 'reply'];
   yield [LIN, `You can be somebody else in a browser:\n${link}`];
   for (let build = 1; build <= BUILDS; build += 1) {

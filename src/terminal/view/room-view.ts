@@ -95,10 +95,11 @@ function topRow(room: RoomModel, index: number, cut: number, row: string, pane: 
   const item = itemAt(room, index);
   if (!isPost(item) || (cut <= separators(room, index, pane).length && !isContinued(room, index, pane))) return row;
   const { text, isAbove } = headingOf(item, pane);
-  // The arrow says that the heading covers a row of the message.
-  return isAbove
-    ? SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '')
-    : text + row.slice(columnWidth(pane));
+  if (!isAbove) return text + row.slice(columnWidth(pane));
+  const isFollowed = index + 1 < room.entries.length + room.echoes.length && isContinued(room, index + 1, pane);
+  if (!isFollowed && cut === rowsOf(room, index, pane).length - 1) return row;
+  // The arrow says that the heading covers a row of the run, which has more rows below.
+  return SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '');
 }
 
 /** Whether `topRow` would cover the first row of this entry with its heading. */

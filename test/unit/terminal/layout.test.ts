@@ -13,6 +13,13 @@ const said = (index: number, fields = {}) => message({ index, text: `line ${inde
 /** Each row with single spaces, which is alike for a heading above the text and one beside it. */
 const words = (lines: readonly string[]) => lines.map((row) => row.trim().replace(/ +/g, ' '));
 
+test.each([8, 9])('in a window of %i rows, a repeated heading never hides all that is left of its run', (height) => {
+  const story = at(70, height).hear(
+    ...Array.from({ length: 20 }, (_, n) => said(2 + n, { nick: `n${n}`, author: 9 + n })),
+  );
+  expect(words(rows(story)).slice(0, 2).join(' ')).toContain('line');
+});
+
 test('from 64 columns on, text and code get 60 columns and a margin, whatever else is on the screen', () => {
   const line = `${'x'.repeat(30)} ${'y'.repeat(29)}`;
   const situation = fc.record({
@@ -45,7 +52,10 @@ test('from 64 columns on, text and code get 60 columns and a margin, whatever el
         expect(lines.filter((row) => /^\S/.test(row) || cellsOf(row) >= width)).toEqual([]);
       }
     }),
-    { numRuns: 150, examples: [80, 128, 129, 145].map((columns): [typeof crowded & { columns: number }] => [{ ...crowded, columns }]) },
+    {
+      numRuns: 150,
+      examples: [80, 128, 129, 145].map((columns): [typeof crowded & { columns: number }] => [{ ...crowded, columns }]),
+    },
   );
 });
 
