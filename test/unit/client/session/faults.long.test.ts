@@ -237,7 +237,10 @@ test('if all servers are restored from an older copy, everybody sees the message
       for (const client of clients) {
         const seen = new Set(client.eventsOf<MessageEvent>('message').map(placeOf));
         const rooms = [...(cluster.chat.people.get(personKey(client.nick === 'alice' ? 0 : 2))?.rooms.keys() ?? [])];
-        expect(rooms).toEqual(expect.arrayContaining([...client.rooms]));
+        // A room that the older copy lacks is not created again, because it may have been private.
+        const errors = client.eventsOf<ErrorEvent>('error').map(({ message }) => message);
+        const isReported = (room: string) => errors.some((text) => text.startsWith(`there is no #${room}`));
+        expect(rooms).toEqual(expect.arrayContaining([...client.rooms].filter((room) => !isReported(room))));
         // A client that was not yet in the room gets messages only from its join on.
         const own = client.eventsOf<RoomEvent>('room-event').filter(({ nick }) => nick === client.nick);
         const isForIt = ({ room, position }: (typeof since)[number]) =>
