@@ -5,11 +5,16 @@
 
 import { invariant } from '../lib/assert';
 import { FEATURES } from './api/features';
+import { openWorkIn } from './features/alerts/open-work';
 import type { Application } from './rules/application';
 import type { Now } from './rules/feature';
-import { dueFloor } from './state/retention';
-import { isAbandoned } from './state/rooms';
+import { dueFloor, retentionOf } from './state/retention';
+import { isAbandoned, listenersOf } from './state/rooms';
 import type { ChatState } from './state/state';
+import { VERSION_0_5 } from './values/cluster';
+
+/** In how many rooms one sweep deletes history. The next sweep then follows at once. */
+export const MAX_EXPIRING_ROOMS = 1000;
 
 const TIMED_WORK = FEATURES.flatMap(({ timedWork }) => timedWork ?? []).sort((a, b) => a.order - b.order);
 invariant(
@@ -21,7 +26,7 @@ export function isSweepDue(state: ChatState, now: Now): boolean {
   const { monotonicTime } = now;
   for (const session of state.sessions.values()) if (state.isExpired(session, monotonicTime)) return true;
   for (const room of state.roomsByKey.values())
-    if (dueFloor(room, monotonicTime) || isAbandoned(room, monotonicTime)) return true;
+    if (dueFloor(room, retentionOf(state, room), monotonicTime) || isAbandoned(room, monotonicTime)) return true;
   for (const table of state.tables) {
     const { expiresAt, sweepDelayMs } = table.declaration;
     for (const row of table.expired(monotonicTime))
@@ -37,14 +42,25 @@ export function applySweep(application: Application): void {
   }
   for (const { run } of TIMED_WORK) run(application);
   for (const table of state.tables) table.deleteAll(table.expired(monotonicTime));
+  let expiring = 0;
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, monotonicTime)) {
       state.removeRoom(room.key);
       continue;
     }
-    const floor = dueFloor(room, monotonicTime);
+    const floor = dueFloor(room, retentionOf(state, room), monotonicTime);
     if (!floor) continue;
+    if (
+      state.isEnabled(VERSION_0_5) &&
+      (expiring === MAX_EXPIRING_ROOMS || (expiring > 0 && application.work.isSpent))
+    ) {
+      application.cleanUp = 'partial';
+      return;
+    }
+    expiring += 1;
+    const resume = openWorkIn(application, { room: room.key, index: floor.index });
     state.moveFloor(state.editRoom(room.key), floor);
-    for (const member of room.members) application.onAttentionChanged(member, room.key);
+    resume();
+    for (const member of listenersOf(room)) application.onAttentionChanged(member, room.key);
   }
 }

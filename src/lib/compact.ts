@@ -28,6 +28,16 @@ export function unpackCounts(packed: string, max = packed.length): number[] {
   return counts;
 }
 
+/** The last `count` numbers of a result of `packCounts`. */
+export function unpackLastCounts(packed: string, count: number): number[] {
+  let start = packed.length;
+  for (let ends = 0; start > 0; start -= 1) {
+    if (packed.charCodeAt(start - 1) < BASE) ends += 1;
+    if (ends > count) break;
+  }
+  return unpackCounts(packed.slice(start));
+}
+
 /** The keys and values of a map, alternating. */
 type Pairs = readonly (string | number)[];
 

@@ -227,6 +227,6 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
 }
 
 /** Jumps to a message that the user has selected in a list. */
-export function goToMessage(model: ChatModel, { room, position }: MessageEvent): Updated {
-  return goToPlace(model, linkTo(room, position, model.nick));
+export function goToMessage(model: ChatModel, { room, position, expired, text }: MessageEvent): Updated {
+  return expired ? noEffects(notice(model, text)) : goToPlace(model, linkTo(room, position, model.nick));
 }

@@ -5,6 +5,7 @@ import { isPaused } from '../chat/features/settings/quiet-hours';
 import { isConversation } from '../chat/values/names';
 import type { WhichMessage } from '../chat/values/room-address';
 import type { AnswerEvent, ClientEvent, InboxEvent, InboxItem } from '../client/session/events';
+import { expiredMessage } from '../client/session/inbox';
 import { clockOf, formatDay } from '../client/text/dates';
 import { withMentionNames } from '../client/text/names';
 import { noteOf } from '../client/text/notifications';
@@ -146,20 +147,23 @@ export function onDueRows(model: ChatModel, event: AnswerEvent): Updated | undef
         due && waiting.some((one) => one.at === at && one.index === index && one.room === room),
     )
     .map(({ room, index, at }) =>
-      queryFor({ type: 'due', at }, { type: 'history', room, before: index + 1, limit: 1 }),
+      queryFor({ type: 'due', at, index }, { type: 'history', room, before: index + 1, limit: 1 }),
     );
   return { model: { ...model, reminders: event.rows }, effects };
 }
 
 /** Notifies the user of an item that has become due. */
-export function onDueMessage(model: ChatModel, { at }: PurposeOf<'due'>, event: ClientEvent): Updated {
-  const message = event.type === 'history' && event.messages.findLast((one) => one.type === 'message');
-  if (!message) return noEffects(model);
+export function onDueMessage(model: ChatModel, { at, index }: PurposeOf<'due'>, event: ClientEvent): Updated {
+  if (event.type !== 'history') return noEffects(model);
+  const message = event.messages.findLast((one) => one.type === 'message') ?? expiredMessage(event.room, index);
   const note = noteOf({ ...withMentionNames(model.profiles, message), time: at }, model.nick, true);
   const how = model.preferences.notify;
   const effect: Effect = { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note };
   const isSilent = how === 'off' || isPaused(model.settings, model.time);
-  return { model: notice(model, `${note.title}. The message is in your inbox`), effects: isSilent ? [] : [effect] };
+  return {
+    model: notice(model, `${note.title}. The message ${message.expired ? 'has expired' : 'is in your inbox'}`),
+    effects: isSilent ? [] : [effect],
+  };
 }
 
 /** What to tell the user once the servers have accepted a `later` command. */

@@ -25,7 +25,7 @@ export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntr
 const isMessage = (entry: RoomEntry) => entry.type === 'message';
 
 export function isThreadOnly(entry: RoomEntry | undefined): boolean {
-  return entry?.type === 'message' && entry.threadOnly === true;
+  return entry?.type === 'message' && entry.threadOnly === true && !entry.headsThread;
 }
 
 /** Whether an entry is not drawn: it stays in its thread, is from an ignored person, or is a join or leave that the user hides. */

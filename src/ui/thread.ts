@@ -4,8 +4,9 @@
  */
 
 import { isConversation } from '../chat/values/names';
-import { rootOf } from '../chat/values/replies';
+import { rootOf, type ThreadSummary, withReply } from '../chat/values/replies';
 import type { ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../client/session/events';
+import { isIgnored } from '../client/text/relevance';
 import { draftOf } from './drafts';
 import { withoutEchoOf } from './echoes';
 import {
@@ -29,6 +30,7 @@ import {
   isLoggedEntry,
   lastLoggedEntry,
   MAX_ENTRIES_SCROLLED,
+  mapEntries,
   messageAt,
   messagesIn,
   viewEnd,
@@ -63,7 +65,7 @@ export function openThread(before: ChatModel, name: string, index: number): Upda
   if (!findRoom(before, name) && !isConversation(name)) return noEffects(errorNotice(before, notIn(before, name)));
   const model = showRoom(openRoom(closeThread(before), name), name);
   const message = messageAt(model.current, index);
-  return openAt(model, (message && !message.thread && rootOf(message)) || index, index);
+  return openAt(model, (message && (message.headsThread || !message.thread) && rootOf(message)) || index, index);
 }
 
 function openAt(model: ChatModel, root: number, index: number): Updated {
@@ -178,8 +180,9 @@ export function fetchReplies(model: ChatModel, side: 'earlier' | 'later'): Updat
 function messagesOf(messages: readonly MessageEvent[], root: number): readonly MessageEvent[] {
   return messages
     .filter((message) => message.index === root || (rootOf(message) === root && !message.deleted))
-    .map(({ threadOnly, target, notifies, ...message }) => ({
+    .map(({ threadOnly, target, notifies, headsThread, ...message }) => ({
       ...message,
+      ...(headsThread && { thread: undefined }),
       // Every reply notifies a follower. Highlighting them all would hide the mentions among them.
       ...(notifies && notifies !== 'reply' && { notifies }),
       ...(target && target !== root && { target }),
@@ -262,6 +265,38 @@ export function onReply(model: ChatModel, event: MessageEvent): Updated {
   const [reply] = messagesOf([event], thread.root);
   const longer = reply && (thread.later === 'none' || thread.hasFailed) ? addNewEntry(thread, reply) : thread;
   return noEffects(changeThread(model, { ...longer, echoes }));
+}
+
+/**
+ * Keeps the threads of the current room visible whose first message has expired or is by an ignored person. The oldest loaded reply
+ * takes its place, and counts the others (ADR 90).
+ */
+export function showHeadlessThreads(before: ChatModel, model: ChatModel): ChatModel {
+  const { current: room, settings } = model;
+  const { entries, deletedThrough } = room;
+  const isSame = entries === before.current.entries && deletedThrough === before.current.deletedThrough;
+  const hasNone = !room.hasReplies || deletedThrough + settings.ignored.length === 0;
+  if (settings === before.settings && (isSame || hasNone)) return model;
+  const ignored = new Set<number>();
+  const threads = new Map<number, { readonly head: number; summary?: ThreadSummary }>();
+  for (const message of messagesIn(entries)) {
+    const root = rootOf(message);
+    if (isIgnored(settings.ignored, message)) ignored.add(message.index);
+    else if (root && !message.deleted && (root <= deletedThrough || ignored.has(root))) {
+      const found = threads.get(root);
+      if (found) found.summary = withReply(found.summary, message);
+      else threads.set(root, { head: message.index });
+    }
+  }
+  const next = mapEntries(room, (entry) => {
+    if (entry.type !== 'message') return entry;
+    const { head, summary } = threads.get(rootOf(entry) ?? 0) ?? {};
+    const headsThread = head === entry.index;
+    const thread = headsThread ? summary : undefined;
+    const isCurrent = entry.headsThread ? headsThread && entry.thread?.count === thread?.count : !headsThread;
+    return isCurrent ? entry : { ...entry, headsThread, thread };
+  });
+  return next === room ? model : replaceRoom(model, room, next);
 }
 
 /** Runs after every change: opens or closes the thread, fetches replies ahead of scrolling, and marks visible ones as read. */

@@ -26,7 +26,7 @@ import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { subscribe } from './rows';
 import { dropLostResults, refreshSearch } from './search';
 import { recheckIgnored } from './sidebar';
-import { updateThread } from './thread';
+import { showHeadlessThreads, updateThread } from './thread';
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
 const CONNECT_MS = 5000;
@@ -136,11 +136,12 @@ export function afterChange(
   const readable = cause?.type === 'message' ? changed : closeLeftPreview(before, dropLostResults(before, changed));
   // Opening a thread may show another room, so it comes first.
   const threaded = andThen(updateThread(before, readable, visible), (model) => subscribe(before, model, cause));
-  const { current, connection } = threaded.model;
+  const headed = andThen(threaded, (model) => noEffects(showHeadlessThreads(before, model)));
+  const { current, connection } = headed.model;
   const mayLackMessages =
     connection.state === 'online' &&
     (current.name !== before.current.name || before.current.isPlaceholder || before.connection.state !== 'online');
-  const fetched = mayLackMessages ? andThen(threaded, fetchFirstMessages) : threaded;
+  const fetched = mayLackMessages ? andThen(headed, fetchFirstMessages) : headed;
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
   const filled = isJoinHistory ? fetched : andThen(fetched, fetchToFillScreen);

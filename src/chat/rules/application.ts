@@ -4,12 +4,13 @@ import type { Applied, AttentionChange, Closed, Gap, Opened } from '../state/app
 import type { Credential } from '../state/credentials';
 import type { Erasure } from '../state/erasure';
 import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from '../state/people';
-import { markBefore } from '../state/retention';
+import { markBefore, retentionOf } from '../state/retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from '../state/rooms';
 import type { EditableSession, Session } from '../state/sessions';
 import type { ChatState } from '../state/state';
 import type { Actor } from '../values/actor';
 import { keyOfFile } from '../values/attachments';
+import { VERSION_0_5 } from '../values/cluster';
 import type { CheckedMessage, EventRun, Happening, Outcome } from '../values/events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from '../values/ids';
 import { AUDIT_ROOM, isConversation } from '../values/names';
@@ -103,8 +104,9 @@ export class Application implements Applied {
     const isMessage = this.events.messageKinds.has(kind);
     const position = state.position + 1;
     const index = isMessage ? room.messages + 1 : room.messages;
-    // Direct messages are kept forever, so they need no marks (the checkpoints up to which retention deletes old history).
-    if (!isConversation(room.key)) markBefore(room, monotonicTime, kind === 'retain');
+    // Servers of 0.4.0 keep direct messages for ever, and so give them no retention marks.
+    if (state.isEnabled(VERSION_0_5) || !isConversation(room.key))
+      markBefore(room, retentionOf(state, room), monotonicTime, kind === 'retain');
     state.position += texts.count;
     room.lastPosition = state.position;
     if (kind === 'edit' || kind === 'delete') room.lastRevision = state.position;

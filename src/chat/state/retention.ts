@@ -7,9 +7,29 @@
  * is about a quarter of their age. So whatever limit is set later, a mark is near it.
  */
 
-import { packCounts, unpackCounts } from '../../lib/compact';
+import { packCounts, unpackCounts, unpackLastCounts } from '../../lib/compact';
 import { counted } from '../../lib/format';
 import { converted, count, flatListOf, type Of, record, type Schema } from '../../lib/schema';
+import { VERSION_0_5 } from '../values/cluster';
+import { AUDIT_ROOM } from '../values/names';
+import { singleRow, type Tables } from './table';
+
+/** The retention of the whole chat, direct messages included; 0 means no limit (ADR 90). */
+export const ChatRetention = {
+  ...singleRow('chatRetention', record({ ageMs: count }), { ageMs: 0 }),
+  since: VERSION_0_5,
+};
+
+/** The retention that applies to a room: the shorter of its own and the chat's. The audit room has only its own. */
+export function retentionOf(state: Tables, room: { readonly key: string; readonly retentionMs: number }): number {
+  const chatMs = room.key === AUDIT_ROOM ? 0 : state.table(ChatRetention).of().ageMs;
+  return isShorter(chatMs, room.retentionMs) ? chatMs : room.retentionMs;
+}
+
+/** Compares two retention limits, of which 0 is the longest. */
+export function isShorter(ageMs: number, otherMs: number): boolean {
+  return ageMs > 0 && (otherMs === 0 || ageMs < otherMs);
+}
 
 const markFields = {
   /** The log position of the event before the mark; 0 at the start. */
@@ -27,7 +47,6 @@ export type Mark = Of<typeof Mark>;
 
 /** The fields of a room that retention needs. */
 export interface RetainedRoom {
-  readonly retentionMs: number;
   readonly floor: Mark;
   readonly marks: Marks;
   readonly messages: number;
@@ -92,9 +111,9 @@ export function unpackMarks(packed: Marks, newest = MAX_MARKS): readonly Mark[] 
 
 /**
  * Call before adding an event. Adds a checkpoint up to which history can later be deleted, unless the last one is too close.
- * @param time of the event @param isNeeded forces a mark
+ * @param retentionMs as `retentionOf` gives it @param time of the event @param isNeeded forces a mark
  */
-export function markBefore(room: Growing, time: number, isNeeded: boolean): void {
+export function markBefore(room: Growing, retentionMs: number, time: number, isNeeded: boolean): void {
   const last = unpackMarks(room.marks, 1).at(-1) ?? room.floor;
   if (room.lastPosition === last.position) {
     room.floor = endOf(room, time);
@@ -102,12 +121,12 @@ export function markBefore(room: Growing, time: number, isNeeded: boolean): void
   }
   // Events with the same time expire together.
   if (time === room.lastTime) return;
-  const spacingMs = room.retentionMs > 0 ? room.retentionMs / MAX_MARKS : SPACING_MS;
+  const spacingMs = retentionMs > 0 ? retentionMs / MAX_MARKS : SPACING_MS;
   if (!isNeeded && countMarks(room.marks) >= MAX_MARKS && time - last.time < spacingMs) return;
   const marks = [...unpackMarks(room.marks), endOf(room, time)];
-  const lastExpired = marks.findLastIndex((mark) => isExpired(room, mark.time, time));
+  const lastExpired = marks.findLastIndex((mark) => isExpired(retentionMs, mark.time, time));
   marks.splice(0, lastExpired);
-  while (marks.length > MAX_MARKS) marks.splice(leastUsefulMark(room, marks), 1);
+  while (marks.length > MAX_MARKS) marks.splice(leastUsefulMark(room, retentionMs, marks), 1);
   room.marks = marks;
 }
 
@@ -115,10 +134,18 @@ export function markBefore(room: Growing, time: number, isNeeded: boolean): void
  * The mark up to which retention should now delete a room's history; undefined if nothing more can be deleted.
  * @param time now, on the log's monotonic clock
  */
-export function dueFloor(room: RetainedRoom, time: number): Mark | undefined {
-  if (room.retentionMs === 0) return undefined;
-  const due = [...unpackMarks(room.marks), endOf(room)].findLast((mark) => isExpired(room, mark.time, time));
+export function dueFloor(room: RetainedRoom, retentionMs: number, time: number): Mark | undefined {
+  // With a retention for the whole chat, each sweep asks this of every room, so their marks are unpacked only if one is due.
+  if (retentionMs === 0 || !isExpired(retentionMs, firstMarkTime(room), time)) return undefined;
+  const due = [...unpackMarks(room.marks), endOf(room)].findLast((mark) => isExpired(retentionMs, mark.time, time));
   return due && due.position > room.floor.position ? due : undefined;
+}
+
+function firstMarkTime({ marks, lastTime }: RetainedRoom): number {
+  if (countMarks(marks) === 0) return lastTime;
+  if (typeof marks !== 'string') return (marks[0] as Mark).time;
+  const [, time] = unpackLastCounts(marks, Mark.width);
+  return time as number;
 }
 
 /** The effect that a new retention limit would have on a room's existing messages. */
@@ -133,13 +160,11 @@ export interface Forecast {
 }
 
 /** @param time now, on the log's monotonic clock */
-export function forecast(before: RetainedRoom, retentionMs: number, time: number): Forecast {
-  const room = { ...before, retentionMs };
-  // The event that announces the change adds a mark, which may displace another.
-  markBefore(room, time, true);
-  const floor = dueFloor(room, time) ?? room.floor;
+export function forecast(room: RetainedRoom, retentionMs: number, time: number): Forecast {
+  if (!isExpired(retentionMs, room.floor.nextTime, time)) return { through: room.floor.index, later: 0 };
+  const floor = dueFloor(room, retentionMs, time) ?? room.floor;
   const next = unpackMarks(room.marks).find(({ position }) => position > floor.position) ?? endOf(room);
-  return { through: floor.index, later: isExpired(room, floor.nextTime, time) ? next.index - floor.index : 0 };
+  return { through: floor.index, later: isExpired(retentionMs, floor.nextTime, time) ? next.index - floor.index : 0 };
 }
 
 /** A retention checkpoint after the room's last event. */
@@ -147,12 +172,12 @@ export function endOf({ lastPosition, messages, lastTime }: RetainedRoom, nextTi
   return { position: lastPosition, index: messages, time: lastTime, nextTime };
 }
 
-function isExpired({ retentionMs }: RetainedRoom, eventTime: number, now: number): boolean {
+function isExpired(retentionMs: number, eventTime: number, now: number): boolean {
   return retentionMs > 0 && eventTime < now - retentionMs;
 }
 
 /** The index of the retention checkpoint whose removal leaves the smallest gap. The newest checkpoint is never chosen. */
-function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
+function leastUsefulMark(room: RetainedRoom, retentionMs: number, marks: readonly Mark[]): number {
   let found = 0;
   let min = Number.POSITIVE_INFINITY;
   for (let at = 0; at < marks.length - 1; at += 1) {
@@ -160,7 +185,7 @@ function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
     const to = marks[at + 1] as Mark;
     const gapMs = to.time - from.time;
     // Without a limit, a gap counts relative to its age, so that older checkpoints end up sparser.
-    const cost = room.retentionMs > 0 ? gapMs : gapMs / (room.lastTime - from.time + SHORT_MS);
+    const cost = retentionMs > 0 ? gapMs : gapMs / (room.lastTime - from.time + SHORT_MS);
     if (cost >= min) continue;
     found = at;
     min = cost;

@@ -1,4 +1,5 @@
 /** How features learn of changes to people, rooms and messages. Most only delete rows, which a table declares instead. */
+import { VERSION_0_5 } from '../values/cluster';
 import type { PersonKey } from '../values/ids';
 import type { Person } from './people';
 import type { IndexValue, MessageId, Removal, TableDeclaration, Tables } from './table';
@@ -40,8 +41,8 @@ export type Triggers<State> = {
 };
 
 /** The triggers that carry out a table's `deleteOn` and `message`. */
-export function cascadeOf(declaration: TableDeclaration): Triggers<Tables> {
-  const { deleteOn = {}, message } = declaration;
+export function cascadeOf(declaration: TableDeclaration): Triggers<Tables & { isEnabled(version: number): boolean }> {
+  const { deleteOn = {}, message, outlivesRetention } = declaration;
   const cascade = (state: Tables, removal: Removal, ...values: readonly IndexValue[]) => {
     for (const index of deleteOn[removal] ?? []) {
       const table = state.table(declaration);
@@ -65,6 +66,11 @@ export function cascadeOf(declaration: TableDeclaration): Triggers<Tables> {
       const table = state.table(declaration);
       if (message) table.deleteAll(table.ofMessage(deleted));
     },
-    historyDeleted,
+    roomDeleted(state, room) {
+      if (outlivesRetention) historyDeleted(state, { room, index: Number.POSITIVE_INFINITY });
+    },
+    historyDeleted(state, last) {
+      if (!outlivesRetention || !state.isEnabled(VERSION_0_5)) historyDeleted(state, last);
+    },
   };
 }

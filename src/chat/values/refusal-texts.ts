@@ -155,7 +155,7 @@ export const REFUSAL_TEXTS = {
       const day = toDate(before).toLocaleDateString('en-GB', { dateStyle: 'long', timeZone: 'UTC' });
       const what = now > 0 ? `delete ${counted(now, 'message')}` : `later delete up to ${counted(later, 'message')}`;
       const more = now > 0 && later > 0 ? `, and later up to ${later} more` : '';
-      return `this would ${what} from before ${day} in #${room}${more}`;
+      return `this would ${what} from before ${day} in ${room ? `#${room}` : 'all rooms and direct messages'}${more}`;
     },
     'confirm-room-deletion': (room: string, messages: number) =>
       `this would delete #${room} with ${counted(messages, 'message')} for everybody`,
@@ -357,6 +357,7 @@ export const REFUSAL_TEXTS = {
     'room-not-created': (room: string) => hinted(`there is no #${room}`, `/create ${room} makes it`),
   },
   'not-allowed': {
+    'beyond-chat-retention': (limit: string) => `this chat keeps no message longer than ${limit}; choose that or less`,
     'group-gets-alerts': (name: string, nick: string) => `the alerts of ${nick} call @${name}; change that first`,
     'group-is-fallback': (name: string, of: string) => `@${name} is the fallback of @${of}; change that first`,
     'not-a-manager': (nick: string) => `${nick} cannot manage a group; only members and bots can`,

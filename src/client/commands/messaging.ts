@@ -214,8 +214,8 @@ export const MESSAGING: readonly CommandEntry[] = [
   },
   {
     name: 'retain',
-    usage: '30d|forever',
-    help: 'set how long messages are kept in this room, in days, hours (h) or minutes (m)',
+    usage: '[all] 30d|forever',
+    help: 'set how long messages are kept here, or in all rooms and direct messages; also 12h or 90m',
     action: (age, _, room) => setRetention(room, age),
     json: jsonForm('retain', { room: text, keep: text }, ({ room, keep }) => setRetention(room, keep)),
   },
@@ -270,9 +270,12 @@ function react(words: string, room: string): Action {
 
 /** @param typed an age such as `30d`, or `forever` */
 function setRetention(room: string, typed: string): Action {
-  const match = /^(?:forever|([1-9]\d{0,7}) *([mhd]))$/.exec(typed.trim().toLowerCase());
+  const match = /^(all +)?(?:forever|([1-9]\d{0,7}) *([mhd]))$/.exec(typed.trim().toLowerCase());
   if (!match) return needs('retain', 'an age, such as 30d, 12h or 90m, or forever');
-  const [, number = 0, unit = ''] = match;
+  const [, all, number = 0, unit = ''] = match;
   const ageMs = Number(number) * (UNIT_MS[unit] ?? 0);
-  return roomOnly('retention', room, (name) => post({ type: 'retain', room: name, ageMs, confirmed: true }));
+  if (all) return post({ type: 'set-chat-retention', ageMs, confirmed: true });
+  return roomOnly('retention of its own; /retain all sets that of the whole chat', room, (name) =>
+    post({ type: 'retain', room: name, ageMs, confirmed: true }),
+  );
 }

@@ -38,7 +38,8 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[OPTION on|off]',
     help: `show the options of this room, or change one: ${[...OPTIONS.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return roomOnly('options', room, (name) => queryRows('settings', { room: name }));
+      if (typed === '' && isConversation(room)) return queryRows('chat-retention', {});
+      if (typed === '') return inRoom(room, (name) => queryRows('settings', { room: name }));
       const [word = '', on, more] = typed.split(/\s+/);
       const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
       if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);

@@ -94,6 +94,10 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly tags?: string;
   /** In a direct conversation: the same as `roomId`, for the programs that read this field. */
   readonly conversation?: number;
+  /** Stands in for a message that retention has deleted, in an inbox. Only its room and index are known. */
+  readonly expired?: true;
+  /** Set by a view's model for a reply that shows its thread in the room, because the first message cannot. */
+  readonly headsThread?: boolean;
   /** Posted before this client joined the room. */
   readonly earlier?: true;
 }

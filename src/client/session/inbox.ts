@@ -1,9 +1,10 @@
 /** Fetches the user's inbox: the rows of several queries, as one list of items with their messages. */
 
 import { type QueryKind, queryOf, type RowsOf } from '../../chat/api/queries';
+import { EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/expired';
 import { type SidebarRow, withCounts } from '../../chat/values/sidebar-row';
 import type { EffectQueue } from './effects';
-import { type InboxItem, idOf } from './events';
+import { type InboxItem, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
 import type { Sidebar } from './sidebar';
 
@@ -47,6 +48,8 @@ export function fetchInbox(queries: Queries, sidebar: Sidebar, out: EffectQueue,
       const items = all.flatMap(({ index, reason, ...entry }): InboxItem[] => {
         const message = find({ room: entry.room, index });
         if (reason === 'conversation') return [{ ...entry, reason, message }];
+        if (!message && outlivesRetention(reason))
+          return [{ ...entry, reason, message: expiredMessage(entry.room, index) }];
         // A thread goes on after its first message is deleted.
         return message && (reason === 'thread' || !message.deleted) ? [{ ...entry, reason, message }] : [];
       });
@@ -63,6 +66,15 @@ export function fetchInbox(queries: Queries, sidebar: Sidebar, out: EffectQueue,
   queries.sendQuery(queryOf('urgent-messages'), { ...options, onError }, ({ rows }) =>
     start(rows as RowsOf<'urgent-messages'>),
   );
+}
+
+/** Whether an item stays in the inbox when its message expires. */
+export function outlivesRetention(reason: InboxItem['reason']): boolean {
+  return reason === 'thread' || reason === 'saved';
+}
+
+export function expiredMessage(room: string, index: number): MessageEvent {
+  return { ...EXPIRED_FIELDS, type: 'message', room, index, position: 0, text: EXPIRED_TEXT, expired: true };
 }
 
 /** Whether an entry would list only the message of a call again. */

@@ -44,7 +44,7 @@ type InboxLists = ReturnType<typeof listsOf>;
 
 export const Urgency = record({ ...URGENCY_DETAILS, nick: text, time: count });
 
-const MESSAGE: Describes<events.FoundMessage & InboxLists['later'][number], never> = {
+const MESSAGE: Describes<events.FoundMessage & InboxLists['later'][number], 'headsThread'> = {
   type: oneOf(['message']),
   ...COMMON,
   fullName: optional(text),
@@ -64,6 +64,7 @@ const MESSAGE: Describes<events.FoundMessage & InboxLists['later'][number], neve
   file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),
   root: optional(count),
   threadOnly: optional(flag),
+  expired: optional(flag),
   thread: optional(record(THREAD_SUMMARY)),
   replies: optional(listOf(count)),
   reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),

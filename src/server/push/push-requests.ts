@@ -19,6 +19,7 @@ import {
 import type { Applied } from '../../chat/state/applied';
 import type { Person } from '../../chat/state/people';
 import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
+import { EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/expired';
 import type { PersonKey } from '../../chat/values/ids';
 import { MAX_SUBSCRIPTIONS_OF_ONE, MINUTE_MS } from '../../chat/values/limits';
 import { storedDetails } from '../../chat/values/notified';
@@ -323,7 +324,7 @@ export class PushRequests {
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
     if (due.type === 'ended') return { ...push, message: [], ended: due.notifications };
-    const run = messageOf(due.notification, messages, shown);
+    const run = expiredReminder(chat, due.notification) ?? messageOf(due.notification, messages, shown);
     const ended = [endedNotification(chat, subscriber, due.notification, 'quietly')];
     if (!run) return { ...push, message: [], ended };
     const { isReminder, time } = due.notification;
@@ -350,6 +351,12 @@ function messageOf(
   const run = stored && shown([stored])[0];
   if (!run || run.position > position || !isPostedMessage(run) || run.kind === 'deleted') return undefined;
   return { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
+}
+
+function expiredReminder(chat: ServerContext['chat'], notification: PushNotification): EventRun | undefined {
+  const { room, index, position, isReminder } = notification;
+  if (!isReminder || chat.keeps(notification)) return undefined;
+  return { ...EXPIRED_FIELDS, kind: 'message', room, index, position, texts: Texts.of([EXPIRED_TEXT]) };
 }
 
 /** A device rings only for a message that has called its person. An alert may do that long after it was posted. */

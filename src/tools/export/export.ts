@@ -15,6 +15,7 @@ import { allowsUrgent, UrgentMessages } from '../../chat/rules/urgent-calls';
 import type { Credential, LASTING_KINDS } from '../../chat/state/credentials';
 import { isBot } from '../../chat/state/people';
 import { Permissions } from '../../chat/state/permissions';
+import { ChatRetention } from '../../chat/state/retention';
 import { conversationOf } from '../../chat/state/rooms';
 import { messageKey } from '../../chat/state/table';
 import { groupNumbered, UserGroups } from '../../chat/state/user-groups';
@@ -46,6 +47,8 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   const linked = await linkedPositions(chat, segments, backup);
   const calling = chat.table(UrgentMessages).find('state', 'waiting');
   const waitingSince = new Map(calling.map((row) => [messageKey(row), row.postedAt]));
+  /** The first reply of each thread whose root has expired. It becomes the root. */
+  const newRoots = new Map<string, number>();
   for (const segment of segments) {
     for (const run of await runsIn(segment, backup)) {
       const kind = EXPORTED_MESSAGE_KINDS.find((one) => one === run.kind);
@@ -71,6 +74,10 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
           continue;
         }
         const { root = 0, threadOnly } = replyDetailsIn(run.details);
+        const thread = messageKey({ room: run.room, index: root || target });
+        const newRoot = newRoots.get(thread) ?? 0;
+        if (kind && target && !newRoot && (root || target) <= deleted) newRoots.set(thread, index);
+        const parent = target > deleted ? target : newRoot;
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
         const file = attached && chat.table(Files).ofMessage({ room: run.room, index })[0];
         if (file) {
@@ -84,7 +91,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             ...eventFields,
             id: index - deleted,
             ...(linked.has(position) && { position }),
-            ...(target > deleted && { target: target - deleted, ...(threadOnly && { threadOnly }) }),
+            ...(parent > 0 && { target: parent - deleted, ...(threadOnly && { threadOnly }) }),
             ...(root > deleted && { root: root - deleted }),
             kind,
             text,
@@ -146,8 +153,9 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
     return chunks.length < contentChunks(file) ? undefined : Buffer.concat(chunks, file.bytes).toString('base64');
   };
   const [[branding], [permissions]] = [chat.table(Branding).rows(), chat.table(Permissions).rows()];
-  if (branding || permissions)
-    yield { type: 'chat', name: branding?.name ?? '', icon: await dataOf(pictureOf(chat)), permissions };
+  const [retention] = chat.table(ChatRetention).rows();
+  if (branding || permissions || retention)
+    yield { type: 'chat', name: branding?.name ?? '', icon: await dataOf(pictureOf(chat)), permissions, retention };
   for (const { key, nick } of chat.people.values()) {
     const data = await dataOf(pictureOf(chat, key));
     if (data) yield { type: 'photo', nick, data };

@@ -211,6 +211,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     name: z.string().optional(),
     icon: z.base64().optional(),
     permissions: z.strictObject({ invite: z.enum(INVITERS), deleteHistory: z.enum(DELETERS) }).optional(),
+    retention: z.strictObject({ ageMs: count }).optional(),
   }),
   z.strictObject({ type: z.literal('end') }),
 ]);

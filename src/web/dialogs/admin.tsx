@@ -7,11 +7,13 @@ import { Select } from './controls';
 import { DialogLink, Group, Placeholder } from './layout';
 import { Waiting } from './people';
 import { useDialogContext, useRows } from './queries';
+import { RetentionForm, useChatRetention } from './room';
 
 export function Admin() {
   const { requests } = useDialogContext().chat;
   const { rows: [permissions] = [], refusal } = useRows('permissions', {});
   const { summary } = useHealth();
+  const retentionMs = useChatRetention();
   if (!permissions) return <Placeholder refusal={refusal} />;
   return (
     <>
@@ -40,6 +42,14 @@ export function Admin() {
           set={(deleteHistory) => requests.post({ type: 'set-permissions', deleteHistory })}
         />
       </Group>
+      {retentionMs !== undefined && (
+        <RetentionForm
+          title="Retention of the whole chat"
+          hint="Older messages and their files are deleted in all rooms and direct messages. Only the audit log is exempt."
+          ageMs={retentionMs}
+          command={{ type: 'set-chat-retention' }}
+        />
+      )}
       <Group title="This chat">
         <DialogLink to="bots" detail="All programs that post here, and their owners" />
         <DialogLink to="audit" detail="What admins did, and who invited whom" />

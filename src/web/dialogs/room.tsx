@@ -39,6 +39,9 @@ export function Room() {
   const { name: room, topic, people, isPrivate, preview } = model.current;
   const hasLocks = useRows('locks', {}).rows?.some((claim) => claim.room === room);
   const { rows: [settings] = [], refusal } = useSettings();
+  const chatMs = useChatRetention();
+  if (isConversation(room))
+    return chatMs === undefined ? <Placeholder /> : <p class="hint">Direct messages are kept {keptFor(chatMs)}.</p>;
   if (useRoomName() === undefined) return <Placeholder refusal={refusal} />;
   return (
     <>
@@ -110,15 +113,40 @@ function Options({ name: room, options }: Settings) {
   );
 }
 
+const keptFor = (ms: number) =>
+  ms > 0 ? `for ${counted(Number(inDays(ms).toFixed(3)), 'day')}` : 'without a time limit';
+
+export function useChatRetention(): number | undefined {
+  return useRows('chat-retention', {}).rows?.[0]?.ageMs;
+}
+
 function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
+  const chatMs = useChatRetention();
+  if (!mayDeleteHistory) return <p class="hint">Messages are kept {keptFor(retentionMs)}.</p>;
+  const hint = `Older messages are deleted for everybody. If the field is empty, they are kept ${keptFor(chatMs ?? 0)}.`;
+  return (
+    <RetentionForm
+      title="Keep at most"
+      hint={hint}
+      ageMs={retentionMs === chatMs ? 0 : retentionMs}
+      command={{ type: 'retain', room }}
+    />
+  );
+}
+
+interface RetentionProps {
+  readonly title: string;
+  readonly hint: string;
+  readonly ageMs: number;
+  readonly command: { readonly type: 'retain'; readonly room: string } | { readonly type: 'set-chat-retention' };
+}
+
+export function RetentionForm({ title, hint, ageMs, command }: RetentionProps) {
   const { requests } = useDialogContext().chat;
   const retain = (value: (name: string) => string, confirmed: boolean) =>
-    requests.post({ type: 'retain', room, ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
-  const kept =
-    retentionMs > 0 ? `for ${counted(Number(inDays(retentionMs).toFixed(3)), 'day')}` : 'without a time limit';
-  if (!mayDeleteHistory) return <p class="hint">Messages are kept {kept}.</p>;
+    requests.post({ ...command, ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
   return (
-    <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave the field empty for no limit.">
+    <Group title={title} hint={hint}>
       <SaveForm of="Message retention" verb="Delete" action={retain}>
         <Field
           name="days"
@@ -128,7 +156,7 @@ function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
           max={100_000}
           step="any"
           placeholder="No limit"
-          defaultValue={retentionMs > 0 ? String(inDays(retentionMs)) : ''}
+          defaultValue={ageMs > 0 ? String(inDays(ageMs)) : ''}
         />
       </SaveForm>
     </Group>

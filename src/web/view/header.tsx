@@ -31,7 +31,7 @@ export function Header({ chat }: { chat: Chat }) {
     name === NO_ROOM ? chatName(chat.model) : <RoomName name={name} isPrivate={isPrivate} isOnline={isOnline} />;
   const leave = () => chat.post({ type: 'leave', room: name, text: '' });
   const isNarrow = screenSize() === 'narrow';
-  const actions: Choice[] = isRoom ? dialogChoices(chat, 'room') : [];
+  const actions: Choice[] = name === NO_ROOM ? [] : dialogChoices(chat, 'room');
   if (name !== NO_ROOM) actions.unshift({ icon: 'pin', label: 'Pinned messages', act: () => showPanel(chat, 'pins') });
   if (isConversation(name)) actions.push({ icon: 'close', label: 'Close direct message', act: leave });
   const bell = () => (preview ? [] : bellChoices(chat));

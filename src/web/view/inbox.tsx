@@ -34,7 +34,7 @@ export function Inbox({ chat }: { chat: Chat }) {
   const read = having('notified').filter((one) => !one.unread);
   const cardOf = (item: InboxItem) =>
     item.message && (
-      <MessageCard key={item.message.position} chat={chat} message={item.message} item={item}>
+      <MessageCard key={`${item.message.index} ${item.room}`} chat={chat} message={item.message} item={item}>
         {item.reason === 'urgent' ? (
           <UrgentState chat={chat} message={item.message} which={item.message} />
         ) : (

@@ -113,7 +113,7 @@ export function MessageCard(props: RenderableProps<{ chat: Chat; message: Listed
             </b>
           )}
           {isUnread && isNewItem(item) && <b class="count notifying">new</b>}
-          {momentOf(message.time, model.time)}
+          {!message.expired && momentOf(message.time, model.time)}
         </small>
         <Avatar of={message} bot={message.bot} />
         <span>

@@ -72,6 +72,7 @@ const COMMANDS = `
   remove-photo       yes    .      .      .      .      .      .      .      .      .      .      .
   set-chat-name      yes    .      .      .      .      .      .      .      .      .      .      .
   set-permissions    yes    .      .      .      .      .      .      .      .      .      .      .
+  set-chat-retention yes    .      .      .      .      .      .      .      .      .      .      .
   remove-chat-icon   yes    .      .      .      .      .      .      .      .      .      .      .
   react              R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   pin                R..     RPC    RP.      R..      ...   .P.  ...   ...    ...      ...    ...     ...
@@ -216,6 +217,7 @@ const QUERIES = `
   alert-cards        R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-settings     yes     yes     .        .        .     .    .     .      .        .      .       .
   urgent-setting     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
+  chat-retention     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   paused             yes     yes    yes      yes       .     .    .     .      .        .      .       .
   groups             yes     yes    yes      yes       .    yes   .     .      .        .      .       .
   typing             R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
@@ -490,6 +492,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'set-chat-name', name: text },
     { type: 'remove-chat-icon' },
     { type: 'set-permissions', invite: 'members' },
+    { type: 'set-chat-retention', ageMs: 1e12, confirmed: true },
     { type: 'react', room, index: 1, emoji: 'x', on },
     ...(['pin', 'unpin', 'mark-unread', 'settle', 'close-conversation'] as const).map((type) => ({
       type,
@@ -874,6 +877,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'paused':
       return JSON.stringify(query()).includes('"person":');
     case 'urgent-setting':
+    case 'chat-retention':
     case 'branding':
       return query().length > 0;
     case 'chunk':

@@ -180,6 +180,7 @@ export function personCommands(
         deleteHistory: fc.constantFrom(...DELETERS),
       }),
       fc.constant({ type: 'remove-chat-icon' }),
+      fc.record({ type: fc.constant('set-chat-retention'), ageMs: fc.constantFrom(0, 5000), confirmed: fc.boolean() }),
     ),
     fc.record({ type: fc.constant('share' as const), room, file, name: text, text, isLink: fc.boolean() }),
   );

@@ -43,6 +43,7 @@ const commands = fc
         { type: 'favourite', room, on },
         { type: 'set-chat-name', name: nick },
         { type: 'set-permissions', deleteHistory: on ? 'moderators' : 'admins' },
+        { type: 'set-chat-retention', ageMs: on ? 1e12 : 0, confirmed: true },
       ],
       [{ type: 'set-bot-budget', nick: 'robot', own: on }],
       [{ type: 'upload', secret: String(index).repeat(32), room, bytes: 1, previewBytes: 0 }],

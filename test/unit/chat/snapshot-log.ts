@@ -133,6 +133,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc.record({ type: fc.constant('post-cards'), room, cards, urgent: fc.boolean() }),
       fc.record({ type: fc.constant('edit-cards'), room, index: fc.constantFrom(1, 2), cards }),
       fc.constant({ type: 'heartbeat' }),
+      fc.record({ type: fc.constant('set-chat-retention'), ageMs: fc.constantFrom(0, 5000), confirmed: fc.boolean() }),
       fc.record({ type: fc.constant('resolve-alert'), room, index: fc.constantFrom(1, 2) }),
       fc.record({ type: fc.constant('set-alert-group'), nick, group, severity: fc.constant('error') }),
       fc.record({ type: fc.constant('set-heartbeat'), nick, seconds: fc.constantFrom(0, 10) }),

@@ -27,6 +27,15 @@ import { isLongerThan, shorten, utf8Length } from '../../values/text';
 /** A card that fires again after this long says so in the room too, because people have stopped looking at it. */
 const FORGOTTEN_MS = 5 * MINUTE_MS;
 const FULL_NOTE = 'More alerts came than can be remembered. Look at the monitor, and then resolve this card by hand.';
+export const SUMMARY_CONTENT = {
+  title: 'Further alerts',
+  text: 'These have no cards of their own, as that would be too many.',
+};
+/** What a card says after retention has deleted its text, until its monitor repeats that. */
+export const EXPIRED_CONTENT = {
+  title: 'An alert whose card has expired',
+  text: 'The retention limit has deleted its description. Look at the monitor for details.',
+};
 
 export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Severity {
   return SEVERITIES.findLast((one) => alerts.some(({ severity }) => isAtLeast(severity, one))) ?? 'error';

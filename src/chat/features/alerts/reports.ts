@@ -29,7 +29,7 @@ import { clipped } from '../../values/text';
 import type { Callees } from '../../values/urgency';
 import { acknowledgeFor, markUrgent } from '../notifications/urgent';
 import { callOrHold, groupToCall, hasJustCalled, isCalling, onCardResolved, whyHeld } from './alert-calls';
-import { highestSeverity, postCard, updateCard } from './card-messages';
+import { EXPIRED_CONTENT, highestSeverity, postCard, SUMMARY_CONTENT, updateCard } from './card-messages';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
 const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
@@ -40,10 +40,6 @@ const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
 const LATE_MS = 10 * MINUTE_MS;
 /** A summary card shows its changes at most this often. */
 export const SUMMARY_MS = 30_000;
-const SUMMARY_CONTENT = {
-  title: 'Further alerts',
-  text: 'These have no cards of their own, as that would be too many.',
-};
 
 /** `begin` and `end` change the alert's state, and `worsen` raises its severity. Its card shows these three. */
 type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
@@ -64,6 +60,10 @@ function changeBy(event: AlertEvent, known: Alert | undefined, monotonicTime: nu
   if (!isFiring) return isJustResolved && newer === 0 ? 'ignore' : 'begin';
   if (newer) return 'begin';
   return isAtLeast(known.severity, severity) ? 'repeat' : 'worsen';
+}
+
+function labelOf(text: string): string {
+  return clipped(text, MAX_ALERT_LABEL_UNITS).replace(/\s/g, ' ');
 }
 
 /** How much of a table an author uses together with those who share their budget. */
@@ -145,7 +145,7 @@ class ReportReader {
     if (change === 'ignore') return;
     if (known && change === 'acknowledge') return void this.acknowledged.add(known.index);
     if (known && change === 'confirm-end') return alerts.put({ ...known, state: 'resolved', endedAt: monotonicTime });
-    if (known && change === 'repeat') return alerts.put({ ...known, reports: known.reports + 1, lastAt: time });
+    if (known && change === 'repeat') return this.repeat(known, event);
     if (!known && this.freeRows <= 0) return this.countWithoutRow(event);
     if (!known) this.freeRows -= 1;
 
@@ -156,10 +156,7 @@ class ReportReader {
     const isSame = change === 'worsen' || (isSameOutage && (event.startsAt ?? known.startsAt) === known.startsAt);
     const since = known && isSame ? known.since : Math.min(event.startsAt ?? time, time);
     const named = cardKey === SUMMARY ? [content?.title, event.label].filter(Boolean).join(': ') : event.label;
-    const label = clipped(named || (change !== 'begin' && known?.label) || '', MAX_ALERT_LABEL_UNITS).replace(
-      /\s/g,
-      ' ',
-    );
+    const label = labelOf(named || (change !== 'begin' && known?.label) || '');
     const startsAt = event.startsAt ?? known?.startsAt;
     const row = {
       author: this.author.number,
@@ -187,6 +184,16 @@ class ReportReader {
     touched.raised.push(event);
     if (known?.state === 'firing') touched.continuing -= 1;
     if (content && cardKey !== SUMMARY) touched.card = { ...touched.card, content };
+  }
+
+  /** A repetition shows nothing, unless it brings back the text that retention has taken from its card. */
+  private repeat(known: Alert, event: AlertEvent): void {
+    const { card: content } = this.report;
+    const [card] = this.state.table(AlertCards).ofMessage(known);
+    const isRestored = card?.content.title === EXPIRED_CONTENT.title && content && content.title !== card.content.title;
+    if (isRestored) this.touch(card).card = { ...card, content };
+    const label = isRestored ? labelOf(event.label) : known.label;
+    this.state.table(Alerts).put({ ...known, label, reports: known.reports + 1, lastAt: this.application.time });
   }
 
   private known({ key }: AlertEvent): Alert | undefined {

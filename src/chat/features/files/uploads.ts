@@ -21,7 +21,7 @@ import {
 import { type Application, type Request, roomOfKey } from '../../rules/application';
 import { isExempt, usedByBudget } from '../../rules/budgets';
 import { command, feature, messageKind, type Result } from '../../rules/feature';
-import { ANONYMOUS_BUDGET, budgetOf, refuseInRoom, refuseMuted, refuseResponse } from '../../rules/preconditions';
+import { ANONYMOUS_BUDGET, budgetOf, refuseMuted, refuseResponse } from '../../rules/preconditions';
 import { DeletedFiles } from '../../state/erasure';
 import type { Person } from '../../state/people';
 import { ANONYMOUS_SHARE } from '../../state/rooms';
@@ -35,7 +35,7 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { REPLY_FIELDS } from '../../values/replies';
 import { Recipients, type WhichRoom } from '../../values/room-address';
 import { refuseText } from '../../values/text';
-import { destinationOf, refuseTarget } from '../messages/messages';
+import { destinationOf, refuseSender, refuseTarget } from '../messages/messages';
 
 /** An upload that was never posted is dropped this long after its last chunk. */
 export const UPLOAD_MS = 3_600_000;
@@ -162,11 +162,10 @@ const share = command(
     if (typeof key !== 'string') return key;
     const text = sent.text || safeName(sent.name);
     const threadOnly = sent.target === undefined ? undefined : !sent.inRoom;
-    const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
     const refusal =
       refuseText(text, state.limits) ??
       refuseTarget(state, person, key, sent) ??
-      (isConversation(key) ? undefined : refuseSender(state, state.editRoom(key), actor));
+      (isConversation(key) ? undefined : refuseSender(state, state.editRoom(key), actor, sent));
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).messages += 1;

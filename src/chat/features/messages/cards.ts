@@ -3,14 +3,13 @@
 import { count, flag, nameOrId, withDefault } from '../../../lib/schema';
 import { roomOfKey } from '../../rules/application';
 import { aboutMessage, command, feature, type Result, roomCommand } from '../../rules/feature';
-import { refuseInRoom, refuseResponse } from '../../rules/preconditions';
 import { isBot } from '../../state/people';
 import { Cards, refuseCards, textOfCards } from '../../values/cards';
 import { VERSION_0_5 } from '../../values/cluster';
 import { refuse } from '../../values/refusals';
 import { REPLY_FIELDS } from '../../values/replies';
 import { applyEdit } from './message-changes';
-import { destinationOf, refuseTarget } from './messages';
+import { destinationOf, refuseSender, refuseTarget } from './messages';
 
 const postCards = command(
   'post-cards',
@@ -23,8 +22,7 @@ const postCards = command(
     if (typeof key !== 'string') return key;
     const room = state.roomsByKey.get(key);
     const threadOnly = target === undefined ? undefined : !sent.inRoom;
-    const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
-    const refusal = refuseTarget(state, person, key, sent) ?? (room && refuseSender(state, room, actor));
+    const refusal = refuseTarget(state, person, key, sent) ?? (room && refuseSender(state, room, actor, sent));
     if (refusal) return refusal;
     state.edit(request.author.session).messages += 1;
     const message = { kind: 'message', text: textOfCards(cards), target, threadOnly, cards } as const;

@@ -32,6 +32,7 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../../values/replies';
 import { nameIn, Recipients, type WhichRoom } from '../../values/room-address';
 import { refuseText, textsTo } from '../../values/text';
+import { hasExpiredAlone } from '../notifications/threads';
 import { refuseUrgent } from '../notifications/urgent';
 
 /** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
@@ -133,6 +134,12 @@ export function refuseTarget(state: ChatState, sender: Person, key: string, { ta
   return refuse('no-such-message', state.nameFor(sender.key, key), messages, target);
 }
 
+/** Refuses somebody who may not post this message. A reply that stays in its thread needs fewer rights than one that the room shows. */
+export function refuseSender(state: ChatState, room: Room, actor: Actor, { target, inRoom }: ReplyFields): Result {
+  const staysInThread = target !== undefined && !inRoom && !hasExpiredAlone(state, room, target);
+  return (staysInThread ? refuseResponse : refuseInRoom)(state, room, actor);
+}
+
 /** The fields that make a message a reply; none if its target does not exist. */
 function replyIn(room: Room | undefined, sent: ReplyFields) {
   const target = room && sent.target !== undefined && sent.target <= room.messages ? sent.target : undefined;
@@ -232,12 +239,12 @@ export function applyMessages(
     session.messages += to - from;
     return { count: to - from };
   };
-  const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
   const refuseAll = () =>
     refuseTags(messages.tags, state.limits) ??
     (messages.kind === 'urgent' ? refuseUrgent(person) : undefined) ??
     (typeof key === 'string'
-      ? (refuseTarget(state, person, key, messages) ?? (room && refuseSender(state, room, session)))
+      ? (refuseTarget(state, person, key, messages) ??
+        (room && refuseSender(state, room, session, { ...messages, target })))
       : key);
   // Fast path: most batches are valid as a whole.
   if (texts.arePlain(state.limits.textBytes) && !refuseAll()) return [post(0, texts.count)];

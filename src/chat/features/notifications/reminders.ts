@@ -45,6 +45,7 @@ export const Reminders = table('reminders', {
   },
   bounds: (limits) => ({ rows: MAX_REMINDERS * limits.people }),
   message: (reminder) => reminder,
+  outlivesRetention: true,
   deleteOn: { personRemoved: ['person'], personForgotten: ['person'], personErased: ['person', 'author'] },
 });
 
@@ -59,7 +60,8 @@ const later = command(
     const reminders = state.table(Reminders);
     const key = personalKey(person.key, { room: room.key, index });
     if (!on) return reminders.has(key) ? reminders.delete(key) : refuse('not-kept-for-later');
-    const message = refuseEndDate(application, at) ?? checkedMessage(request, room, index);
+    const expired = index <= room.floor.index ? reminders.get(key) : undefined;
+    const message = refuseEndDate(application, at) ?? expired ?? checkedMessage(request, room, index);
     if ('code' in message) return message;
     const own = reminders.find('person', person.key);
     application.work.chargeScan(person.key, own.length);
@@ -69,7 +71,7 @@ const later = command(
       return refuse('own-list-full', MAX_REMINDERS, 'reminders');
     const { position, author } = message;
     reminders.put({ person: person.key, room: room.key, index, position, author, at, isDue: at === 0 });
-    settleChecked(request, message);
+    if (!('at' in message)) settleChecked(request, message);
   },
 ).publish('keep a message in your inbox, or have it return there with a notification at a time; on: false removes it');
 

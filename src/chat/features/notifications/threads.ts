@@ -11,6 +11,7 @@ import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { personalKey, type Tables, table } from '../../state/table';
+import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS } from '../../values/limits';
 import { roomLabel } from '../../values/names';
 import { levelOf } from '../../values/notification-levels';
@@ -100,6 +101,12 @@ function setFollowing(state: ChatState, person: number, { room, root }: ThreadId
   setReader(state, { room, root, person, on, read: on && known?.on ? known.read : messages, by: person });
 }
 
+/** Whether an announcement has expired and has no thread. A reply would head a new one in the room, where only moderators may post. */
+export function hasExpiredAlone(state: ChatState, { key: room, floor, options }: Room, root: number): boolean {
+  if (root > floor.index || !options.includes('announcements')) return false;
+  return state.isEnabled(VERSION_0_5) && !state.table(Threads).has(threadKey({ room, root }));
+}
+
 export function readerOf(state: ChatState, thread: ThreadId, person: number): Reader | undefined {
   return state.table(ThreadReaders).get(readerKey(thread, person));
 }
@@ -174,7 +181,8 @@ const follow = roomCommand(
   { index: count, on: withDefault(flag, true) },
   (request, { index, on }, room): Result => {
     const { application, state, person, resolved } = request;
-    if (index === 0 || index > room.messages) return noSuchMessage(request, room, index);
+    if (index === 0 || index > room.messages || hasExpiredAlone(state, room, index))
+      return noSuchMessage(request, room, index);
     setFollowing(state, person.number, { room: room.key, root: resolved[0]?.thread?.root ?? index }, on);
     application.onAttentionChanged(person.key, room.key);
   },

@@ -1,32 +1,40 @@
-/** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
+/** The commands that set the retention of a room and of the whole chat. state/retention.ts decides when messages are deleted. */
 
-import { count, flag } from '../../../lib/schema';
+import { count, flag, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { event, feature, type Result, roomChange } from '../../rules/feature';
+import { event, feature, query, type Result, roomChange } from '../../rules/feature';
 import { refuseDeletingHistory, refuseInRoom, refuseMuted, requireModerator } from '../../rules/preconditions';
-import { forecast, retentionText } from '../../state/retention';
-import type { EditableRoom } from '../../state/rooms';
+import { ChatRetention, forecast, isShorter, markBefore, retentionOf, retentionText } from '../../state/retention';
+import { copyRoom, type Room } from '../../state/rooms';
+import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS } from '../../values/limits';
-import { type Refusal, refuse } from '../../values/refusals';
+import { AUDIT_ROOM } from '../../values/names';
+import { refuse } from '../../values/refusals';
+import { adminCommand } from './moderation';
 
-/** Sets a room's retention; 0 keeps everything. If that would delete messages, it is refused without `confirmed`. */
+/** Sets a room's retention; 0 leaves only the chat's. If that would delete messages, it is refused without `confirmed`. */
 const retain = roomChange(
   'retain',
   { ageMs: count, confirmed: flag },
   (request, { ageMs, confirmed }, room): Result => {
     const { application, state, person, actor, author } = request;
-    const isLess = ageMs > 0 && (room.retentionMs === 0 || ageMs < room.retentionMs);
+    const [beforeMs, nowMs] = [retentionOf(state, room), retentionOf(state, { key: room.key, retentionMs: ageMs })];
+    const isLess = isShorter(nowMs, beforeMs);
     const refusal =
       refuseMuted(state, person.key) ??
       requireModerator(state, room, actor, 'set-retention') ??
       refuseDeletingHistory(state, actor) ??
-      (isLess && !confirmed ? refuseDeletion(room, ageMs, application) : undefined) ??
+      (ageMs > nowMs ? refuse('beyond-chat-retention', retentionText(nowMs)) : undefined) ??
+      (isLess && !confirmed
+        ? refuseDeletion(application, [announced(application, room, ageMs)], ageMs, room.name)
+        : undefined) ??
       refuseInRoom(state, room, actor);
     if (refusal) return refusal;
-    const [before, now] = [retentionText(room.retentionMs), retentionText(ageMs)];
+    const [before, now] = [retentionText(beforeMs), retentionText(nowMs)];
+    const isAudited = isShorter(ageMs, room.retentionMs);
     room.retentionMs = ageMs;
-    request.emit(room, { kind: 'retain', ageMs });
-    if (isLess) application.audit(author, `set retention of #${room.name}: ${now} (before: ${before})`);
+    request.emit(room, { kind: 'retain', ageMs: nowMs });
+    if (isAudited) application.audit(author, `set retention of #${room.name}: ${now} (before: ${before})`);
   },
 );
 
@@ -35,13 +43,63 @@ const retained = event('retain', {
   format: (change) => `${change.nick} set how long messages are kept here: ${retentionText(change.ageMs)}`,
 });
 
-export const retention = feature({ commands: [retain], events: [retained] });
+/** No room gets an event, because there may be very many. */
+const setChatRetention = adminCommand(
+  'set-chat-retention',
+  { ageMs: count, confirmed: withDefault(flag, false) },
+  ({ application, state, person }, { ageMs, confirmed }) => {
+    if (!confirmed) {
+      application.work.chargeScan(person.key, state.roomsByKey.size);
+      const isAffected = (room: Room) => room.key !== AUDIT_ROOM && isShorter(ageMs, retentionOf(state, room));
+      const refusal = refuseDeletion(application, [...state.roomsByKey.values()].filter(isAffected), ageMs);
+      if (refusal) return refusal;
+    }
+    const before = retentionText(state.table(ChatRetention).of().ageMs);
+    state.table(ChatRetention).put({ ageMs });
+    return `set retention of the whole chat: ${retentionText(ageMs)} (before: ${before})`;
+  },
+).publish(
+  'set the retention of the whole chat, direct messages included; 0 is no limit; deleting needs `confirmed`; for admins',
+);
 
-/** Refuses a retention limit that existing messages already exceed, and says how many would be deleted; undefined if none would. */
-function refuseDeletion(room: EditableRoom, ageMs: number, { time, monotonicTime }: Application): Refusal | undefined {
-  const { floor, name } = room;
-  const { through, later } = forecast(room, ageMs, monotonicTime);
-  if (through === floor.index && later === 0) return undefined;
+const chatRetention = query('chat-retention', {
+  since: VERSION_0_5,
+  summary: 'how long the chat keeps messages; 0 is no limit',
+  row: { ageMs: count },
+  answer: ({ state }) => [state.table(ChatRetention).of()],
+  format: (rows) =>
+    rows.map(({ ageMs }) => `direct messages, and rooms without a shorter limit, are kept: ${retentionText(ageMs)}`),
+});
+
+export const retention = feature({
+  events: [retained],
+  commands: [retain, { ...setChatRetention, since: VERSION_0_5 }],
+  queries: [chatRetention],
+  tables: [ChatRetention],
+  access: { guests: ['chat-retention'], accounts: ['set-chat-retention'] },
+});
+
+/** A room as it will be with the event that announces a new limit. That adds a mark, which may displace another. */
+function announced({ monotonicTime }: Application, room: Room, ageMs: number): Room {
+  const copy = copyRoom(room);
+  markBefore(copy, ageMs, monotonicTime, true);
+  return copy;
+}
+
+/** Refuses a limit that messages already exceed, and says how many would be deleted. @param name the room's; '' for the whole chat */
+function refuseDeletion(
+  { time, monotonicTime }: Application,
+  rooms: readonly Room[],
+  ageMs: number,
+  name = '',
+): Result {
+  let [now, afterwards] = [0, 0];
+  for (const room of rooms) {
+    const { through, later } = forecast(room, ageMs, monotonicTime);
+    now += through - room.floor.index;
+    afterwards += later;
+  }
+  if (now + afterwards === 0) return undefined;
   const nextDay = Math.max(0, Math.ceil((time - ageMs) / DAY_MS)) * DAY_MS;
-  return refuse('confirm-retention', name, through - floor.index, nextDay, later);
+  return refuse('confirm-retention', name, now, nextDay, afterwards);
 }

@@ -28,7 +28,7 @@ import {
 import { dropForgotten } from '../../rules/temporary-accounts';
 import { maySee } from '../../rules/visibility';
 import { isBot, type Person } from '../../state/people';
-import { retentionText } from '../../state/retention';
+import { retentionOf, retentionText } from '../../state/retention';
 import {
   conversationKey,
   type EditableRoom,
@@ -245,7 +245,7 @@ const settings = query('settings', {
   answer: (context, args) => {
     const [{ state, person, actor }, room] = [context, readableRoom(context, args.room)];
     if (!room || isConversation(room.key)) return noSuchRoom(args.room);
-    const { name, options, retentionMs } = room;
+    const [{ name, options }, retentionMs] = [room, retentionOf(state, room)];
     const muted = room.quiet.filter((key) => maySee(state, person, key)).flatMap((key) => state.people.get(key) ?? []);
     const may = (check: typeof requireModerator) =>
       state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, actor, 'other');

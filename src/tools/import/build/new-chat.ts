@@ -33,6 +33,7 @@ import { UrgentOptOuts } from '../../../chat/rules/urgent-calls';
 import { Nicks } from '../../../chat/state/nick-index';
 import { type EditablePerson, isBot, MAX_FORMER_NICKS, newPerson, type Person } from '../../../chat/state/people';
 import { Permissions } from '../../../chat/state/permissions';
+import { ChatRetention } from '../../../chat/state/retention';
 import {
   conversationKey,
   type EditableRoom,
@@ -274,8 +275,9 @@ export class NewChat {
     return application.runs;
   }
 
-  addChat({ name = '', icon, permissions }: RecordOf<'chat'>): readonly EventRun[] {
+  addChat({ name = '', icon, permissions, retention }: RecordOf<'chat'>): readonly EventRun[] {
     if (permissions) this.state.table(Permissions).put(permissions);
+    if (retention) this.state.table(ChatRetention).put(retention);
     this.state.table(Branding).merge({ name: cleanProfileText(name) });
     if (name.length > MAX_PROFILE_UNITS) this.options.tell("left out the end of the chat's name, as it is too long");
     return icon ? this.addPicture(icon) : [];

@@ -1,0 +1,61 @@
+/** Alerts that fire and urgent messages that call go on in a new message when retention deletes theirs (ADR 90). */
+
+import type { Application } from '../../rules/application';
+import { type UrgentMessage, UrgentMessages } from '../../rules/urgent-calls';
+import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
+import type { Room } from '../../state/rooms';
+import { type MessageId, messageKey } from '../../state/table';
+import { withoutCommand } from '../../values/ids';
+import { NOTICE_SENDER_NICK } from '../../values/names';
+import { shorten } from '../../values/text';
+import { callAgain } from '../notifications/urgent';
+import { EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
+import { HEARTBEAT_KEY } from './heartbeats';
+
+/**
+ * Finds what is open among a room's messages up to `last`, which are about to be deleted together with their rows.
+ * @returns a function that posts the new messages afterwards
+ */
+export function openWorkIn(application: Application, last: MessageId): () => void {
+  const { state } = application;
+  const expiring = <Row extends MessageId>(rows: readonly Row[]) =>
+    rows.filter(({ index }) => index <= last.index).sort((a, b) => a.index - b.index);
+  const cards = expiring(state.table(AlertCards).ofRoom(last.room)).filter((card) => card.resolvedAt === undefined);
+  const calls = expiring(state.table(UrgentMessages).ofRoom(last.room)).filter((row) => row.state === 'waiting');
+  const firing = cards.map((card) => state.table(Alerts).find('firing', messageKey(card)));
+  return () => {
+    const callsByIndex = new Map(calls.map((row) => [row.index, row]));
+    for (const [at, card] of cards.entries()) {
+      const call = callsByIndex.get(card.index);
+      callsByIndex.delete(card.index);
+      // An overdue heartbeat fires again by itself.
+      if (card.cardKey === HEARTBEAT_KEY) continue;
+      repostCard(application, card, firing[at] ?? []);
+      if (call) callAgain(application, call);
+    }
+    for (const call of callsByIndex.values()) repostCall(application, call);
+  };
+}
+
+function repostCard(application: Application, card: AlertCard, alerts: readonly Alert[]): void {
+  const { state } = application;
+  const index = (state.roomsByKey.get(card.room) as Room).messages + 1;
+  // An index lists rows in another order after a restart, and all servers must insert them in the same one.
+  for (const alert of alerts.toSorted((a, b) => (a.key < b.key ? -1 : 1)))
+    state.table(Alerts).put({ ...alert, index, label: '' });
+  const author = withoutCommand(state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK, card.author);
+  const content = card.cardKey === SUMMARY ? SUMMARY_CONTENT : EXPIRED_CONTENT;
+  postCard(application, { ...card, index, content }, author, '');
+}
+
+function repostCall(application: Application, call: UrgentMessage): void {
+  const { state } = application;
+  const sender = state.personNumbered(call.author)?.nick ?? 'somebody';
+  const text = shorten(
+    `An urgent message from ${sender} has expired, and nobody has acknowledged it yet.`,
+    state.limits.textBytes,
+  );
+  const message = { kind: 'message', text, bot: true } as const;
+  application.addEvent(state.editRoom(call.room), withoutCommand(NOTICE_SENDER_NICK), message);
+  callAgain(application, call);
+}

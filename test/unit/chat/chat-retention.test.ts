@@ -1,0 +1,159 @@
+/** The retention of the whole chat, and what goes on when its message expires (ADR 90). */
+
+import fc from 'fast-check';
+import type { Command } from '../../../src/chat/api/commands';
+import { Reminders } from '../../../src/chat/features/notifications/reminders';
+import { roomOfKey } from '../../../src/chat/rules/application';
+import { withoutCommand } from '../../../src/chat/values/ids';
+import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
+import { conversationKey } from '../../../src/chat/state/rooms';
+import { MAX_EXPIRING_ROOMS } from '../../../src/chat/sweep';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
+import { AUDIT_ROOM } from '../../../src/chat/values/names';
+import { keyFor } from '../../support/people';
+import { fullDigest } from './full-digest';
+import { monitored, openAlerts, pass, report, urgencies } from './monitor';
+import { post, team } from './on-call';
+import { runQuery } from './queries';
+import { ALICE, audited, BOB, restored, say, sweepDue, told, verdicts, World } from './world';
+
+const DIRECT = conversationKey(keyFor(ALICE), keyFor(BOB));
+const forChat = (ageMs: number, confirmed = true): Command => ({ type: 'set-chat-retention', ageMs, confirmed });
+const forRoom = (ageMs: number): Command => ({ type: 'retain', room: 'lobby', ageMs, confirmed: true });
+const floorIn = ({ state }: World, key: string) => state.roomsByKey.get(key)?.floor.index;
+const chat = (version?: number) => {
+  const world = new World({ ...FIRST_LIMITS, offlineAfterMs: 1e12, sessionTtlMs: 1e12 }, version);
+  world.open(ALICE, 'alice');
+  world.open(BOB, 'bob');
+  for (const one of [ALICE, BOB]) world.join(one, 'lobby');
+  return world.governedBy(ALICE);
+};
+
+describe('the retention of the whole chat', () => {
+  test('counts what it would delete, then deletes that in rooms and direct messages, but not in the audit room', () => {
+    const world = chat();
+    world.does(ALICE, forChat(100 * DAY_MS), say('lobby', 'old'), say('@bob', 'old'), say('@bob', 'old too'));
+    world.timeMs += 2 * DAY_MS;
+    world.does(ALICE, say('lobby', 'new'), say('@bob', 'new'));
+    expect(world.does(ALICE, forChat(DAY_MS, false)).outcomes[0]?.refusal).toEqual({
+      code: 'deletes-messages',
+      message: 'this would delete 3 messages from before 2 January 1970 in all rooms and direct messages',
+    });
+    expect(sweepDue(world.state, world.timeMs)).toBe(false);
+    world.does(ALICE, forChat(DAY_MS));
+    const { attention } = world.sweep(0);
+    expect(['lobby', DIRECT, AUDIT_ROOM].map((key) => floorIn(world, key))).toEqual([1, 2, 0]);
+    expect(attention).toContainEqual({ person: keyFor(BOB), room: DIRECT });
+    expect(audited(world).at(-1)).toContain('set retention of the whole chat: 1 day (before: 100 days)');
+  });
+
+  test('cannot be lengthened in a room, whose settings and events name the limit that applies', () => {
+    const world = chat();
+    const shown = () => runQuery(world.state, keyFor(BOB), 'settings', { room: 'lobby' })?.[0]?.retentionMs;
+    world.does(ALICE, forRoom(9 * DAY_MS), forChat(DAY_MS));
+    expect(shown()).toBe(DAY_MS);
+    expect(verdicts(world.does(ALICE, forRoom(2 * DAY_MS), forRoom(HOUR_MS)))).toEqual(['not-allowed', 'ok']);
+    expect(shown()).toBe(HOUR_MS);
+    expect(told(world.does(ALICE, forRoom(0)))).toEqual(['retain lobby alice: 1 day']);
+  });
+
+  test('deletes no direct message early and none much too late, also after a restart', () => {
+    const pauses = fc.array(fc.integer({ min: 1, max: 3000 }), { minLength: 1, maxLength: 300, size: 'max' });
+    const check = fc.property(pauses, (all) => {
+      const world = chat();
+      world.does(ALICE, forChat(MINUTE_MS));
+      const times = all.map((ms) => {
+        world.timeMs += ms;
+        world.does(ALICE, say('@bob', 'x'));
+        return world.timeMs;
+      });
+      const later = world.timeMs + MINUTE_MS / 2;
+      expect(sweepDue(restored(world.state), later)).toBe(sweepDue(world.state, later));
+      world.sweep(MINUTE_MS / 2);
+      const olderThan = (ms: number) => times.filter((time) => time < later - ms).length;
+      expect(floorIn(world, DIRECT)).toBeLessThanOrEqual(olderThan(MINUTE_MS));
+      expect(floorIn(world, DIRECT)).toBeGreaterThanOrEqual(olderThan(1.1 * MINUTE_MS));
+    });
+    fc.assert(check, { seed: 90, numRuns: 15 });
+  });
+
+  test('expires a bounded number of rooms in one sweep, and the rest in the next', () => {
+    const world = chat();
+    for (let at = 0; at <= MAX_EXPIRING_ROOMS; at += 1) {
+      const application = world.state.newApplication(1, 1, 1);
+      application.addEvent(roomOfKey(world.state, `r${at}`, `r${at}`), withoutCommand('x'), { kind: 'message', text: 'x' });
+    }
+    world.does(ALICE, forChat(DAY_MS));
+    const expired = () => [...world.state.roomsByKey.values()].filter(({ floor }) => floor.position > 0).length;
+    expect([world.sweep(2 * DAY_MS).cleanUp, expired()]).toEqual(['partial', MAX_EXPIRING_ROOMS]);
+    expect([world.sweep(0).cleanUp, expired()]).toEqual(['complete', MAX_EXPIRING_ROOMS + 2]);
+  });
+});
+
+describe('when its message expires', () => {
+  function withReminder(version?: number): World {
+    const world = chat(version);
+    world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'call the bank'));
+    const messages = [{ room: 'lobby', index: 1, position: world.state.position, author: 1, isText: true, isDeleted: false }];
+    const group = world.group(BOB, { type: 'later', room: 'lobby', index: 1, at: DAY_MS, on: true });
+    world.apply({ type: 'resolved', group, messages, erasedAt: 0, resolved: [] });
+    expect(world.state.table(Reminders).size).toBe(1);
+    world.sweep(2 * HOUR_MS);
+    return world;
+  }
+
+  test('a reminder still comes due, can be postponed, and goes with its room', () => {
+    const world = withReminder();
+    const listed = () => runQuery(world.state, keyFor(BOB), 'reminders');
+    world.sweep(DAY_MS);
+    expect([floorIn(world, 'lobby'), listed()]).toEqual([1, [{ room: 'lobby', index: 1, at: DAY_MS, due: true }]]);
+    world.does(BOB, { type: 'later', room: 'lobby', index: 1, at: 2 * DAY_MS, on: true });
+    expect(listed()).toMatchObject([{ due: false }]);
+    world.does(ALICE, { type: 'delete-room', room: 'lobby', confirmed: true });
+    expect(world.state.table(Reminders).size).toBe(0);
+  });
+
+  test('a reminder is deleted as long as servers of 0.4.0 may apply the log', () => {
+    expect(withReminder(VERSION_0_5 - 1).state.table(Reminders).size).toBe(0);
+  });
+
+  test('an alert gets a new card without its text, goes on calling, and regains the text when it is repeated', () => {
+    const world = monitored();
+    const [event, card] = [{ key: 'k', severity: 'critical', label: 'secret host' } as const, { title: 'secret title' }];
+    world.does(ALICE, forChat(MINUTE_MS));
+    report(world, event, { card });
+    expect(urgencies(pass(world, 90_000))).toEqual(['2 waiting']);
+    expect(openAlerts(world)).toMatchObject([{ key: 'k', index: 2, title: 'An alert whose card has expired' }]);
+    expect(JSON.stringify(world.state.image().lists)).not.toContain('secret ');
+    expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
+    report(world, event, { card });
+    expect(openAlerts(world)).toMatchObject([{ index: 2, title: 'secret title', label: 'secret host', reports: 2 }]);
+    expect(report(world, event, { card }).events).toEqual([]);
+    expect(urgencies(report(world, { ...event, state: 'resolved' }))).toEqual(['2 resolved']);
+    pass(world, 3 * MINUTE_MS);
+    expect(floorIn(world, 'lobby')).toBe(world.state.roomsByKey.get('lobby')?.messages);
+  });
+
+  test('an urgent message goes on calling with a note, which can be acknowledged', () => {
+    const world = team();
+    world.does(ALICE, forChat(MINUTE_MS));
+    post(world, ALICE, { type: 'say', room: 'lobby', text: '@bob the secret', kind: 'urgent' });
+    const { events } = pass(world, 90_000);
+    expect(events[0]?.text).toBe('An urgent message from alice has expired, and nobody has acknowledged it yet.');
+    expect(runQuery(world.state, keyFor(BOB), 'urgent-messages')).toMatchObject([{ index: 2, state: 'waiting' }]);
+    world.does(BOB, { type: 'acknowledge', room: 'lobby', index: 2 });
+    pass(world, 2 * MINUTE_MS);
+    expect(world.state.table(UrgentMessages).size).toBe(0);
+  });
+
+  test("an announcement's thread can be answered, but members cannot start one, which the room would show", () => {
+    const world = chat();
+    world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
+    const follow = (index: number): Command => ({ type: 'follow', room: 'lobby', index, on: true });
+    const reply = (target: number) => ({ ...say('lobby', 'hi'), target }) as Command;
+    world.does(ALICE, forChat(HOUR_MS), say('lobby', 'one'), say('lobby', 'two'), follow(1));
+    world.sweep(DAY_MS);
+    expect(verdicts(world.does(BOB, reply(1), follow(2), reply(2)))).toEqual(['ok', 'no-such-message', 'announcements']);
+  });
+});

@@ -1,0 +1,46 @@
+/** What the model shows of a thread or a reminder whose message cannot be shown (ADR 90). */
+
+import { inboxItems } from '../../../src/ui/inbox';
+import { isThreadOnly, messagesIn } from '../../../src/ui/messages';
+import { ignoring, inboxEvent, message, sidebar } from '../client/events';
+import { TestClient } from './driver';
+
+const ROOT = message({ index: 2, nick: 'carol' });
+const reply = (index: number) => message({ index, target: 2, threadOnly: true });
+/** The index of each message that is not hidden in a thread, and its number of replies. */
+const shown = ({ room }: TestClient) =>
+  messagesIn(room.entries).flatMap((one) => (isThreadOnly(one) ? [] : `${one.index}+${one.thread?.count ?? 0}`));
+const withThread = () => TestClient.online().hear(ROOT, reply(3), reply(4), reply(5));
+
+test('a thread whose first message has expired is shown by its oldest reply, which opens it', () => {
+  const client = withThread();
+  expect(shown(client)).toEqual(['2+3']);
+  expect(shown(client.hear(sidebar({ floor: 2, read: 5 })))).toEqual(['3+2']);
+  expect(shown(client.hear(reply(6)))).toEqual(['3+3']);
+  expect(shown(client.hear(sidebar({ floor: 3, read: 6 })))).toEqual(['4+2']);
+  expect(client.enter('/thread #4').chat.thread?.root).toBe(2);
+});
+
+test("a thread is shown by its oldest reply for as long as its first message's author is ignored", () => {
+  const client = withThread();
+  expect(shown(client.hear(ignoring('carol')))).toEqual(['2+3', '3+2']);
+  expect(shown(client.hear(ignoring()))).toEqual(['2+3']);
+});
+
+test('a thread and a saved message stay in the open inbox, and say that their message has expired', () => {
+  const client = withThread().change({ list: 'inbox' });
+  client.hear(inboxEvent({ threads: [{ room: 'lobby', root: ROOT, unread: 1 }], later: [ROOT] }));
+  const items = inboxItems(client.hear(sidebar({ floor: 2, read: 5 })).chat);
+  expect(items.map((item) => `${item.reason}: ${item.message?.text}`).sort()).toEqual([
+    'saved: This message has expired.',
+    'thread: This message has expired.',
+  ]);
+});
+
+test('a reminder that comes due notifies although its message has expired', () => {
+  const rows = (due: boolean) =>
+    ({ type: 'answer', what: 'reminders', args: {}, rows: [{ room: 'lobby', index: 2, at: 5, due }], isNews: true }) as const;
+  const client = TestClient.online().hear(rows(false), rows(true));
+  client.answer('due', { type: 'history', room: 'lobby', messages: [], more: false });
+  expect(client.effects()).toContainEqual(expect.objectContaining({ type: 'notify', text: 'This message has expired.' }));
+});
