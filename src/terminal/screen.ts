@@ -20,11 +20,12 @@ import { cellsOf, padTo, printableLine, truncate } from './state/cells';
 import type { ScreenPosition } from './state/draft';
 import type { WindowState } from './state/state';
 import { clusterRows } from './view/cluster-view';
+import { fittingName } from './view/headings';
 import { inputView } from './view/input-view';
 import { type Layout, layoutOf, paneOf } from './view/layout';
-import { copyViewLines, fittingName, visibleRows } from './view/room-view';
+import { copyViewLines, visibleRows } from './view/room-view';
 import { bannerRow, formatCounts, statusRow } from './view/status';
-import { CARD_STYLES, colourOf, type Glyphs, moreMark, SGR } from './view/style';
+import { BADGES, colourOf, type Glyphs, moreMark, PALETTES, SGR, themeOf } from './view/style';
 import { overlayRows } from './widgets/overlay';
 import { menuOf } from './widgets/suggestions';
 
@@ -47,6 +48,10 @@ export interface View {
   /** The title of the terminal's window: safe to print, on one line. */
   readonly windowTitle: string;
   readonly coloured: boolean;
+  /** The style of a link, besides its underline. */
+  readonly linkStyle: string;
+  /** Whether the terminal has reported its background, which mosh never does. */
+  readonly hasAnswered: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
   /** The lines of the copy view (F3), which replace all panes and are wrapped by the terminal; undefined in the normal view. */
@@ -58,12 +63,14 @@ const MAX_ROOM_NUMBERS = 5;
 /** Max width of the room name in the terminal's title bar. */
 const MAX_TITLE_CELLS = 64;
 const MAX_MENU_ROWS = 8;
+/** The title of a narrower pane has no room for the number of members. */
+const MIN_COUNTED_WIDTH = 40;
 /** The headings in the list of people, by rank. */
 const ABSENCES = ['', 'paused', 'offline', 'off, paused'];
 
 export function view(state: WindowState, glyphs: Glyphs): View {
   const { chat, bareRoom } = state;
-  const { theme, mouse } = chat.preferences;
+  const theme = themeOf(state);
   const { rows: input, cursor } = inputView(state, glyphs);
   const layout = layoutOf(state, input.length);
   const focused = conversationRows(state.overlay ? state : { ...state, chat: threadAsCurrent(chat) }, layout, glyphs);
@@ -75,44 +82,56 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     conversation: isSplit ? conversationRows(state, layout, glyphs) : focused,
     thread: isSplit ? focused : [],
     title: titleRow(state, layout, glyphs),
-    rooms: roomRows(chat, layout, glyphs),
-    people: peopleRows(chat, layout, theme),
+    rooms: layout.rooms > 0 ? roomRows(chat, layout, glyphs) : [],
+    people: layout.people > 0 ? peopleRows(chat, layout, theme) : [],
     cluster: layout.cluster > 0 ? clusterRows(state, glyphs).slice(0, layout.cluster) : [],
     input,
     cursor,
     windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
-    mouse: mouse === 'on' && !bareRoom,
+    linkStyle: PALETTES[theme].blue || SGR.bold,
+    hasAnswered: state.background !== undefined,
+    mouse: chat.preferences.mouse === 'on' && !bareRoom,
     bare: bareRoom && copyViewLines(bareRoom, paneOf(state), state),
   };
 }
 
-/** The title, and at its end how many of the room's alerts fire. */
+/** The top edge of the panes, with the title of each, and at its end how many of the room's alerts fire. */
 function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyphs: Glyphs): string {
+  const { current, thread, settings, profiles } = chat;
+  const { rooms, people, conversation } = layout;
+  const room = titleOf(chat, glyphs);
+  // A thread's title quotes its first message, which may be off screen.
+  const quotation = thread && plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root));
+  const threadTitle = ['Thread', printableLine(quotation ?? '')];
   const alerts = summaryOfAlerts(chat.openAlerts);
-  const count = alerts ? truncate(` ${alerts.text}: /alerts`, columns >> 1) : '';
-  const width = columns - cellsOf(count) - (alerts ? 1 : 0);
-  const title = SGR.bold + padTo(titleText(chat, width, layout, glyphs), width) + SGR.reset;
-  return alerts ? `${title} ${CARD_STYLES[alerts.color].badge}${count}${SGR.reset}` : title;
+  const width = Math.min(columns, conversation);
+  const isCounted = !thread && people === 0 && current.people.length > 2 && width >= MIN_COUNTED_WIDTH;
+  const members = isCounted ? ` ${formatMemberCount(current)} members ` : '';
+  const end = alerts ? truncate(` ${alerts.text}: /alerts `, width >> 1) : members;
+  const main =
+    thread && layout.thread === 0 ? [printableLine(namedLabel(profiles, thread.name)), ...threadTitle] : room;
+  return [
+    edge(['Rooms'], rooms, glyphs),
+    `${edge(main, width - cellsOf(end), glyphs)}${alerts ? BADGES[alerts.color] : SGR.dim}${end}${SGR.reset}`,
+    edge(threadTitle, layout.thread, glyphs),
+    edge(['Members', formatMemberCount(current)], people, glyphs),
+  ]
+    .filter(Boolean)
+    .join(SGR.dim + glyphs.junction + SGR.reset);
 }
 
-/** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
-function titleText(chat: ChatModel, width: number, layout: Layout, glyphs: Glyphs): string {
-  const { thread, settings, profiles } = chat;
-  if (!thread) {
-    const isCounted = layout.people === 0 && chat.current.people.length > 2;
-    const members = isCounted ? ` ${formatMemberCount(chat.current)} members` : '';
-    return padTo(titleOf(chat, glyphs), Math.max(0, width - members.length)) + members;
-  }
-  const room =
-    layout.thread > 0
-      ? padTo(titleOf(chat, glyphs), layout.conversation + (layout.rooms && layout.rooms + 1))
-      : ` ${printableLine(namedLabel(profiles, thread.name))} ·`;
-  return `${room} Thread · ${printableLine(plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root)))}`;
+/** A rule of `width` cells with a title: its name in bold, and then its remarks. */
+function edge([name = '', ...remarks]: readonly string[], width: number, { rule }: Glyphs): string {
+  if (width < 3) return ' '.repeat(width);
+  const title = truncate([name, ...remarks].join(' · '), width - 2);
+  const bold = title.startsWith(name) ? name : title;
+  const rest = rule.repeat(width - 2 - cellsOf(title));
+  return ` ${SGR.bold}${bold}${SGR.reset}${title.slice(bold.length)} ${SGR.dim}${rest}${SGR.reset}`;
 }
 
 /** The room's name and topic. In a direct conversation, it shows whether the other person is offline or has paused notifications. */
-function titleOf(chat: ChatModel, glyphs: Glyphs): string {
+function titleOf(chat: ChatModel, glyphs: Glyphs): readonly string[] {
   const { name, topic, isPrivate, level, preview } = chat.current;
   const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
   const partner = everybody.find((one) => `@${one.name}` === name);
@@ -123,8 +142,8 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
     level === 'muted' && level,
     about,
     partner && chat.paused.has(partner.person) && 'notifications paused',
-  ].filter(Boolean);
-  return ` ${[printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
+  ].flatMap((remark) => remark || []);
+  return [printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks];
 }
 
 /** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
@@ -135,13 +154,14 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   const pane = {
     ...paneOf(state, layout),
     glyphs,
-    theme: preferences.theme,
+    theme: themeOf(state),
+    code: preferences.theme === 'none' ? undefined : state.code,
     nicks: nicksOf(current, chat.nick),
     unreadThreads: unreadThreadsIn(state.chat, current),
   };
   const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
   if (!menu) return rows;
-  const last = menuRows(menu, pane.width, layout.height, glyphs);
+  const last = menuRows(menu, (current.root && layout.thread) || layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;
   // If the menu leaves too little space, keep the latest messages visible.
   const kept = rows.slice(Math.max(0, rows.length - above));
@@ -186,11 +206,11 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
   const { name, isPrivate } = room;
   const isCurrent = room === chat.current;
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
-  const count = draft + formatCounts(room);
-  const lock = isPrivate ? ` ${glyphs.private}` : '';
+  const count = `${draft}${formatCounts(room)} `;
+  const lock = (isPrivate ? ` ${glyphs.private}` : '') + (room.level === 'muted' ? ` ${glyphs.muted}` : '');
   const named =
     truncate(
-      `${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,
+      ` ${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,
       Math.max(0, width - cellsOf(lock + count)),
     ) + lock;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
@@ -217,19 +237,19 @@ function peopleRows(
   for (const [at, person] of sorted.entries()) {
     const above = sorted[at - 1];
     const heading =
-      rank(person) > (above ? rank(above) : 0) ? [`${SGR.dim}-- ${ABSENCES[rank(person)]}${SGR.reset}`] : [];
+      rank(person) > (above ? rank(above) : 0) ? [`${SGR.dim} -- ${ABSENCES[rank(person)]}${SGR.reset}`] : [];
     const needed = rows.length + heading.length + Math.min(2, sorted.length - at);
-    if (needed > height) return [...rows, `and ${formatMemberCount(room, at)} more`];
+    if (needed > height) return [...rows, ` and ${formatMemberCount(room, at)} more`];
     rows.push(...heading, personRow(profiles, person, width, colourOf(person.name, theme, nicksOf(room, ''))));
   }
   return rows;
 }
 
 function personRow(profiles: ChatModel['profiles'], person: MemberRow, width: number, colour: string): string {
-  const [role, mark] = [person.moderator ? '@' : '', botMark(person) + guestMark(profiles, whoOf(person))];
-  const cells = width - role.length - mark.length;
+  const mark = botMark(person) + guestMark(profiles, whoOf(person)) + (person.moderator ? ' (mod)' : '');
+  const cells = width - 2 - mark.length;
   const name = truncate(fittingName(profiles, whoOf(person), cells), cells);
-  return (person.online ? colour : SGR.dim) + padTo(role + name + mark, width) + SGR.reset;
+  return ` ${person.online ? colour : SGR.dim}${name}${SGR.reset}${SGR.dim}${truncate(mark, width - 2)}${SGR.reset}`;
 }
 
 /** For the status line: the user's nick, the current room, and the numbers of other rooms with unread messages. */

@@ -28,10 +28,11 @@ import { idOrName, recipientsOf } from '../ui/rooms';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
+import { Highlighter } from './highlighter';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
-import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import { type Remembered, toRemember } from './remembered-rooms';
+import { clipboardSequence, multiplexerOf, notificationSequence, Painter, takesLinks } from './painter';
 import { view } from './screen';
 import { chordOf, type Key, withoutPrefix } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
@@ -115,13 +116,14 @@ class ChatWindow {
     output: process.stdout,
     unicode: this.unicode,
     links: takesLinks(process.env),
+    multiplexer: multiplexerOf(process.env),
   });
   private readonly drafts: DraftSaver;
   private readonly keyboard: Keyboard;
   private readonly editor = new ExternalEditor(process.env);
   private readonly client: WindowClient;
   private readonly timers: NodeJS.Timeout[] = [];
-  private state;
+  private state: WindowState;
   private drawing: NodeJS.Timeout | undefined;
   private resumeTimer: NodeJS.Timeout | undefined;
   private lastError = '';
@@ -141,12 +143,13 @@ class ChatWindow {
       onKey: (key) => this.onKey(key),
       onMouse: (mouse) => this.onInput({ type: 'mouse', mouse }),
       onFocus: (focused) => this.onInput({ type: 'focus', focused }),
+      onBackground: (isLight) => this.handle({ type: 'background', isLight }),
       onPaste: (text) => this.onInput({ type: 'paste', text }),
       onEnd: () => this.onSignal('SIGHUP'),
     });
     this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
     const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
-    this.state = first.model;
+    this.state = { ...first.model, code: new Highlighter(() => this.drawSoon()) };
     const pauses = new Pauses(() => performance.now());
     this.client = parts.connect(
       (event) => {
@@ -189,6 +192,7 @@ class ChatWindow {
     const unlisten = this.listen();
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
+    this.painter.askBackground();
     this.drawSoon();
     const intervals = [setInterval(() => this.tick(), TICK_MS), setInterval(() => this.poll(), POLL_MS)];
     const ended = await this.exitStatus.promise;
@@ -435,9 +439,12 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
  * gets no mouse, because it would hold back Esc until the next key (findings/screen-holds-escape.sh).
  */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
-  const { NO_COLOR, STY, TERM } = process.env;
-  const isScreen = STY || TERM?.startsWith('screen.');
-  return { ...preferences, ...(NO_COLOR && { theme: 'none' }), ...(isScreen && { mouse: 'off' }) };
+  const { NO_COLOR, STY, TERM = '' } = process.env;
+  const isScreen = STY || TERM.startsWith('screen.');
+  // These would round the 256 colours to 16, some of which are unreadable.
+  const hasFewColours = TERM === 'linux' || (isScreen && !TERM.includes('256'));
+  const theme = hasFewColours && preferences.theme === 'auto' ? '16' : preferences.theme;
+  return { ...preferences, theme: NO_COLOR ? 'none' : theme, ...(isScreen && { mouse: 'off' }) };
 }
 
 function printError(message: string): void {

@@ -30,6 +30,7 @@ function keyboardOf(terminal: Terminal): { keyboard: Keyboard; heard: string[] }
     onFocus: (focused) => heard.push(`focus ${focused}`),
     onMouse: ({ type, row, column }) => heard.push(`${type} ${row} ${column}`),
     onPaste: (text) => heard.push(`paste ${text}`),
+    onBackground: () => {},
     onEnd: () => heard.push('end'),
   });
   return { keyboard, heard };
@@ -105,7 +106,7 @@ test('a closed terminal is reported only while the keyboard reader is enabled', 
 });
 
 /** Passes reads to a keyboard, with a pause after each, and its events to a window. @returns the events, in words */
-function read(reads: readonly string[], pauseMs = 0, story?: Story): string {
+function read(reads: readonly string[], pauseMs = 0, story?: Story, backgrounds: boolean[] = []): string {
   const terminal = new Terminal();
   const heard: string[] = [];
   const nameOf = (key: Key) => typedBy(key) || (key.shift && !key.meta && !key.ctrl ? 'S-' : '') + chordOf(key);
@@ -114,6 +115,7 @@ function read(reads: readonly string[], pauseMs = 0, story?: Story): string {
     onMouse: (mouse) => heard.push(mouse.type) && story?.happen({ type: 'mouse', mouse, time: TIME }),
     onFocus: (focused) => heard.push(`focus ${focused}`),
     onPaste: (text) => heard.push(`paste ${text}`),
+    onBackground: (isLight) => backgrounds.push(isLight),
     onEnd: () => {},
   }).start();
   for (const bytes of reads) {
@@ -205,4 +207,14 @@ test('Ctrl-Up does what Up does while the mouse is off', () => {
   const story = Story.online().enter('/me waves').enter('/rooms');
   story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
   expect(story.press('C-up').chat.current.draft).toBe('/rooms');
+});
+
+test.each([
+  ['rgb:ffff/ffff/ffff\u001b\\', true],
+  ['rgb:fd/f6/e3\u0007', true],
+  ['rgba:0000/2b2b/3636/ffff\u0007', false],
+])('the report %j says whether the background is light, also byte by byte, and types nothing', (report, isLight) => {
+  const backgrounds: boolean[] = [];
+  expect(read([...`\u001b]11;${report}`], 10, undefined, backgrounds)).toBe('');
+  expect(backgrounds).toEqual([isLight]);
 });
