@@ -47,7 +47,7 @@ export function Admin() {
           title="Retention of the whole chat"
           hint="Older messages and their files are deleted in all rooms and direct messages. Only the audit log is exempt."
           ageMs={retentionMs}
-          command={{ type: 'set-chat-retention' }}
+          set={(change) => requests.post({ type: 'set-chat-retention', ...change })}
         />
       )}
       <Group title="This chat">

@@ -7,6 +7,7 @@ import { counted } from '../../lib/format';
 import { leaveRoom } from '../../ui/drafts';
 import { formatMemberCount } from '../../ui/room';
 import { NO_ROOM } from '../../ui/rooms';
+import type { Chat } from '../core/chat';
 import { focusRoom } from '../core/focus';
 import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Placeholder } from './layout';
@@ -121,6 +122,7 @@ export function useChatRetention(): number | undefined {
 }
 
 function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
+  const { requests } = useDialogContext().chat;
   const chatMs = useChatRetention();
   if (!mayDeleteHistory) return <p class="hint">Messages are kept {keptFor(retentionMs)}.</p>;
   const hint = `Older messages are deleted for everybody. If the field is empty, they are kept ${keptFor(chatMs ?? 0)}.`;
@@ -129,7 +131,7 @@ function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
       title="Keep at most"
       hint={hint}
       ageMs={retentionMs === chatMs ? 0 : retentionMs}
-      command={{ type: 'retain', room }}
+      set={(change) => requests.post({ type: 'retain', room, ...change })}
     />
   );
 }
@@ -138,13 +140,12 @@ interface RetentionProps {
   readonly title: string;
   readonly hint: string;
   readonly ageMs: number;
-  readonly command: { readonly type: 'retain'; readonly room: string } | { readonly type: 'set-chat-retention' };
+  set(change: { ageMs: number; confirmed: boolean }): ReturnType<Chat['requests']['post']>;
 }
 
-export function RetentionForm({ title, hint, ageMs, command }: RetentionProps) {
-  const { requests } = useDialogContext().chat;
+export function RetentionForm({ title, hint, ageMs, set }: RetentionProps) {
   const retain = (value: (name: string) => string, confirmed: boolean) =>
-    requests.post({ ...command, ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
+    set({ ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
   return (
     <Group title={title} hint={hint}>
       <SaveForm of="Message retention" verb="Delete" action={retain}>

@@ -176,7 +176,7 @@ test('a line typed in a direct conversation is sent as a direct message', () => 
 
 test.each([
   ['/topic', 'topic'],
-  ['/retain 1d', 'retention'],
+  ['/retain 1d', 'retention of its own; /retain all sets that of the whole chat'],
 ])('%s is rejected in a direct conversation', (line, what) => {
   expect(parseInput(line, '@bob', 'window')).toEqual({
     type: 'problem',
