@@ -1,6 +1,7 @@
 /** The dialog for the current room's settings. The servers report what the user may change. */
 
 import type { RowOf } from '../../chat/api/queries';
+import { retentionText } from '../../chat/state/retention';
 import { DAY_MS } from '../../chat/values/limits';
 import { isConversation } from '../../chat/values/names';
 import { counted } from '../../lib/format';
@@ -114,8 +115,7 @@ function Options({ name: room, options }: Settings) {
   );
 }
 
-const keptFor = (ms: number) =>
-  ms > 0 ? `for ${counted(Number(inDays(ms).toFixed(3)), 'day')}` : 'without a time limit';
+const keptFor = (ms: number) => (ms > 0 ? `for ${retentionText(ms)}` : 'without a time limit');
 
 export function useChatRetention(): number | undefined {
   return useRows('chat-retention', {}).rows?.[0]?.ageMs;

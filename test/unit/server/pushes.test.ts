@@ -275,3 +275,11 @@ test('a health notice is pushed to an admin like a direct message', () => {
   server.perform(server.core.proposeEntry({ type: 'announce', key: 'disks', after: 0, announced: [], text: 'full' }));
   expect(story.pass(500).pushes()).toEqual(['@_synod: full']);
 });
+
+test('a reminder whose message has expired is pushed, and says so', () => {
+  const story = new Story({}, personKey(ANN)).does(ANN, say('secret'));
+  const at = story.server.core.chat.time + 90_000;
+  story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true });
+  story.does(ANN, { type: 'set-chat-retention', ageMs: 1000, confirmed: true });
+  expect(story.pass(110_000).pushes()).toEqual(['lobby: This message has expired.']);
+});
