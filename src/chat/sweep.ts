@@ -5,7 +5,7 @@
 
 import { invariant } from '../lib/assert';
 import { FEATURES } from './api/features';
-import { openWorkIn } from './features/alerts/open-work';
+import { expireHistory } from './features/alerts/open-work';
 import type { Application } from './rules/application';
 import type { Now } from './rules/feature';
 import { dueFloor, retentionOf } from './state/retention';
@@ -50,17 +50,13 @@ export function applySweep(application: Application): void {
     }
     const floor = dueFloor(room, retentionOf(state, room), monotonicTime);
     if (!floor) continue;
-    if (
-      state.isEnabled(VERSION_0_5) &&
-      (expiring === MAX_EXPIRING_ROOMS || (expiring > 0 && application.work.isSpent))
-    ) {
+    const isSpent = expiring === MAX_EXPIRING_ROOMS || (expiring > 0 && application.work.isSpent);
+    if (isSpent && state.isEnabled(VERSION_0_5)) {
       application.cleanUp = 'partial';
       return;
     }
     expiring += 1;
-    const resume = openWorkIn(application, { room: room.key, index: floor.index });
-    state.moveFloor(state.editRoom(room.key), floor);
-    resume();
+    expireHistory(application, room.key, floor);
     for (const member of listenersOf(room)) application.onAttentionChanged(member, room.key);
   }
 }

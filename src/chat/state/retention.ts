@@ -160,8 +160,11 @@ export interface Forecast {
 }
 
 /** @param time now, on the log's monotonic clock */
-export function forecast(room: RetainedRoom, retentionMs: number, time: number): Forecast {
-  if (!isExpired(retentionMs, room.floor.nextTime, time)) return { through: room.floor.index, later: 0 };
+export function forecast(before: RetainedRoom, retentionMs: number, time: number): Forecast {
+  if (!isExpired(retentionMs, before.floor.nextTime, time)) return { through: before.floor.index, later: 0 };
+  const room = { ...before };
+  // The event that announces the change adds a mark, which may displace another.
+  markBefore(room, retentionMs, time, true);
   const floor = dueFloor(room, retentionMs, time) ?? room.floor;
   const next = unpackMarks(room.marks).find(({ position }) => position > floor.position) ?? endOf(room);
   return { through: floor.index, later: isExpired(retentionMs, floor.nextTime, time) ? next.index - floor.index : 0 };

@@ -215,7 +215,7 @@ export const MESSAGING: readonly CommandEntry[] = [
   {
     name: 'retain',
     usage: '[all] 30d|forever',
-    help: 'set how long messages are kept here, or in all rooms and direct messages; also 12h or 90m',
+    help: 'set how long messages are kept here, or everywhere; also 12h or 90m',
     action: (age, _, room) => setRetention(room, age),
     json: jsonForm('retain', { room: text, keep: text }, ({ room, keep }) => setRetention(room, keep)),
   },

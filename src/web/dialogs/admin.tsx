@@ -13,7 +13,7 @@ export function Admin() {
   const { requests } = useDialogContext().chat;
   const { rows: [permissions] = [], refusal } = useRows('permissions', {});
   const { summary } = useHealth();
-  const retentionMs = useChatRetention();
+  const retentionMs = useChatRetention() ?? 0;
   if (!permissions) return <Placeholder refusal={refusal} />;
   return (
     <>
@@ -42,14 +42,7 @@ export function Admin() {
           set={(deleteHistory) => requests.post({ type: 'set-permissions', deleteHistory })}
         />
       </Group>
-      {retentionMs !== undefined && (
-        <RetentionForm
-          title="Retention of the whole chat"
-          hint="Older messages and their files are deleted in all rooms and direct messages. Only the audit log is exempt."
-          ageMs={retentionMs}
-          set={(change) => requests.post({ type: 'set-chat-retention', ...change })}
-        />
-      )}
+      <RetentionForm hint="Older messages and files are deleted, also in direct messages." ageMs={retentionMs} />
       <Group title="This chat">
         <DialogLink to="bots" detail="All programs that post here, and their owners" />
         <DialogLink to="audit" detail="What admins did, and who invited whom" />

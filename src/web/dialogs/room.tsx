@@ -8,7 +8,6 @@ import { counted } from '../../lib/format';
 import { leaveRoom } from '../../ui/drafts';
 import { formatMemberCount } from '../../ui/room';
 import { NO_ROOM } from '../../ui/rooms';
-import type { Chat } from '../core/chat';
 import { focusRoom } from '../core/focus';
 import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Placeholder } from './layout';
@@ -121,33 +120,23 @@ export function useChatRetention(): number | undefined {
   return useRows('chat-retention', {}).rows?.[0]?.ageMs;
 }
 
-function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
-  const { requests } = useDialogContext().chat;
-  const chatMs = useChatRetention();
+function Retention({ name, retentionMs, mayDeleteHistory }: Settings) {
+  const chatMs = useChatRetention() ?? 0;
   if (!mayDeleteHistory) return <p class="hint">Messages are kept {keptFor(retentionMs)}.</p>;
-  const hint = `Older messages are deleted for everybody. If the field is empty, they are kept ${keptFor(chatMs ?? 0)}.`;
-  return (
-    <RetentionForm
-      title="Keep at most"
-      hint={hint}
-      ageMs={retentionMs === chatMs ? 0 : retentionMs}
-      set={(change) => requests.post({ type: 'retain', room, ...change })}
-    />
-  );
+  const hint = `Older messages are deleted for everybody. If the field is empty, they are kept ${keptFor(chatMs)}.`;
+  return <RetentionForm room={name} hint={hint} ageMs={retentionMs === chatMs ? 0 : retentionMs} />;
 }
 
-interface RetentionProps {
-  readonly title: string;
-  readonly hint: string;
-  readonly ageMs: number;
-  set(change: { ageMs: number; confirmed: boolean }): ReturnType<Chat['requests']['post']>;
-}
-
-export function RetentionForm({ title, hint, ageMs, set }: RetentionProps) {
-  const retain = (value: (name: string) => string, confirmed: boolean) =>
-    set({ ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
+/** Sets the retention of a room, or without one that of the whole chat. */
+export function RetentionForm({ room, hint, ageMs }: { room?: string; hint: string; ageMs: number }) {
+  const { requests } = useDialogContext().chat;
+  const retain = (value: (name: string) => string, confirmed: boolean) => {
+    const change = { ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed };
+    if (room) return requests.post({ type: 'retain', room, ...change });
+    return requests.post({ type: 'set-chat-retention', ...change });
+  };
   return (
-    <Group title={title} hint={hint}>
+    <Group title={room ? 'Keep at most' : 'Retention of the whole chat'} hint={hint}>
       <SaveForm of="Message retention" verb="Delete" action={retain}>
         <Field
           name="days"

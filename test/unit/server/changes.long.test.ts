@@ -416,6 +416,18 @@ describe('threads', () => {
     }
   });
 
+  test('a thread whose first message is deleted keeps its summary, and can be answered', async () => {
+    const scene = new Scene().does(ANN, say('root')).does(BOB, reply(1)).does(ANN, remove(1));
+    await scene.settle();
+    await scene.does(BOB, reply(1)).work();
+    await scene.page();
+    const { runs = [], later = [] } = scene.toldTo(ANN, 'history').at(-1) ?? {};
+    const root = eventsOf(runs)
+      .map(eventOf)
+      .find((one) => one?.type === 'message') as MessageEvent;
+    expect(withLater(root, eventsOf(later))).toMatchObject({ deleted: true, thread: { count: 2 } });
+  });
+
   test('a deleted reply leaves the thread and its summary, and its tombstone stays out of the room', async () => {
     const scene = new Scene().does(ANN, say('root'), reply(1)).does(ANN, reply(2)).does(BOB, reply(1));
     scene.does(ANN, edit(3, 'better')).does(BOB, remove(4));

@@ -278,7 +278,7 @@ test('a health notice is pushed to an admin like a direct message', () => {
 
 test('a reminder whose message has expired is pushed, and says so', () => {
   const story = new Story({}, personKey(ANN)).does(ANN, say('secret'));
-  const at = story.server.core.chat.time + 90_000;
+  const at = 1_700_000_000_000 + story.server.nowMs + 90_000;
   story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true });
   story.does(ANN, { type: 'set-chat-retention', ageMs: 1000, confirmed: true });
   expect(story.pass(110_000).pushes()).toEqual(['lobby: This message has expired.']);

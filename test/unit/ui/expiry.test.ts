@@ -27,6 +27,11 @@ test("a thread is shown by its oldest reply for as long as its first message's a
   expect(shown(client.hear(ignoring()))).toEqual(['2+3']);
 });
 
+test("a thread keeps its place when its first message's author is erased", () => {
+  const rows = [{ person: ROOT.author as number, position: 9000 }];
+  expect(shown(withThread().hear({ type: 'answer', what: 'erasures', args: {}, rows, isNews: true }))).toEqual(['2+3']);
+});
+
 test('a thread and a saved message stay in the open inbox, and say that their message has expired', () => {
   const client = withThread().change({ list: 'inbox' });
   client.hear(inboxEvent({ threads: [{ room: 'lobby', root: ROOT, unread: 1 }], later: [ROOT] }));
@@ -39,8 +44,16 @@ test('a thread and a saved message stay in the open inbox, and say that their me
 
 test('a reminder that comes due notifies although its message has expired', () => {
   const rows = (due: boolean) =>
-    ({ type: 'answer', what: 'reminders', args: {}, rows: [{ room: 'lobby', index: 2, at: 5, due }], isNews: true }) as const;
+    ({
+      type: 'answer',
+      what: 'reminders',
+      args: {},
+      rows: [{ room: 'lobby', index: 2, at: 5, due }],
+      isNews: true,
+    }) as const;
   const client = TestClient.online().hear(rows(false), rows(true));
   client.answer('due', { type: 'history', room: 'lobby', messages: [], more: false });
-  expect(client.effects()).toContainEqual(expect.objectContaining({ type: 'notify', text: 'This message has expired.' }));
+  expect(client.effects()).toContainEqual(
+    expect.objectContaining({ type: 'notify', text: 'This message has expired.' }),
+  );
 });

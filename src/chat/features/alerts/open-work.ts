@@ -3,6 +3,7 @@
 import type { Application } from '../../rules/application';
 import { type UrgentMessage, UrgentMessages } from '../../rules/urgent-calls';
 import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
+import type { Mark } from '../../state/retention';
 import type { Room } from '../../state/rooms';
 import { type MessageId, messageKey } from '../../state/table';
 import { withoutCommand } from '../../values/ids';
@@ -12,29 +13,25 @@ import { callAgain } from '../notifications/urgent';
 import { EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
 import { HEARTBEAT_KEY } from './heartbeats';
 
-/**
- * Finds what is open among a room's messages up to `last`, which are about to be deleted together with their rows.
- * @returns a function that posts the new messages afterwards
- */
-export function openWorkIn(application: Application, last: MessageId): () => void {
+/** Deletes a room's history up to `floor`, and posts a new message for each thing in it that is still open. */
+export function expireHistory(application: Application, room: string, floor: Mark): void {
   const { state } = application;
   const expiring = <Row extends MessageId>(rows: readonly Row[]) =>
-    rows.filter(({ index }) => index <= last.index).sort((a, b) => a.index - b.index);
-  const cards = expiring(state.table(AlertCards).ofRoom(last.room)).filter((card) => card.resolvedAt === undefined);
-  const calls = expiring(state.table(UrgentMessages).ofRoom(last.room)).filter((row) => row.state === 'waiting');
+    rows.filter(({ index }) => index <= floor.index).sort((a, b) => a.index - b.index);
+  const cards = expiring(state.table(AlertCards).ofRoom(room)).filter((card) => card.resolvedAt === undefined);
+  const calls = expiring(state.table(UrgentMessages).ofRoom(room)).filter((row) => row.state === 'waiting');
   const firing = cards.map((card) => state.table(Alerts).find('firing', messageKey(card)));
-  return () => {
-    const callsByIndex = new Map(calls.map((row) => [row.index, row]));
-    for (const [at, card] of cards.entries()) {
-      const call = callsByIndex.get(card.index);
-      callsByIndex.delete(card.index);
-      // An overdue heartbeat fires again by itself.
-      if (card.cardKey === HEARTBEAT_KEY) continue;
-      repostCard(application, card, firing[at] ?? []);
-      if (call) callAgain(application, call);
-    }
-    for (const call of callsByIndex.values()) repostCall(application, call);
-  };
+  state.moveFloor(state.editRoom(room), floor);
+  const callsByIndex = new Map(calls.map((row) => [row.index, row]));
+  for (const [at, card] of cards.entries()) {
+    const call = callsByIndex.get(card.index);
+    callsByIndex.delete(card.index);
+    // An overdue heartbeat fires again by itself.
+    if (card.cardKey === HEARTBEAT_KEY) continue;
+    repostCard(application, card, firing[at] ?? []);
+    if (call) callAgain(application, call);
+  }
+  for (const call of callsByIndex.values()) repostCall(application, call);
 }
 
 function repostCard(application: Application, card: AlertCard, alerts: readonly Alert[]): void {
@@ -51,11 +48,8 @@ function repostCard(application: Application, card: AlertCard, alerts: readonly 
 function repostCall(application: Application, call: UrgentMessage): void {
   const { state } = application;
   const sender = state.personNumbered(call.author)?.nick ?? 'somebody';
-  const text = shorten(
-    `An urgent message from ${sender} has expired, and nobody has acknowledged it yet.`,
-    state.limits.textBytes,
-  );
-  const message = { kind: 'message', text, bot: true } as const;
+  const text = `An urgent message from ${sender} has expired, and nobody has acknowledged it yet.`;
+  const message = { kind: 'message', text: shorten(text, state.limits.textBytes), bot: true } as const;
   application.addEvent(state.editRoom(call.room), withoutCommand(NOTICE_SENDER_NICK), message);
   callAgain(application, call);
 }

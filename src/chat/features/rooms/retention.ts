@@ -4,8 +4,8 @@ import { count, flag, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { event, feature, query, type Result, roomChange } from '../../rules/feature';
 import { refuseDeletingHistory, refuseInRoom, refuseMuted, requireModerator } from '../../rules/preconditions';
-import { ChatRetention, forecast, isShorter, markBefore, retentionOf, retentionText } from '../../state/retention';
-import { copyRoom, type Room } from '../../state/rooms';
+import { ChatRetention, forecast, isShorter, retentionOf, retentionText } from '../../state/retention';
+import type { Room } from '../../state/rooms';
 import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS } from '../../values/limits';
 import { AUDIT_ROOM } from '../../values/names';
@@ -25,9 +25,7 @@ const retain = roomChange(
       requireModerator(state, room, actor, 'set-retention') ??
       refuseDeletingHistory(state, actor) ??
       (ageMs > nowMs ? refuse('beyond-chat-retention', retentionText(nowMs)) : undefined) ??
-      (isLess && !confirmed
-        ? refuseDeletion(application, [announced(application, room, ageMs)], ageMs, room.name)
-        : undefined) ??
+      (isLess && !confirmed ? refuseDeletion(application, [room], ageMs, room.name) : undefined) ??
       refuseInRoom(state, room, actor);
     if (refusal) return refusal;
     const [before, now] = [retentionText(beforeMs), retentionText(nowMs)];
@@ -58,13 +56,11 @@ const setChatRetention = adminCommand(
     state.table(ChatRetention).put({ ageMs });
     return `set retention of the whole chat: ${retentionText(ageMs)} (before: ${before})`;
   },
-).publish(
-  'set the retention of the whole chat, direct messages included; 0 is no limit; deleting needs `confirmed`; for admins',
-);
+).publish('set the retention of the whole chat, or 0 for none; for admins');
 
 const chatRetention = query('chat-retention', {
   since: VERSION_0_5,
-  summary: 'how long the chat keeps messages; 0 is no limit',
+  summary: "the whole chat's retention",
   row: { ageMs: count },
   answer: ({ state }) => [state.table(ChatRetention).of()],
   format: (rows) =>
@@ -79,20 +75,9 @@ export const retention = feature({
   access: { guests: ['chat-retention'], accounts: ['set-chat-retention'] },
 });
 
-/** A room as it will be with the event that announces a new limit. That adds a mark, which may displace another. */
-function announced({ monotonicTime }: Application, room: Room, ageMs: number): Room {
-  const copy = copyRoom(room);
-  markBefore(copy, ageMs, monotonicTime, true);
-  return copy;
-}
-
 /** Refuses a limit that messages already exceed, and says how many would be deleted. @param name the room's; '' for the whole chat */
-function refuseDeletion(
-  { time, monotonicTime }: Application,
-  rooms: readonly Room[],
-  ageMs: number,
-  name = '',
-): Result {
+function refuseDeletion(application: Application, rooms: readonly Room[], ageMs: number, name = ''): Result {
+  const { time, monotonicTime } = application;
   let [now, afterwards] = [0, 0];
   for (const room of rooms) {
     const { through, later } = forecast(room, ageMs, monotonicTime);
