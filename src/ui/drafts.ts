@@ -110,6 +110,19 @@ function placeDraft(before: ChatModel, saved: RoomDraft): ChatModel {
   return text === '' ? model : { ...model, drafts: [saved, ...model.drafts] };
 }
 
+/** A text as it stands in a draft. @param target the index of the message that it replies to */
+export function replyDraft(text: string, target: number | undefined): string {
+  return target ? `/reply #${target} ${text}` : text;
+}
+
+/** Puts a text that was not sent back into its room or thread, below whatever the user has typed there since. */
+export function returnToDraft(model: ChatModel, unsent: RoomDraft): ChatModel {
+  if (unsent.text === '') return model;
+  const present = draftsOf(model).find((one) => keyOf(one) === keyOf(unsent));
+  const text = present ? `${present.text}\n${unsent.text.replace(REPLY_PREFIX, '')}` : unsent.text;
+  return placeDraft(model, { ...unsent, text });
+}
+
 /** The saved form of a room's or thread's draft. */
 export function draftOf({ id, name, lostName, root, recipients }: RoomModel, text: string): RoomDraft {
   return {

@@ -27,16 +27,16 @@ import { RoomComposer } from './view/composer';
 import { Conversation } from './view/conversation';
 import { Uploads } from './view/files';
 import { Header } from './view/header';
-import { Inbox } from './view/inbox';
-import { lazy } from './view/lazy';
+import { lazy, preload } from './view/lazy';
 import { closePanel, Panel } from './view/panel';
-import { PinsView } from './view/pins';
 import { JoinPrompt } from './view/room-intro';
-import { Search } from './view/search';
 import { goToNext, Sidebar } from './view/sidebar';
 import { ThreadView } from './view/thread';
 import { ACKNOWLEDGE_KEY, acknowledge, CallBanner } from './view/urgent';
 
+const Inbox = lazy(async () => (await import('./view/inbox')).Inbox, 'preloaded');
+const PinsView = lazy(async () => (await import('./view/pins')).PinsView, 'preloaded');
+const Search = lazy(async () => (await import('./view/search')).Search, 'preloaded');
 const SignedOut = lazy(async () => (await import('./sign-in/signed-out')).SignedOut);
 const Moved = lazy(async () => (await import('./sign-in/moved')).Moved);
 const GroupOffer = lazy(async () => (await import('./view/group-offer')).GroupOffer);
@@ -61,6 +61,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   useLayoutEffect(() => {
     applyPendingFocus();
     chat.followNavigation();
+    if (!chat.model.connecting || chat.model.current.entries.length > 0) preload();
   });
 
   // The first room usually has the whole team. Its members give the presence dots, and avatar colours that are the same in every room.

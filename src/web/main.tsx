@@ -4,7 +4,6 @@ import { render } from 'preact';
 import type { Greeting } from '../client/session/gateway-dealer';
 import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
-import { keyText } from '../lib/signer';
 import { App } from './app';
 import { Chat } from './core/chat';
 import { setFileCookie } from './core/file-login';
@@ -36,8 +35,7 @@ async function start(getKey = deviceKey): Promise<void> {
   try {
     const signer = await getKey();
     convertOldState();
-    // A tab that was still open with a replaced key may have saved posts of another person.
-    const outboxes = (await takeOutboxes()).filter(({ saved }) => !saved || saved.device === keyText(signer.key));
+    const outboxes = await takeOutboxes(signer, true);
     await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>(GREETING) ?? (await greeted.promise);

@@ -6,11 +6,12 @@ import { loadEmojiNames } from './core/emoji-names';
 import { lazy } from './view/lazy';
 import { withLinks } from './view/markdown';
 import { Menu } from './view/menu';
-import { DeleteMessage, MessageMenu } from './view/message-menu';
 import { Modal, ToastList } from './view/modal';
 import { Sidebar } from './view/sidebar';
-import { Switcher } from './view/switcher';
 
+const Switcher = lazy(async () => (await import('./view/switcher')).Switcher, 'preloaded');
+const MessageMenu = lazy(async () => (await import('./view/message-dialogs')).MessageMenu, 'preloaded');
+const DeleteMessage = lazy(async () => (await import('./view/message-dialogs')).DeleteMessage, 'preloaded');
 const DialogView = lazy(async () => (await import('./dialogs/index')).DialogView);
 const NewConversation = lazy(async () => (await import('./view/new-conversation')).NewConversation);
 const Later = lazy(async () => (await import('./view/later')).Later);

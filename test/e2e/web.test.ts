@@ -988,7 +988,7 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await sees(page, 'Remind me then', 'dialog');
   await inspect(page, 'later');
   await press(page, /Remind me on Monday/);
-  await press(page.getByRole('list', { name: 'Saved for later' }).locator('.task-actions'), /09:00/);
+  await press(page.getByRole('list', { name: 'Saved for later' }).locator('.task-actions'), /9:00\sAM/);
   await press(page, /without a reminder/);
   await sees(page, 'Remind me', '[aria-label="Saved for later"]');
   await press(page.getByRole('list', { name: 'Saved for later' }), 'Done');

@@ -1,10 +1,14 @@
-/** The files that wait in a message input until the user sends them. They are kept in memory only. */
+/** The files that wait in a message input until the user sends them. Only their names and captions outlive the tab. */
 
 import type { ClientEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
-import { idOrName, recipientsOf } from '../../ui/rooms';
+import { draftOf, returnToDraft } from '../../ui/drafts';
+import type { RoomModel } from '../../ui/room-model';
+import { findRoom, idOrName, recipientsOf } from '../../ui/rooms';
 import type { Chat } from './chat';
+import type { Pane } from './drafts';
 import type { PreparedFile } from './files';
+import type { Unsent } from './unsent';
 
 export interface AttachedFile {
   /** The ID of its upload. */
@@ -12,11 +16,14 @@ export interface AttachedFile {
   /** The key of the draft that it belongs to. */
   readonly draft: string;
   readonly file: File;
+  /** The room or thread that it was attached in. */
+  readonly place: RoomModel;
   /** Undefined while the file is being read. */
   prepared?: PreparedFile;
   keepsLocation?: boolean;
-  /** Set during the upload. Restores the caption if the upload fails. */
-  onFailure?: (() => void) | undefined;
+  /** Set during the upload: the caption as it was typed; '' for none. */
+  caption?: string | undefined;
+  fileId?: string;
 }
 
 type Message = Pick<FileToSend, 'room' | 'text' | 'target' | 'inRoom'>;
@@ -36,23 +43,32 @@ export class Attachments {
     return this.files.length > 0;
   }
 
-  waitingIn(draft: string): readonly AttachedFile[] {
-    return this.files.filter((one) => one.draft === draft && !one.onFailure);
+  get unsent(): readonly Unsent[] {
+    return this.files.map((one) => ({ draft: this.captionOf(one), fileName: one.file.name, fileId: one.fileId ?? '' }));
   }
 
-  add(draft: string, files: readonly File[]): void {
-    const { toasts, redraw } = this.chat;
+  private captionOf({ place, caption = '' }: AttachedFile) {
+    return draftOf({ ...place, name: findRoom(this.chat.model, place.key)?.name ?? place.name }, caption);
+  }
+
+  waitingIn(draft: string): readonly AttachedFile[] {
+    return this.files.filter((one) => one.draft === draft && one.caption === undefined);
+  }
+
+  add(pane: Pane, files: readonly File[]): void {
+    const { toasts, redraw, drafts } = this.chat;
+    const [draft, place] = [drafts.keyOf(pane), this.chat.modelOf(pane).current];
     if (this.waitingIn(draft).length + files.length > MAX_FILES_PER_DRAFT)
       return toasts.add(`You can send up to ${MAX_FILES_PER_DRAFT} files at a time.`, true);
     for (const file of files) {
-      const attached: AttachedFile = { id: `upload ${++this.lastId}`, draft, file };
+      const attached: AttachedFile = { id: `upload ${++this.lastId}`, draft, file, place };
       this.files = [...this.files, attached];
       this.queue = this.queue.then(async () => {
         try {
           attached.prepared = await (await import('./files')).prepare(file);
         } catch (error) {
           toasts.add(`Could not attach ${file.name}: ${(error as Error).message}`, true);
-          attached.onFailure?.();
+          this.returnToInput(attached);
           this.remove(attached);
         }
         redraw();
@@ -63,13 +79,14 @@ export class Attachments {
 
   remove(attached: AttachedFile): void {
     this.files = this.files.filter((one) => one !== attached);
+    this.chat.saveDrafts();
     this.chat.redraw();
   }
 
   /** Uploads a draft's files, as one message each. The first one gets the caption. */
-  send(draft: string, message: Message, restoreCaption: () => void): void {
+  send(draft: string, message: Message, typed: string): void {
     for (const [at, attached] of this.waitingIn(draft).entries()) {
-      attached.onFailure = at === 0 ? restoreCaption : () => {};
+      attached.caption = at === 0 ? typed : '';
       this.queue = this.queue.then(() => {
         const { prepared, keepsLocation, id } = attached;
         if (!prepared) return;
@@ -83,10 +100,16 @@ export class Attachments {
 
   /** Forgets a file once it is posted. A refused or cancelled one returns to its input. */
   onEvent(event: ClientEvent): void {
-    const attached = (event.type === 'ack' || event.type === 'error') && this.files.find(({ id }) => id === event.id);
+    const attached = this.files.find(({ id }) => 'id' in event && id === event.id);
     if (!attached) return;
     if (event.type === 'ack') return this.remove(attached);
-    attached.onFailure?.();
-    attached.onFailure = undefined;
+    if (event.type === 'error') this.returnToInput(attached);
+    if (event.type === 'upload') attached.fileId = event.file;
+    this.chat.saveDrafts();
+  }
+
+  private returnToInput(attached: AttachedFile): void {
+    this.chat.act((model) => returnToDraft(model, this.captionOf(attached)));
+    attached.caption = undefined;
   }
 }

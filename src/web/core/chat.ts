@@ -35,7 +35,7 @@ import type { ChatModel, Notice } from '../../ui/model';
 import { onEvent } from '../../ui/on-event';
 import { onPreferenceSet } from '../../ui/preferences';
 import type { VisibleMessages } from '../../ui/read-markers';
-import { errorNotice, findRoom, idOrName, NO_ROOM, notice, showRoom, viewerOf } from '../../ui/rooms';
+import { errorNotice, findRoom, idOrName, NO_ROOM, showRoom, viewerOf } from '../../ui/rooms';
 import { run } from '../../ui/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../../ui/thread';
 import { afterChange, onFocus, opening } from '../../ui/update';
@@ -49,8 +49,9 @@ import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
 import { INPUTS, isTouch } from './screen';
 import { clientOptions, type GatewaySockets } from './socket';
-import { load, save } from './storage';
+import { load, save, takeOutboxes } from './storage';
 import { Toasts } from './toasts';
+import { restoreUnsent, saveUnsent, showIfFailed } from './unsent';
 
 export interface ChatOptions {
   readonly greeting: Greeting;
@@ -100,8 +101,7 @@ export class Chat {
     (room) => idOrName(this.model, room),
   );
   readonly client: Client;
-  /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
-  private readonly orphanedOutboxes: readonly Outbox[];
+  private readonly outbox: Outbox;
   private readonly offlineCopy = new OfflineCopyStore(this);
   private lastError = CLOSED;
   private savedRoom: string | undefined;
@@ -124,10 +124,9 @@ export class Chat {
     const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, hasButtons: true };
     // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
-    const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
-    this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
+    this.outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.client = this.connect({
-      outbox,
+      outbox: this.outbox,
       code,
       onEvent: (event) => this.onEvent(event),
       onProfiles: (profiles) => {
@@ -136,6 +135,7 @@ export class Chat {
       },
     });
     for (const effect of effects) this.execute(effect);
+    for (const outbox of options.outboxes) restoreUnsent(this, outbox);
     this.listen();
     keepProbing(this.client);
     // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
@@ -239,7 +239,7 @@ export class Chat {
     if (this.model.current.preview) return this.act((model) => errorNotice(model, 'join this room first'));
     if (this.drafts.isBlocked(pane)) return this.act((model) => errorNotice(model, REPLIES_ONLY));
     if (pane === 'room') this.navigation.uncover();
-    this.attachments.add(this.drafts.keyOf(pane), files);
+    this.attachments.add(pane, files);
     if (!isTouch()) focusInput(pane);
   }
 
@@ -320,18 +320,31 @@ export class Chat {
       // An update without a change advances the model's time, which ends typing indicators and pauses.
       if (!this.ending) this.act((model) => model);
       this.saveDrafts();
+      // Only the tab in use takes over. Otherwise a tab that is being reloaded would lose its pending posts to a hidden one.
+      if (!this.ending && this.model.focused && this.model.connection.state === 'online')
+        void this.takeOverClosedTabs();
     }, 1000);
     this.onViewChange();
   }
 
   private takeFiles(event: Event, data: DataTransfer | null): void {
+    const isPaste = event.type === 'paste';
     // Office programs put an image of the copied text on the clipboard too. Paste the text instead of uploading the image.
-    const isText = event.type === 'paste' && data?.types.includes('text/html') && data.getData('text/plain') !== '';
-    if (!data || data.files.length === 0 || isText || this.ending) return;
-    event.preventDefault();
+    const isText = isPaste && data?.types.includes('text/html') && data.getData('text/plain') !== '';
+    if (!data || isText || this.ending) return;
     const isInThread =
       this.navigation.coversRoom || (event.target instanceof Element && event.target.closest('.thread'));
-    this.attach(this.model.thread && isInThread ? 'thread' : 'room', [...data.files]);
+    const pane = this.model.thread && isInThread ? 'thread' : 'room';
+    if (data.files.length > 0) {
+      event.preventDefault();
+      this.attach(pane, [...data.files]);
+    } else if (isPaste && data.types.length === 0) this.pastePicture(pane).catch(() => {});
+  }
+
+  /** WebKitGTK leaves a picture out of the `paste` event, but lets its handler read the clipboard. */
+  private async pastePicture(pane: Pane): Promise<void> {
+    const item = (await navigator.clipboard.read()).find(({ types }) => types.includes('image/png'));
+    if (item) this.attach(pane, [new File([await item.getType('image/png')], 'image.png', { type: 'image/png' })]);
   }
 
   private followLink(): void {
@@ -351,11 +364,12 @@ export class Chat {
     return `tab room ${keyText(this.options.signer.key)}`;
   }
 
-  /** Saves the drafts and the current room, if they changed in this tab. */
-  private saveDrafts(): void {
+  /** Saves the drafts, what else is unsent, and the current room. */
+  saveDrafts(): void {
     const { name } = this.model.current;
     if (this.ending) return;
     this.drafts.save();
+    saveUnsent(this, this.outbox);
     if (name === this.savedRoom || isConversation(name)) return;
     this.savedRoom = name;
     for (const key of ['room', this.roomOfTab]) save(key, name || undefined);
@@ -373,6 +387,7 @@ export class Chat {
     this.offlineCopy.hideUnlessLoading();
     this.attachments.onEvent(event);
     this.drafts.onEvent(event);
+    showIfFailed(this, this.outbox, event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     this.forgetCopies(changesOf(before, event), event);
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
@@ -416,17 +431,25 @@ export class Chat {
     void this.checkSignInMethods();
     withPush((push) => push.start(this));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
-    for (const outbox of this.orphanedOutboxes) {
-      const onEvent = (event: ClientEvent) => {
-        if (event.type === 'ended') client.dispose();
-        if (event.type === 'error')
-          this.act((model) =>
-            notice(model, `a message from a tab that you closed may not have been sent: ${event.message}`),
-          );
-      };
-      const client = this.connect({ outbox, code: '', onEvent });
-      client.close();
+    for (const outbox of this.options.outboxes) if (outbox !== this.outbox) this.sendOrphaned(outbox);
+  }
+
+  private async takeOverClosedTabs(): Promise<void> {
+    for (const outbox of await takeOutboxes(this.options.signer, false)) {
+      restoreUnsent(this, outbox);
+      this.sendOrphaned(outbox);
     }
+  }
+
+  /** Sends the posts that a closed tab has left, through a temporary client. */
+  private sendOrphaned(outbox: Outbox): void {
+    if (!outbox.saved) return;
+    const onEvent = (event: ClientEvent) => {
+      if (event.type === 'ended') client.dispose();
+      showIfFailed(this, outbox, event);
+    };
+    const client = this.connect({ outbox, code: '', onEvent });
+    client.close();
   }
 
   /** The chat's URL, if this page is at another origin. */

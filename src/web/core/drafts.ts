@@ -6,10 +6,11 @@
 import { type Action, post, say } from '../../client/commands/actions';
 import type { ClientEvent, MessageEvent } from '../../client/session/events';
 import { withEmoji } from '../../client/text/emoji';
-import { REPLY_PREFIX, reconcileDrafts, setDraft } from '../../ui/drafts';
+import { REPLY_PREFIX, reconcileDrafts, replyDraft, setDraft } from '../../ui/drafts';
 import { noEffects } from '../../ui/effects';
-import { messageAt } from '../../ui/messages';
+import { messageAt, scrollToEnd } from '../../ui/messages';
 import type { RoomDraft } from '../../ui/model';
+import { changeCurrent } from '../../ui/rooms';
 import { enter, promptFirst, replyFieldsOf, tooLong } from '../../ui/run-command';
 import { setInRoom } from '../../ui/thread';
 import type { Chat } from './chat';
@@ -108,7 +109,7 @@ export class Drafts {
     const before = this.read(pane);
     const draft = { ...before, ...change };
     if (before.isEdit) return this.setEdit(this.keyOf(pane, 'id'), draft);
-    const command = draft.about ? `/reply #${draft.about} ` : '';
+    const command = replyDraft('', draft.about);
     this.chat.actIn(pane, (model) => noEffects(setDraft(model, command + draft.text, command.length + draft.cursor)));
     this.syncInputs();
   }
@@ -161,10 +162,11 @@ export class Drafts {
     const text = withEmoji(draft.text.trim());
     if (!this.maySend(say(current.name, text, 'message'), draft.text)) return;
     const reply = { ...replyFieldsOf(current), ...(draft.about && { target: draft.about }) };
-    chat.attachments.send(key, { room: current.name, text, ...reply }, () => {
-      if (this.keyOf(pane) === key && this.read(pane).text === '') this.write(pane, draft);
-    });
+    chat.attachments.send(key, { room: current.name, text, ...reply }, text && replyDraft(draft.text, draft.about));
     this.write(pane, { text: '', cursor: 0, about: undefined });
+    // Counting the files as a post keeps the messages that this scrolls past unread.
+    chat.actIn(pane, (model) => noEffects(changeCurrent({ ...model, posts: model.posts + 1 }, scrollToEnd)));
+    chat.saveDrafts();
     if (reply.inRoom) chat.act((model) => setInRoom(model, false));
   }
 
@@ -179,7 +181,7 @@ export class Drafts {
     this.save();
     // The text stays in the input if it is rejected, or if the user has to confirm it.
     if (this.read(pane).text === '')
-      chat.attachments.send(this.keyOf(pane), { room: current.name, text: '', ...reply }, () => {});
+      chat.attachments.send(this.keyOf(pane), { room: current.name, text: '', ...reply }, '');
   }
 
   onEvent(event: ClientEvent): void {

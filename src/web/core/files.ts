@@ -40,9 +40,14 @@ async function describePicture(file: File): Promise<Pick<FileToSend, 'width' | '
     const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D;
     context.imageSmoothingQuality = 'high';
     context.drawImage(picture, 0, 0, canvas.width, canvas.height);
-    // A browser that cannot encode WebP returns PNG instead. Fall back to JPEG then.
-    const webp = await canvas.convertToBlob({ type: 'image/webp', quality });
-    const small = webp.type === 'image/webp' ? webp : await canvas.convertToBlob({ type: 'image/jpeg', quality });
+    // A browser that cannot encode WebP returns PNG instead. That keeps transparency, but is too large for most photos.
+    let small = await canvas.convertToBlob({ type: 'image/webp', quality });
+    if (small.type !== 'image/webp' && small.size > MAX_STRING_BYTES) {
+      // JPEG would turn transparent pixels black, so put white behind them.
+      Object.assign(context, { globalCompositeOperation: 'destination-over', fillStyle: '#fff' });
+      context.fillRect(0, 0, canvas.width, canvas.height);
+      small = await canvas.convertToBlob({ type: 'image/jpeg', quality });
+    }
     if (small.size <= MAX_STRING_BYTES) return { width, height, preview: await bytesOf(small) };
   }
   return { width, height };

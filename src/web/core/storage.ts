@@ -4,6 +4,7 @@ import type { DeviceKey } from '../../client/session/identity';
 import { type Outbox, SavedSession } from '../../client/session/saved-session';
 import { attempt } from '../../lib/attempt';
 import { fromRow, toRow } from '../../lib/schema';
+import { keyText } from '../../lib/signer';
 import { mergeDrafts } from '../../ui/drafts';
 import type { Drafts } from '../../ui/model';
 import { fromOldDrafts, fromOldOutbox } from '../../ui/old-drafts';
@@ -12,6 +13,8 @@ import { fromOldDrafts, fromOldOutbox } from '../../ui/old-drafts';
 const OUTBOX = 'outbox 2 ';
 export const DRAFTS = 'drafts 2';
 export const EDITS = 'edits';
+/** Precedes the key of an outbox (unsent.ts). */
+export const UNSENT = 'unsent ';
 export const PENDING_SIGN_INS = 'pending sign-ins';
 /** The invitation that the user wants to accept after signing out. */
 export const NEXT_LINK = 'tab link';
@@ -37,7 +40,9 @@ export async function deviceKey(replace = false): Promise<DeviceKey> {
       throw new Error(
         name === 'NotSupportedError'
           ? 'This browser is too old: it does not support Ed25519 keys. Update it, or open the link in another one.'
-          : 'Cannot sign you in: browser storage is full or disabled. Free up space or allow site data, then open the link again.',
+          : ['OperationError', 'DataCloneError'].includes(name)
+            ? 'Cannot sign you in: this browser failed to create a key. Open the link again, or use another browser.'
+            : 'Cannot sign you in: browser storage is full or disabled. Free up space or allow site data, then open the link again.',
       );
     });
   return {
@@ -52,7 +57,7 @@ async function loadOrCreateKeyPair(replace: boolean): Promise<CryptoKeyPair> {
   const database = await resultOf(opening);
   const stored = await resultOf(database.transaction('keys').objectStore('keys').get('device'));
   if (stored && !replace) return stored;
-  const pair = await crypto.subtle.generateKey('Ed25519', false, ['sign']);
+  const pair = await generateKeyPair();
   // The key must be durable before it is used to redeem a single-use invitation.
   const transaction = database.transaction('keys', 'readwrite', { durability: 'strict' });
   transaction.objectStore('keys').put(pair, 'device');
@@ -62,6 +67,12 @@ async function loadOrCreateKeyPair(replace: boolean): Promise<CryptoKeyPair> {
   });
   isKeyNew = true;
   return pair;
+}
+
+/** WebKitGTK fails to generate about one key in a hundred (findings/webkitgtk-keys-and-pictures.sh), so this tries again. */
+function generateKeyPair(retries = 7): Promise<CryptoKeyPair> {
+  const generating = crypto.subtle.generateKey('Ed25519', false, ['sign']);
+  return retries > 0 ? generating.catch(() => generateKeyPair(retries - 1)) : generating;
 }
 
 function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
@@ -101,18 +112,25 @@ export function convertOldState(): void {
   for (const name of [...outboxes, 'drafts']) save(name, undefined);
 }
 
-/** Locks and returns the outboxes (stores of unconfirmed posts) that closed tabs left behind, followed by a new empty one. */
-export async function takeOutboxes(): Promise<Outbox[]> {
-  const files = [...Object.keys(localStorage).filter((name) => name.startsWith(OUTBOX)), OUTBOX + crypto.randomUUID()];
+/** Locks and returns the outboxes (stores of unconfirmed posts) that closed tabs left behind, followed by a new one if it is needed. */
+export async function takeOutboxes({ key }: DeviceKey, needsNew: boolean): Promise<Outbox[]> {
+  const names = new Set(Object.keys(localStorage).map((name) => name.replace(UNSENT, '')));
+  const files = [...names]
+    .filter((name) => name.startsWith(OUTBOX))
+    .concat(needsNew ? OUTBOX + crypto.randomUUID() : []);
   const isTaken = await Promise.all(files.map(lock));
-  return files
+  const outboxes = files
     .filter((_, at) => isTaken[at])
-    .map((file) => ({
-      file,
-      saved: load(file, (row) => fromRow(SavedSession, row, file)),
-      // Save a session only if it has unconfirmed commands: starting a new session is faster than catching up an old one.
-      save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
-    }));
+    .map(
+      (file): Outbox => ({
+        file,
+        saved: load(file, (row) => fromRow(SavedSession, row, file)),
+        // Save a session only if it has unconfirmed commands: starting a new session is faster than catching up an old one.
+        save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
+      }),
+    );
+  // A tab that was still open with a replaced key may have saved posts of another person.
+  return outboxes.filter(({ saved }) => !saved || saved.device === keyText(key));
 }
 
 function lock(name: string): Promise<boolean> {

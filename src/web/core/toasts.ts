@@ -18,10 +18,11 @@ export class Toasts {
 
   constructor(private readonly onChange: () => void) {}
 
-  add(text: string, isError = false): void {
+  add(text: string, isError = false, stays?: 'until dismissed'): void {
     const id = ++this.count;
     this.shown = [...this.shown.filter((toast) => toast.text !== text), { id, text, isError }].slice(-MAX_TOASTS);
-    setTimeout(() => this.remove(id), (isError ? 2 : 1) * SHOWN_MS + CHARACTER_MS * Math.min(text.length, MAX_READ));
+    const shownMs = (isError ? 2 : 1) * SHOWN_MS + CHARACTER_MS * Math.min(text.length, MAX_READ);
+    if (!stays) setTimeout(() => this.remove(id), shownMs);
     this.onChange();
   }
 

@@ -51,7 +51,10 @@ function keyOf(entry: RoomEntry): number | string {
 
 export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   private readonly list = createRef<HTMLElement>();
-  private readonly resizing = new ResizeObserver(() => this.restoreScroll());
+  /** Watches the list and its content. If the position has changed since the last render, the next one restores it instead. */
+  private readonly resizing = new ResizeObserver(
+    () => this.model.current.scrolled === this.room.scrolled && this.restoreScroll(),
+  );
   /** The room as last rendered. */
   private room!: RoomModel;
   /** The index in `room.entries` of each rendered row. */
@@ -70,7 +73,6 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   private filling: 'not yet' | 'soon' | 'done' = 'not yet';
 
   override componentDidMount(): void {
-    this.resizing.observe(this.element);
     this.componentDidUpdate();
   }
 
@@ -100,6 +102,9 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     // If the focused row was removed from the DOM, move the focus to the list.
     if (this.hadFocus && document.activeElement === document.body) this.element.focus();
     this.restoreScroll();
+    // Rows can change their height without a render, as when a picture of unknown size loads.
+    this.resizing.disconnect();
+    for (const one of [this.element, ...this.element.children]) this.resizing.observe(one);
     if (this.filling === 'not yet' && this.drawn.length > 1) this.fillSoon();
   }
 
@@ -138,6 +143,11 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     return this.list.current as HTMLElement;
   }
 
+  private get isAtEnd(): boolean {
+    const { scrollTop, clientHeight, scrollHeight } = this.element;
+    return scrollHeight - scrollTop - clientHeight < END_PX && this.hasEnd;
+  }
+
   private get size(): string {
     return `${this.element.clientWidth} ${this.element.clientHeight}`;
   }
@@ -173,7 +183,8 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     this.placedTop = element.scrollTop;
     // A resize before the next render must keep the revealed row in place.
     if (found) this.anchor = [found, found.offsetTop - element.scrollTop];
-    if (found) this.report();
+    // The view can reach the end without a scroll event, as when it grows or a row goes. It must then follow new messages again.
+    if (found || (scrolled && this.isAtEnd && this.props.chat.toReveal?.room !== this.room.name)) this.report();
     else if ((hasUnread(this.room) || this.room.root) && this.measure()) this.props.chat.act(noEffects);
   }
 
@@ -219,12 +230,11 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
 
   /** Reports the scroll position to the model. Rows are matched by key, as their indexes may have shifted since the render. */
   private report(): void {
-    const { scrollTop, clientHeight, scrollHeight } = this.element;
     const visible = this.visibleRows();
     const lastAt = this.drawn[this.rows.indexOf(visible.at(-1) as HTMLElement)] ?? -1;
     const last = this.room.entries.at(lastAt);
     const lastKey = last && keyOf(last);
-    const isEnd = scrollHeight - scrollTop - clientHeight < END_PX && this.hasEnd;
+    const isEnd = this.isAtEnd;
     this.measure();
     this.props.chat.actIn(this.props.pane, (model) => {
       const { draftId, entries, highlighted } = model.current;
@@ -351,7 +361,7 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
           isUnfolded={message && room.unfolded.includes(message.index)}
           cardViews={cardViews}
           openAlert={openAlert}
-          tick={openAlert && tickOf(model.time)}
+          tick={openAlert ? tickOf(model.time) : dateOf(model.time)}
         />
         {message && message.index === room.root && (
           <p class="rule">

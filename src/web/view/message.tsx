@@ -3,7 +3,6 @@
 import type { VNode } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { MessageEvent } from '../../client/session/events';
-import { clockOf, formatDay } from '../../client/text/dates';
 import { eventText } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { linkTo } from '../../client/text/history-location';
@@ -24,6 +23,7 @@ import { Icon } from '../core/icon';
 import { sentence } from '../core/notice-text';
 import { Avatar, Nick, Profiles } from './avatar';
 import { Badges, MessageButton } from './badges';
+import { fullDayOf, timeOf } from './day';
 import { FileView } from './files';
 import { type cardViews, loadCardViews } from './lazy-cards';
 import { Blocks, withLinks } from './markdown';
@@ -49,8 +49,8 @@ interface Props {
   readonly pane: Pane;
   readonly cardViews: typeof cardViews;
   readonly openAlert: OpenAlert | undefined;
-  /** For an open alert: changes whenever its duration is to be drawn again. */
-  readonly tick: number | undefined;
+  /** Changes whenever the row's relative times are to be drawn again: "Today", or the duration of an open alert. */
+  readonly tick: number | string;
 }
 
 /** One row. Its toolbar is rendered only while it is hovered (`isHovered`), because a toolbar for every row would be expensive. */
@@ -65,10 +65,10 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
     const hasCards = entry.alert || entry.cards?.some((card) => !isTextOnly(card));
     if (hasCards) loadCardViews(chat);
     const Cards = hasCards && cardViews?.CardsView;
-    const when = clockOf(entry.time);
+    const when = timeOf(entry.time);
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
     const time = link ? (
-      <a class="time" tabIndex={-1} title={formatDay(entry.time)} href={link}>
+      <a class="time" tabIndex={-1} title={fullDayOf(entry.time)} href={link}>
         {when}
       </a>
     ) : (
@@ -78,7 +78,7 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
       <article
         class={`room-entry ${entry.type}${isContinued ? '' : ' first'}`}
         tabIndex={-1}
-        aria-label={`${sanitize(nameOf(chat.model.profiles, entry))}, ${clockOf(entry.time)}`}
+        aria-label={`${sanitize(nameOf(chat.model.profiles, entry))}, ${timeOf(entry.time)}`}
         data-index={message?.index}
         onPointerEnter={this.onPointer}
         onPointerLeave={this.onPointer}
@@ -181,7 +181,7 @@ function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'pa
   const nick = event.type === 'room-event' && text.startsWith(event.nick) ? event.nick : '';
   return (
     <p class={`room-entry event-row ${entry.type}`}>
-      <span class="time">{clockOf(entry.time)}</span>
+      <span class="time">{timeOf(entry.time)}</span>
       <Nick of={{ nick }} />
       {withLinks(text.slice(nick.length))}
     </p>

@@ -13,7 +13,7 @@ import { focusRoom } from '../core/focus';
 import { sentence } from '../core/notice-text';
 import { ResolveButton, State } from './cards';
 import { momentOf } from './day';
-import { Empty } from './panel';
+import { Empty } from './message-card';
 import { useSubscription } from './use-subscription';
 
 export function OpenAlerts({ chat }: { chat: Chat }) {

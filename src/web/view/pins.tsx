@@ -4,7 +4,8 @@ import { answeredBy, pinnedMessages } from '../../ui/message-changes';
 import { idOrName } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
 import { sentence } from '../core/notice-text';
-import { Empty, MessageCard, Panel } from './panel';
+import { Empty, MessageCard } from './message-card';
+import { Panel } from './panel';
 
 export function PinsView({ chat }: { chat: Chat }) {
   const { current } = chat.model;

@@ -7,7 +7,8 @@ import { continueSearch, foundItems, hasMore, startSearch } from '../../ui/searc
 import type { Chat } from '../core/chat';
 import { isTouch } from '../core/screen';
 import { Filter } from './filter';
-import { Empty, MessageCard, Panel } from './panel';
+import { Empty, MessageCard } from './message-card';
+import { Panel } from './panel';
 
 export function Search({ chat }: { chat: Chat }) {
   const { search, preferences, settings, current, nick } = chat.model;

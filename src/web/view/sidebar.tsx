@@ -112,8 +112,6 @@ export function Sidebar({ chat }: { chat: Chat }) {
           {!isGuest(chat) && <IconButton icon="plus" label="New room" onClick={() => chat.show('new-room')} />}
         </Section>
         <DialogButton chat={chat} to="rooms" class="item muted" />
-      </Scroller>
-      <Scroller>
         <Section chat={chat} title="Direct messages" rooms={conversations}>
           <IconButton icon="plus" label="New direct message" onClick={begin} />
         </Section>
@@ -183,9 +181,11 @@ function Scroller({ children }: { children: ComponentChildren }) {
     const list = ref.current;
     if (!list) return;
     const current = list.querySelector('[aria-current=true]');
-    if (current !== followed.current[0] || list.clientHeight !== followed.current[1])
+    // The buttons take their space from the list, so its own height changes while the user scrolls.
+    const height = list.parentElement?.clientHeight;
+    if (current !== followed.current[0] || height !== followed.current[1])
       current?.scrollIntoView({ block: 'nearest' });
-    followed.current = [current, list.clientHeight];
+    followed.current = [current, height];
     const { top, bottom } = list.getBoundingClientRect();
     const headingPx = list.querySelector('.heading')?.clientHeight ?? 0;
     const badges = [...list.querySelectorAll('li .count')];
@@ -197,7 +197,7 @@ function Scroller({ children }: { children: ComponentChildren }) {
   const buttonTo = (badge: Element, side: 'up' | 'down') => (
     <button
       type="button"
-      class={`primary ${side}${isForUser(badge) ? ' danger' : ''}`}
+      class={isForUser(badge) ? 'primary danger' : 'primary'}
       onClick={() => badge.scrollIntoView({ block: 'center' })}
     >
       <Icon name={side} label={side} /> {isForUser(badge) ? 'Unread for you' : 'More unread'}
@@ -205,10 +205,10 @@ function Scroller({ children }: { children: ComponentChildren }) {
   );
   return (
     <div class="scroller">
-      {above && buttonTo(above, 'up')}
       <div class="lists" ref={ref} onScroll={measure}>
         {children}
       </div>
+      {above && buttonTo(above, 'up')}
       {below && buttonTo(below, 'down')}
     </div>
   );

@@ -1,0 +1,49 @@
+/**
+ * What a tab has not sent and its outbox lacks: files, their captions, and failed posts. The tab keeps a list of these beside the
+ * outbox. The tab that takes over the outbox returns the texts to their inputs, and reports the files.
+ */
+
+import { roomLabel } from '../../chat/values/names';
+import type { ClientEvent } from '../../client/session/events';
+import type { Outbox } from '../../client/session/saved-session';
+import { draftOf, replyDraft, returnToDraft } from '../../ui/drafts';
+import type { RoomDraft } from '../../ui/model';
+import { addNotice, roomsOf } from '../../ui/rooms';
+import type { Chat } from './chat';
+import { load, save, UNSENT } from './storage';
+
+/** A text and the input that it came from. A file has a name, and an ID once its upload has begun. */
+export type Unsent = { readonly draft: RoomDraft; readonly fileName?: string; readonly fileId?: string };
+
+export function saveUnsent({ model, attachments }: Chat, { file }: Outbox): void {
+  const failed = [...roomsOf(model), model.thread ?? []]
+    .flat()
+    .flatMap((room) => room.failed.map(({ text, target }) => ({ draft: draftOf(room, replyDraft(text, target)) })));
+  const all = [...attachments.unsent, ...failed];
+  save(UNSENT + file, all.length > 0 ? all : undefined);
+}
+
+export function restoreUnsent(chat: Chat, { file, saved }: Outbox): void {
+  // The outbox sends the message of a file that was uploaded in full. Its caption must not be posted a second time.
+  const lost = (load<Unsent[]>(UNSENT + file) ?? []).filter(
+    ({ fileId }) => !saved?.commands.some((command) => command.type === 'share' && command.file === fileId),
+  );
+  save(UNSENT + file, undefined);
+  if (lost.length === 0) return;
+  chat.act((model) => lost.reduce((next, { draft }) => returnToDraft(next, draft), model));
+  chat.drafts.save();
+  const lines = lost.map(({ draft: { name, thread, text }, fileName = 'A message' }) => {
+    const where = `${thread ? 'a thread in ' : ''}${roomLabel(name)}`;
+    return `${fileName} was not sent to ${where} before its tab closed.${text && ' Your text is back in that input.'}`;
+  });
+  chat.toasts.add(lines.join('\n'), true, 'until dismissed');
+}
+
+/** If the event is the failure of a command that a closed tab left in this outbox, shows its text, which is stored nowhere else. */
+export function showIfFailed(chat: Chat, { saved }: Outbox, event: ClientEvent): void {
+  if (event.type !== 'error') return;
+  const command = saved?.commands.find((_, at) => event.id === `restored ${saved.settled + at + 1}`);
+  if (!command || !('text' in command)) return;
+  const text = `A message from a tab that you closed may not have been sent: ${event.message}\n\n${command.text}`;
+  chat.act((model) => addNotice(model, 'alarm', text));
+}
