@@ -16,7 +16,7 @@ import { notice, roomOf } from '../ui/rooms';
 import { afterChange, type Opening, onFocus, opening } from '../ui/update';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './on-key';
 import { onMouse } from './on-mouse';
-import { EMPTY_KILL_RING } from './state/editor';
+import { type Remembered, withoutLostRooms, withRemembered } from './remembered-rooms';
 import type { Key, Mouse } from './state/keys';
 import { type DemoPanel, focusOf, type Size, type WindowState, type WindowUpdated } from './state/state';
 import { hasConnectionProblem } from './view/status';
@@ -38,6 +38,7 @@ export type WindowEvent =
   | { readonly type: 'files-listed'; readonly path: string; readonly names: readonly string[] }
   | { readonly type: 'profiles'; readonly profiles: ChatModel['profiles'] }
   | { readonly type: 'resize'; readonly size: Size }
+  | { readonly type: 'background'; readonly isLight: boolean }
   /** Sent every `POLL_MS` while the cluster pane is open. */
   | { readonly type: 'poll'; readonly demo?: DemoPanel | undefined }
   /** Sent once a second. */
@@ -49,15 +50,20 @@ export type WindowEvent =
   /** A notice from the code that performs effects, such as a failure to save a file. */
   | { readonly type: 'notice'; readonly text: string };
 
-export function openWindow(options: Opening, size: Size, time: number): WindowUpdated {
-  const opened = opening(options, time);
+export type WindowOpening = Opening & { readonly remembered?: Remembered | undefined };
+
+export function openWindow(options: WindowOpening, size: Size, time: number): WindowUpdated {
+  const { remembered } = options;
+  const opened = andThen(opening(options, time), (chat) =>
+    noEffects(remembered ? withRemembered(chat, remembered) : chat),
+  );
   const state: WindowState = {
     chat: opened.model,
     size,
     editors: new Map(),
     edits: [],
     sentEdits: [],
-    kills: EMPTY_KILL_RING,
+    cut: '',
     overlay: undefined,
     foundAt: 0,
     noticeTicks: 0,
@@ -139,6 +145,8 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
       return noEffects({ ...state, chat: { ...chat, profiles: event.profiles } });
     case 'resize':
       return noEffects({ ...state, size: event.size });
+    case 'background':
+      return noEffects({ ...state, background: event.isLight ? 'light' : 'dark' });
     case 'poll':
       return queryCluster({ ...state, demo: event.demo });
     case 'tick':
@@ -159,6 +167,8 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
     return noEffects(onClusterAnswer(state, event));
   const { model, effects } = onEvent(chat, event);
   if (event.type === 'inbox' && !('purpose' in event)) return noEffects(openInbox({ ...state, chat: model }));
+  if (event.type === 'welcome' && chat.session === '')
+    return withChat(state, { model: withoutLostRooms(model), effects });
   const hint = keyHint(model, event);
   return withChat(forgetDeleted(state, model, event), {
     model: hint ? notice(model, hint) : model,

@@ -7,7 +7,13 @@ import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { Attachment } from '../chat/values/attachments';
 import { Client, type ConnectOptions } from '../client/session/client';
-import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../client/session/events';
+import {
+  type ClientEvent,
+  isAccessRevoked,
+  type OutageEvent,
+  UNCONFIRMED,
+  type UploadEvent,
+} from '../client/session/events';
 import type { Transfers } from '../client/session/transfers';
 import { withEmoji } from '../client/text/emoji';
 import { sanitizeLine } from '../client/text/sanitize';
@@ -19,17 +25,18 @@ import { passToSession, type SessionOfView } from '../ui/effects';
 import type { Drafts } from '../ui/model';
 import type { PreferenceResult } from '../ui/preferences';
 import { idOrName, recipientsOf } from '../ui/rooms';
-import type { Opening } from '../ui/update';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
+import { Highlighter } from './highlighter';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
-import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
+import { type Remembered, toRemember } from './remembered-rooms';
+import { clipboardSequence, multiplexerOf, notificationSequence, Painter, takesLinks } from './painter';
 import { view } from './screen';
-import { chordOf, type Key } from './state/keys';
+import { chordOf, type Key, withoutPrefix } from './state/keys';
 import type { DemoPanel, WindowEffect, WindowState } from './state/state';
-import { needsTick, openWindow, update, type WindowEvent } from './update';
+import { needsTick, openWindow, update, type WindowEvent, type WindowOpening } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { POLL_MS } from './widgets/cluster-pane';
 
@@ -39,23 +46,27 @@ export interface WindowClient extends SessionOfView, Pick<Client, 'savedIn' | 'a
   readonly transfers: Pick<Transfers, 'upload' | 'download'>;
 }
 
-/** Writes the user's local files: preferences and drafts. */
+/** Writes the user's local files: preferences, drafts and the list of their rooms. */
 export interface UserFiles {
   /** Changes a preference in the configuration file. */
   prefer(preferences: Preferences, key: string, text: string): PreferenceResult;
   /** Saves the drafts for the next window. @returns one line that says what went wrong; '' for nothing */
   keepDrafts(drafts: Drafts): string;
+  /** Saves the user's name and rooms for the next window; undefined deletes them. */
+  readonly keepRooms?: ((remembered: Remembered | undefined) => void) | undefined;
 }
 
 /** What `synod demo` adds to the window. */
 export interface Demo {
   /** @returns undefined if the key is not one of the demo's. Rejects with a message for the user if its action is refused */
   onKey(chord: string): Promise<unknown> | undefined;
+  /** The window adds each of its outages to this list. */
+  readonly outages: OutageEvent[];
   /** Called every `POLL_MS`. */
   panelFor(state: WindowState): DemoPanel;
 }
 
-export interface WindowParts extends Opening, UserFiles {
+export interface WindowParts extends WindowOpening, UserFiles {
   readonly demo?: Demo | undefined;
   readonly wallMs: () => number;
   readonly connect: (
@@ -105,13 +116,14 @@ class ChatWindow {
     output: process.stdout,
     unicode: this.unicode,
     links: takesLinks(process.env),
+    multiplexer: multiplexerOf(process.env),
   });
   private readonly drafts: DraftSaver;
   private readonly keyboard: Keyboard;
   private readonly editor = new ExternalEditor(process.env);
   private readonly client: WindowClient;
   private readonly timers: NodeJS.Timeout[] = [];
-  private state;
+  private state: WindowState;
   private drawing: NodeJS.Timeout | undefined;
   private resumeTimer: NodeJS.Timeout | undefined;
   private lastError = '';
@@ -131,16 +143,19 @@ class ChatWindow {
       onKey: (key) => this.onKey(key),
       onMouse: (mouse) => this.onInput({ type: 'mouse', mouse }),
       onFocus: (focused) => this.onInput({ type: 'focus', focused }),
+      onBackground: (isLight) => this.handle({ type: 'background', isLight }),
       onPaste: (text) => this.onInput({ type: 'paste', text }),
       onEnd: () => this.onSignal('SIGHUP'),
     });
     this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
     const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
-    this.state = first.model;
+    this.state = { ...first.model, code: new Highlighter(() => this.drawSoon()) };
     const pauses = new Pauses(() => performance.now());
     this.client = parts.connect(
       (event) => {
         this.handle({ type: 'client', event });
+        this.saveRooms(event);
+        if (event.type === 'outage') parts.demo?.outages.push(event);
         // Remember the error for the exit message. Skip `UNCONFIRMED`, which would hide the earlier error that caused it.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
         if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
@@ -152,10 +167,19 @@ class ChatWindow {
     this.execute(first.effects);
   }
 
+  /** Saves the list of rooms after an event that may have changed it. A device that is signed out keeps none. */
+  private saveRooms(event: ClientEvent): void {
+    const isChange = event.type === 'sidebar-rows' || (event.type === 'room-event' && !event.target);
+    if (isAccessRevoked(event)) this.parts.keepRooms?.(undefined);
+    else if (isChange && this.state.chat.connection.state === 'online')
+      this.parts.keepRooms?.(toRemember(this.state.chat));
+  }
+
   /** The demo's keys act only while the pane shows on which process. */
   private onKey(key: Key): void {
-    const { cluster, overlay, bareRoom } = this.state;
-    if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chordOf(key))?.catch(this.onLocalError);
+    const { cluster, overlay, bareRoom, isPrefixed } = this.state;
+    const chord = chordOf(isPrefixed ? withoutPrefix(key) : key);
+    if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chord)?.catch(this.onLocalError);
     this.onInput({ type: 'key', key });
   }
 
@@ -168,6 +192,7 @@ class ChatWindow {
     const unlisten = this.listen();
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
+    this.painter.askBackground();
     this.drawSoon();
     const intervals = [setInterval(() => this.tick(), TICK_MS), setInterval(() => this.poll(), POLL_MS)];
     const ended = await this.exitStatus.promise;
@@ -409,9 +434,17 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
   return savedIn === '' ? posts : `${posts}. Start synod chat again to send them from ${savedIn}`;
 }
 
-/** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */
+/**
+ * The preferences, adapted to the environment; `/set` can override that. NO_COLOR turns colours off (no-color.org). GNU screen
+ * gets no mouse, because it would hold back Esc until the next key (findings/screen-holds-escape.sh).
+ */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
-  return process.env.NO_COLOR ? { ...preferences, theme: 'none' } : preferences;
+  const { NO_COLOR, STY, TERM = '' } = process.env;
+  const isScreen = STY || TERM.startsWith('screen.');
+  // These would round the 256 colours to 16, some of which are unreadable.
+  const hasFewColours = TERM === 'linux' || (isScreen && !TERM.includes('256'));
+  const theme = hasFewColours && preferences.theme === 'auto' ? '16' : preferences.theme;
+  return { ...preferences, theme: NO_COLOR ? 'none' : theme, ...(isScreen && { mouse: 'off' }) };
 }
 
 function printError(message: string): void {

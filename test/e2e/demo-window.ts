@@ -4,7 +4,8 @@ import { ChatWindow, type ChatWindowOptions } from '../support/harness/chat-wind
 export const KEYS = {
   kill: '\u001b[15~',
   freeze: '\u001b[17~',
-  wipe: '\u001b[18~',
+  // Ctrl-X 7, so that the tour also covers the replacement for function keys.
+  wipe: '\u00187',
   restart: '\u001b[19~',
   select: '\u001b[20~',
   acknowledge: '\u000f',
@@ -24,7 +25,7 @@ export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/Your message waits.*1 not confirmed/s, KEYS.restart],
   [/2 of 3 servers are up.*what has waited arrives once/s, KEYS.restart],
   [/all 3 servers are up.*▸ balancer \d up, you/s, KEYS.kill],
-  [/balancer \d up, you.*That is the design/s, ''],
+  [/balancer \d up, you.*Nothing was lost.*Next, freeze/s, ''],
 ];
 
 /** @param options `folder` gets the user's home folder and the demo's temporary one */

@@ -18,8 +18,8 @@ import { chordOf, type Key } from '../state/keys';
 import { editOf, focusOf, type Overlay, type Switcher, type WindowState, type WindowUpdated } from '../state/state';
 import { HELP_TITLES, helpRows } from '../view/help';
 import { type Layout, layoutOf, pageOf } from '../view/layout';
-import { SGR } from '../view/style';
-import { withChat } from './model-adapter';
+import { SGR, statusStyle, themeOf } from '../view/style';
+import { inFocus, scroll, withChat } from './model-adapter';
 import { onSwitcherKey, switcherChoices } from './switcher';
 
 /** The indent for the continuation rows of a wrapped line. */
@@ -99,8 +99,15 @@ export function keepSelection(before: WindowState, state: WindowState): WindowSt
   return { ...state, overlay: { ...overlay, at, top: Math.max(0, overlay.top + at - overlay.at) } };
 }
 
+/** Scrolls what has the keyboard: the copy view (F3), an overlay, the thread or the room. @param rows positive: up */
+export function scrollFocused(state: WindowState, rows: number): WindowUpdated {
+  if (state.overlay && !state.bareRoom) return scrollOverlay(state, state.overlay, -rows);
+  const { model, effects } = inFocus(state, (focused) => scroll(focused, rows));
+  return { model: { ...model, bareRoom: model.bareRoom && focusOf(model.chat) }, effects };
+}
+
 /** Scrolls an overlay, or moves its selection if it is a list. @param by a number of rows; positive for down */
-export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
+function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
   const layout = layoutOf(state);
   if ('at' in overlay) {
     const { chat } = state;
@@ -130,7 +137,7 @@ export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout
   // Search results are loaded page by page, so the number of rows is not their total.
   const which = isCut && overlay.type !== 'search' ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
   const heading = ` ${titleOf(overlay)}${which}: ${KEY_HINTS[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
-  return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
+  return [statusStyle(themeOf(state)) + padTo(heading, layout.conversation) + SGR.reset, ...visible];
 }
 
 /** Limits a scroll position, so that the pane stays full if there are enough rows. */
@@ -155,7 +162,7 @@ function switcherRows({ chat }: WindowState, switcher: Switcher, width: number):
   return switcherChoices(chat, switcher).map(({ label, note }, at) => {
     const name = printableLine(label);
     const row = `${at === switcher.at ? '>' : ' '} ${padTo(name, Math.max(cellsOf(name), Math.min(LABEL_CELLS, width >> (switcher.listing ? 2 : 1))))} ${printableLine(note)}`;
-    return `${at === switcher.at ? SGR.bold : ''}${truncate(row.trimEnd(), width)}${SGR.reset}`;
+    return at === switcher.at ? SGR.reverse + padTo(row, width) + SGR.reset : truncate(row.trimEnd(), width);
   });
 }
 

@@ -48,7 +48,7 @@ test('invalid and unknown preferences are reported with file and key, and the ot
   const { preferences, problems } = readPreferences(file);
   expect(preferences).toEqual({ ...DEFAULT_PREFERENCES, timestamps: 'seconds' });
   expect(problems).toEqual([
-    `${file}: theme: found "pink", allowed: dark, light, 16, none`,
+    `${file}: theme: found "pink", allowed: auto, dark, light, 16, 16-light, none`,
     `${file}: notfy: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}; did you mean notify?`,
     `${file}: mouse: found 1, allowed: on, off`,
   ]);
@@ -80,25 +80,25 @@ test('saving a preference keeps unknown keys, and changes made by another client
   written('{"of-tomorrow":[1],"theme":"16"}');
   const before = readPreferences(file).preferences;
   writeFileSync(file, '{"of-tomorrow":[1],"theme":"16","notify":"off"}');
-  changePreference(file, before, 'mouse', 'on');
+  changePreference(file, before, 'mouse', 'off');
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
     'of-tomorrow': [1],
     theme: '16',
     notify: 'off',
-    mouse: 'on',
+    mouse: 'off',
   });
 });
 
 test('setting a preference to "-" restores its default', () => {
-  written('{"theme":"16","mouse":"on"}');
+  written('{"theme":"16","mouse":"off"}');
   expect(changed('mouse', '-')).toEqual({ ...DEFAULT_PREFERENCES, theme: '16' });
-  expect(changed('theme', '-')).toMatchObject({ theme: 'dark' });
+  expect(changed('theme', '-')).toMatchObject({ theme: 'auto' });
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({});
 });
 
 test.each([
   ['colour', 'x', /^colour: unknown key, allowed: theme/],
-  ['theme', 'pink', /^theme: found "pink", allowed: dark, light/],
+  ['theme', 'pink', /^theme: found "pink", allowed: auto, dark/],
   ['__proto__', 'x', /^__proto__: unknown key/],
 ])('setting the preference %s to %s is refused, and nothing is written', (key, text, problem) => {
   expect(changed(key, text)).toEqual({ problem: expect.stringMatching(problem) });

@@ -82,7 +82,15 @@ test('the cluster pane says so if the gateway of the demo has exited', () => {
   const demo = { selected: '', faults: new Map([['gateway', 'exited'] as const]), counter: '', hint: 'a hint' };
   const rows = paneOf(open().hear(CLUSTER).happen({ type: 'poll', time: TIME, demo }));
   expect(rows[4]).toMatch(/gateway exited: no web app$/);
-  expect(rows.at(-1)).toMatch(/F2 close$/);
+  expect(rows.at(-1)).toMatch(/Ctrl-X 5 = F5$/);
+});
+
+test('at 80 columns the demo explains the leader and the rounds, or a candidate while there is one', () => {
+  const demo = { selected: '', faults: new Map(), counter: '', hint: 'a hint' };
+  const legendOf = (report: ClusterEvent) => paneOf(open().hear(report).happen({ type: 'poll', time: TIME, demo }))[5];
+  expect(legendOf(CLUSTER)).toMatch(/leader 3\.1: server 1 won election 3.*rounds: \w/);
+  const servers = CLUSTER.servers.map((one) => (one.id === 1 ? { ...one, state: 'candidate' as const } : one));
+  expect(legendOf({ ...CLUSTER, leader: 0, servers })).toMatch(/candidate: \w.*rounds: \w/);
 });
 
 test('a server that has been silent since the answering one started is not shown as empty', () => {
@@ -126,19 +134,19 @@ describe('missing messages', () => {
     expect(bare(shown(story).banner)[0]).toMatch(
       /^ MESSAGES MISSING \(Esc hides this\): 2 messages of #lobby are missing/,
     );
-    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +Ctrl-K go to \| F1 help$/);
     story.press('escape');
     expect(shown(story).banner).toEqual([]);
-    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| 2 messages not loaded +Ctrl-K go to \| F1 help$/);
     const messages = [message({ index: 2, position: 2 }), message({ index: 3, position: 3 })];
     story.answer('gap', { type: 'history', room: 'lobby', messages, more: true });
-    expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| up to date +Ctrl-K go to \| F1 help$/);
   });
 
   test('raise no alarm if they were deleted', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }));
     story.answer('gap', { type: 'history', room: 'lobby', messages: [], more: false });
-    expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
+    expect(statusOf(story)).toMatch(/\| up to date +Ctrl-K go to \| F1 help$/);
   });
 });

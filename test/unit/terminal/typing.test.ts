@@ -17,7 +17,7 @@ function input(story: Story): readonly string[] {
 
 function rooms(story: Story): readonly string[] {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-  return view(story.state, UNICODE_GLYPHS).rooms.map((row) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd());
+  return view(story.state, UNICODE_GLYPHS).rooms.map((row) => row.replace(/\u001b\[[\d;]*m/g, '').trim());
 }
 
 function paste(story: Story, text: string): Story {
@@ -32,7 +32,7 @@ function lastNotice(story: Story): string {
 function two(): Story {
   const story = Story.online()
     .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
-    .press('M-1');
+    .change({ notices: [] });
   story.effects();
   return story;
 }
@@ -79,7 +79,7 @@ describe('a draft', () => {
     const story = two().type('x');
     expect(rooms(story)).toEqual(['1 #lobby', '2 #dev']);
     story.press('M-2').hear(message({ index: 2 }));
-    expect(rooms(story)).toEqual(['1 #lobby     ✎ 1', '2 #dev']);
+    expect(rooms(story)).toEqual(['1 #lobby  ✎ 1', '2 #dev']);
     expect(rooms(story.press('M-1', 'backspace', 'M-2'))).toEqual(['1 #lobby', '2 #dev']);
   });
 
@@ -97,12 +97,12 @@ describe('a draft', () => {
     story.enter('/join dev').type('already');
     story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
     expect(input(story)).toEqual(['> already']);
-    expect(rooms(story)).toEqual(['1 #dev']);
+    expect(story.rooms.map(({ name }) => name)).toEqual(['dev']);
   });
 
   test('can take text that was cut in another room', () => {
-    const story = two().type('one two').press('C-w', 'M-2').type('three').press('C-u');
-    expect(input(story.press('C-y', 'M-y'))).toEqual(['> two']);
+    const story = two().type('one two').press('C-w', 'M-2');
+    expect(input(story.press('C-y'))).toEqual(['> two']);
     expect(input(two().type('a b').press('C-w', 'pageup', 'C-u', 'C-y'))).toEqual(['> a ']);
   });
 });
@@ -137,9 +137,9 @@ describe('an external editor', () => {
 
   test('returns its text to the kill ring when the room was closed meanwhile', () => {
     const story = composing();
-    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
+    story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 })).press('M-1');
     story.happen({ ...composed, text: 'written' });
-    expect(rooms(story)).toEqual(['1 #dev']);
+    expect(story.rooms.map(({ name }) => name)).toEqual(['dev']);
     expect(input(story.press('C-y'))).toEqual(['-- your draft in #lobby is saved: Ctrl-Y inserts it', '> written']);
   });
 });
@@ -148,7 +148,7 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
   const story = Story.online();
   story.change({ drafts: [{ name: 'dev', text: 'precious' }] });
   story.enter('/leave').hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 1, position: 3 }));
-  story.enter('/join dev').type('nowhere');
+  story.type('nowhere');
   story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
   expect(input(story)).toEqual(['-- your draft is saved: Ctrl-Y inserts it', '> precious']);
   expect(input(story.press('escape', 'C-y'))).toEqual(['> preciousnowhere']);

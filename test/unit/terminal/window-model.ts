@@ -4,7 +4,7 @@ import type { ClientEvent } from '../../../src/client/session/events';
 import { DEFAULT_PREFERENCES } from '../../../src/config/preferences';
 import { view } from '../../../src/terminal/screen';
 import type { Size, WindowEffect, WindowState } from '../../../src/terminal/state/state';
-import { openWindow, update, type WindowEvent } from '../../../src/terminal/update';
+import { openWindow, update, type WindowEvent, type WindowOpening } from '../../../src/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import type { ChatModel } from '../../../src/ui/model';
 import { TIME } from '../client/events';
@@ -24,11 +24,11 @@ export class Story extends Driver<WindowEffect> {
   state: WindowState;
   private entered = '';
 
-  constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice') {
+  constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice', start: Partial<WindowOpening> = {}) {
     super();
     // Joins are shown, so that the screens cover how room events are drawn.
     const preferences = { ...DEFAULT_PREFERENCES, joins: 'on' } as const;
-    const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [], preferences }, size, 0);
+    const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [], preferences, ...start }, size, 0);
     this.state = { ...model, chat: { ...model.chat, inputAt: TIME } };
     this.record(effects);
   }
@@ -65,8 +65,7 @@ export class Story extends Driver<WindowEffect> {
       const [, ctrl, meta, bare] = /^(C-)?(M-)?(.+)$/.exec(name) ?? [];
       this.happen({
         type: 'key',
-        // Node's key decoder sets `meta` for a lone Escape.
-        key: { name: bare ?? '', ctrl: !!ctrl, meta: !!meta || bare === 'escape', sequence: '\u001b' },
+        key: { name: bare ?? '', ctrl: !!ctrl, meta: !!meta, sequence: '\u001b' },
         time: TIME,
       });
     }
