@@ -234,11 +234,20 @@ testPage('no message is lost to a dead network, closed tabs or full browser stor
   await say(two, 'while offline');
   await two.getByLabel('queued').waitFor();
   await inspect(two, 'offline');
+  await two.setInputFiles(
+    '[type=file]',
+    ['a.log', 'b.log'].map((name) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(name) })),
+  );
+  await say(two, 'a caption');
+  await two.locator('.attached').waitFor({ state: 'detached' });
   await Promise.all([one.close(), two.close()]);
   ann.post('1', 'meanwhile');
   net.reset();
   const three = await tab();
   await three.locator('.echo').waitFor();
+  await sees(three, /a.log was not sent to #lobby.*b.log was not sent/s, '.toast');
+  expect(await three.inputValue('textarea')).toBe('a caption');
+  await three.fill('textarea', '');
   net.set('up');
   const all = ['both tabs', 'into the void', 'while offline', 'meanwhile'];
   for (const text of all) await sees(three, text, '.message');
@@ -592,6 +601,12 @@ testPage(
     const page = await visit(await invite('bob'));
     await page.evaluate(`{
     delete Navigator.prototype.storage;
+    crypto.subtle.generateKey = async () => {
+      delete crypto.subtle.generateKey;
+      throw new DOMException('', 'OperationError');
+    };
+    const { convertToBlob } = OffscreenCanvas.prototype;
+    OffscreenCanvas.prototype.convertToBlob = function (how) { return convertToBlob.call(this, how?.type === 'image/webp' ? {} : how) };
     navigator.share = async ({ url }) => { window.shared = url };
     document.styleSheets[0].insertRule('textarea { field-sizing: fixed !important }');
     addEventListener('keydown', (event) => event.key === 'Escape' && event.target.type === 'search' && event.preventDefault(), true);
@@ -610,6 +625,17 @@ testPage(
     await page.keyboard.type('語\n');
     await message(page, '語').waitFor();
     expect([await shown(page), await heightOfInput()]).toEqual(['日本語', oneLine]);
+
+    // The event of a pasted picture is empty. The picture is noise on a transparent background, too large for a PNG preview.
+    await page.evaluate(`{
+      const context = new OffscreenCanvas(400, 400).getContext('2d'), noise = context.createImageData(200, 200);
+      noise.data.forEach((_, at) => (noise.data[at] = at % 4 === 3 ? 255 : 256 * Math.abs(Math.sin(at) * 1e4 % 1)));
+      context.putImageData(noise, 200, 200);
+      navigator.clipboard.read = async () => [{ types: ['image/png'], getType: () => context.canvas.convertToBlob() }];
+      dispatchEvent(new ClipboardEvent('paste', { clipboardData: new DataTransfer() }));
+    }`);
+    const corner = `[...document.querySelector('.attached canvas')?.getContext('2d').getImageData(4, 4, 1, 1).data ?? []].join()`;
+    await until('a white background', async () => (await page.evaluate(corner)) === '255,255,255,255');
 
     await openSettings(page, 'People');
     await page.press('dialog [type=search]', 'Escape');

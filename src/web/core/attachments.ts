@@ -38,11 +38,7 @@ export class Attachments {
 
   constructor(private readonly chat: Chat) {}
 
-  /** Whether closing the tab would lose a file that is waiting or uploading. */
-  get hasUnsent(): boolean {
-    return this.files.length > 0;
-  }
-
+  /** The files that are waiting or uploading. */
   get unsent(): readonly Unsent[] {
     return this.files.map((one) => ({ draft: this.captionOf(one), fileName: one.file.name, fileId: one.fileId ?? '' }));
   }

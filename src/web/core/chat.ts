@@ -18,7 +18,6 @@ import {
 import type { Greeting } from '../../client/session/gateway-dealer';
 import type { DeviceKey } from '../../client/session/identity';
 import { Requests } from '../../client/session/requests';
-import type { Outbox } from '../../client/session/saved-session';
 import { eventText } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { parseLink } from '../../client/text/history-location';
@@ -50,7 +49,7 @@ import { sentence } from './notice-text';
 import { OfflineCopyStore } from './offline-copy-store';
 import { INPUTS, isTouch } from './screen';
 import { clientOptions, type GatewaySockets } from './socket';
-import { load, save, takeOutboxes } from './storage';
+import { load, save, type TabOutbox, takeOutboxes } from './storage';
 import { Toasts } from './toasts';
 import { restoreUnsent, saveUnsent, showIfFailed } from './unsent';
 
@@ -59,7 +58,7 @@ export interface ChatOptions {
   readonly socket: GatewaySockets;
   readonly signer: DeviceKey;
   /** The stores of unconfirmed posts: those left by closed tabs, followed by a new one for this tab. */
-  readonly outboxes: readonly Outbox[];
+  readonly outboxes: readonly TabOutbox[];
   readonly onChange: () => void;
 }
 
@@ -102,7 +101,7 @@ export class Chat {
     (room) => idOrName(this.model, room),
   );
   readonly client: Client;
-  private readonly outbox: Outbox;
+  private readonly outbox: TabOutbox;
   private readonly offlineCopy = new OfflineCopyStore(this);
   private lastError = CLOSED;
   private savedRoom: string | undefined;
@@ -125,7 +124,7 @@ export class Chat {
     const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, hasButtons: true };
     // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
-    this.outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
+    this.outbox = options.outboxes.at(code === '' ? 0 : -1) as TabOutbox;
     this.client = this.connect({
       outbox: this.outbox,
       code,
@@ -302,7 +301,8 @@ export class Chat {
 
   /** Whether messages or files would be lost with this page. */
   get hasUnsaved(): boolean {
-    return (this.client.state.unconfirmedMessages > 0 && this.client.savedIn === '') || this.attachments.hasUnsent;
+    const { client, attachments } = this;
+    return (client.state.unconfirmedMessages > 0 && client.savedIn === '') || attachments.unsent.length > 0;
   }
 
   private listen(): void {
@@ -336,10 +336,10 @@ export class Chat {
     const isInThread =
       this.navigation.coversRoom || (event.target instanceof Element && event.target.closest('.thread'));
     const pane = this.model.thread && isInThread ? 'thread' : 'room';
-    if (data.files.length > 0) {
-      event.preventDefault();
-      this.attach(pane, [...data.files]);
-    } else if (isPaste && data.types.length === 0) this.pastePicture(pane).catch(() => {});
+    if (isPaste && data.types.length === 0) this.pastePicture(pane).catch(() => {});
+    if (data.files.length === 0) return;
+    event.preventDefault();
+    this.attach(pane, [...data.files]);
   }
 
   /** WebKitGTK leaves a picture out of the `paste` event, but lets its handler read the clipboard. */
@@ -443,7 +443,7 @@ export class Chat {
   }
 
   /** Sends the posts that a closed tab has left, through a temporary client. */
-  private sendOrphaned(outbox: Outbox): void {
+  private sendOrphaned(outbox: TabOutbox): void {
     if (!outbox.saved) return;
     const onEvent = (event: ClientEvent) => {
       if (event.type === 'ended') client.dispose();

@@ -13,8 +13,6 @@ import { fromOldDrafts, fromOldOutbox } from '../../ui/old-drafts';
 const OUTBOX = 'outbox 2 ';
 export const DRAFTS = 'drafts 2';
 export const EDITS = 'edits';
-/** Precedes the key of an outbox (unsent.ts). */
-export const UNSENT = 'unsent ';
 export const PENDING_SIGN_INS = 'pending sign-ins';
 /** The invitation that the user wants to accept after signing out. */
 export const NEXT_LINK = 'tab link';
@@ -112,23 +110,24 @@ export function convertOldState(): void {
   for (const name of [...outboxes, 'drafts']) save(name, undefined);
 }
 
+/** `unsentKey`: where the tab keeps what else it has not sent (unsent.ts). */
+export type TabOutbox = Outbox & { readonly unsentKey: string };
+
 /** Locks and returns the outboxes (stores of unconfirmed posts) that closed tabs left behind, followed by a new one if it is needed. */
-export async function takeOutboxes({ key }: DeviceKey, needsNew: boolean): Promise<Outbox[]> {
-  const names = new Set(Object.keys(localStorage).map((name) => name.replace(UNSENT, '')));
-  const files = [...names]
-    .filter((name) => name.startsWith(OUTBOX))
-    .concat(needsNew ? OUTBOX + crypto.randomUUID() : []);
+export async function takeOutboxes({ key }: DeviceKey, needsNew: boolean): Promise<TabOutbox[]> {
+  const unsent = `unsent ${keyText(key)} `;
+  const names = new Set(Object.keys(localStorage).map((name) => name.replace(unsent, '')));
+  if (needsNew) names.add(OUTBOX + crypto.randomUUID());
+  const files = [...names].filter((name) => name.startsWith(OUTBOX));
   const isTaken = await Promise.all(files.map(lock));
-  const outboxes = files
-    .filter((_, at) => isTaken[at])
-    .map(
-      (file): Outbox => ({
-        file,
-        saved: load(file, (row) => fromRow(SavedSession, row, file)),
-        // Save a session only if it has unconfirmed commands: starting a new session is faster than catching up an old one.
-        save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
-      }),
-    );
+  const outboxIn = (file: string): TabOutbox => ({
+    file,
+    unsentKey: unsent + file,
+    saved: load(file, (row) => fromRow(SavedSession, row, file)),
+    // Save a session only if it has unconfirmed commands: starting a new session is faster than catching up an old one.
+    save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
+  });
+  const outboxes = files.filter((_, at) => isTaken[at]).map(outboxIn);
   // A tab that was still open with a replaced key may have saved posts of another person.
   return outboxes.filter(({ saved }) => !saved || saved.device === keyText(key));
 }

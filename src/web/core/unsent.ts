@@ -5,30 +5,29 @@
 
 import { roomLabel } from '../../chat/values/names';
 import type { ClientEvent } from '../../client/session/events';
-import type { Outbox } from '../../client/session/saved-session';
 import { draftOf, replyDraft, returnToDraft } from '../../ui/drafts';
 import type { RoomDraft } from '../../ui/model';
 import { addNotice, roomsOf } from '../../ui/rooms';
 import type { Chat } from './chat';
-import { load, save, UNSENT } from './storage';
+import { load, save, type TabOutbox } from './storage';
 
 /** A text and the input that it came from. A file has a name, and an ID once its upload has begun. */
 export type Unsent = { readonly draft: RoomDraft; readonly fileName?: string; readonly fileId?: string };
 
-export function saveUnsent({ model, attachments }: Chat, { file }: Outbox): void {
+export function saveUnsent({ model, attachments }: Chat, { unsentKey }: TabOutbox): void {
   const failed = [...roomsOf(model), model.thread ?? []]
     .flat()
     .flatMap((room) => room.failed.map(({ text, target }) => ({ draft: draftOf(room, replyDraft(text, target)) })));
   const all = [...attachments.unsent, ...failed];
-  save(UNSENT + file, all.length > 0 ? all : undefined);
+  save(unsentKey, all.length > 0 ? all : undefined);
 }
 
-export function restoreUnsent(chat: Chat, { file, saved }: Outbox): void {
+export function restoreUnsent(chat: Chat, { unsentKey, saved }: TabOutbox): void {
   // The outbox sends the message of a file that was uploaded in full. Its caption must not be posted a second time.
-  const lost = (load<Unsent[]>(UNSENT + file) ?? []).filter(
+  const lost = (load<Unsent[]>(unsentKey) ?? []).filter(
     ({ fileId }) => !saved?.commands.some((command) => command.type === 'share' && command.file === fileId),
   );
-  save(UNSENT + file, undefined);
+  save(unsentKey, undefined);
   if (lost.length === 0) return;
   chat.act((model) => lost.reduce((next, { draft }) => returnToDraft(next, draft), model));
   chat.drafts.save();
@@ -40,10 +39,11 @@ export function restoreUnsent(chat: Chat, { file, saved }: Outbox): void {
 }
 
 /** If the event is the failure of a command that a closed tab left in this outbox, shows its text, which is stored nowhere else. */
-export function showIfFailed(chat: Chat, { saved }: Outbox, event: ClientEvent): void {
+export function showIfFailed(chat: Chat, { saved }: TabOutbox, event: ClientEvent): void {
   if (event.type !== 'error') return;
   const command = saved?.commands.find((_, at) => event.id === `restored ${saved.settled + at + 1}`);
-  if (!command || !('text' in command)) return;
-  const text = `A message from a tab that you closed may not have been sent: ${event.message}\n\n${command.text}`;
-  chat.act((model) => addNotice(model, 'alarm', text));
+  if (!command) return;
+  const text = 'text' in command ? `\n\n${command.text}` : '';
+  const problem = `A message from a tab that you closed may not have been sent: ${event.message}${text}`;
+  chat.act((model) => addNotice(model, text ? 'alarm' : 'info', problem));
 }

@@ -23,11 +23,9 @@ import type { Part, Replacement } from '../core/formatting';
 import { Icon, IconButton } from '../core/icon';
 import { CONTROL, isTouch } from '../core/screen';
 import { Avatar } from './avatar';
-import { lazy } from './lazy';
+import { WaitingFile } from './files';
 import { boundsOf } from './menu';
 import { beginEdit, messageAt } from './message-menu';
-
-const WaitingFile = lazy(async () => (await import('./waiting-file')).WaitingFile, 'preloaded');
 
 const MAX_SHOWN = 6;
 /** The input is sized by a hidden copy of its text. That copy is truncated to this length, enough to reach the maximum height. */
@@ -245,7 +243,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
         {files.length > 0 && (
           <ul class="attached" aria-label="Files to send">
             {files.map((one) => (
-              <WaitingFile key={one.id} chat={chat} pane={pane} attached={one} fallback="" />
+              <WaitingFile key={one.id} chat={chat} pane={pane} attached={one} />
             ))}
           </ul>
         )}

@@ -11,6 +11,7 @@ import { nameOf, withEventNames } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
+import { toDate } from '../../lib/format';
 import { isTextOnly, type OpenAlert } from '../../ui/cards';
 import { withoutFailed } from '../../ui/echoes';
 import { noEffects } from '../../ui/effects';
@@ -23,7 +24,7 @@ import { Icon } from '../core/icon';
 import { sentence } from '../core/notice-text';
 import { Avatar, Nick, Profiles } from './avatar';
 import { Badges, MessageButton } from './badges';
-import { fullDayOf, timeOf } from './day';
+import { timeOf } from './day';
 import { FileView } from './files';
 import { type cardViews, loadCardViews } from './lazy-cards';
 import { Blocks, withLinks } from './markdown';
@@ -68,7 +69,7 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
     const when = timeOf(entry.time);
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
     const time = link ? (
-      <a class="time" tabIndex={-1} title={fullDayOf(entry.time)} href={link}>
+      <a class="time" tabIndex={-1} title={toDate(entry.time).toLocaleString()} href={link}>
         {when}
       </a>
     ) : (

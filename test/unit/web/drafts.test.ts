@@ -1,6 +1,6 @@
 /** Drafts that several tabs share. */
 
-import { reconcileDrafts } from '../../../src/ui/drafts';
+import { draftsOf, reconcileDrafts, returnToDraft } from '../../../src/ui/drafts';
 import { openThread } from '../../../src/ui/thread';
 import { message } from '../client/events';
 import { TestClient } from '../ui/driver';
@@ -28,4 +28,19 @@ test('drafts for an open thread and a closed conversation are taken over, with t
   const { model } = reconcileDrafts(client.act((now) => openThread(now, 'lobby', 2)).chat, [], stored);
   expect([model.current.draft, model.thread?.draft]).toEqual(['', 'reply']);
   expect(reconcileDrafts(model, stored, stored).drafts).toEqual(stored);
+});
+
+test.each([
+  ['an empty input gets it as it was typed', '', '/reply #2 caption', '/reply #2 caption'],
+  ['newer text stays above it', 'newer', '/reply #2 caption', 'newer\ncaption'],
+  ['a file without a caption changes nothing', 'newer', '', 'newer'],
+])('when an unsent text returns, %s', (_, typed, text, draft) => {
+  expect(returnToDraft(TestClient.online().type(typed).chat, { name: 'lobby', text }).current.draft).toBe(draft);
+});
+
+test('an unsent text of a closed thread returns to that thread, and not to its room', () => {
+  const client = TestClient.online().hear(message({ index: 2, position: 5 }));
+  const unsent = { name: 'lobby', text: 'caption', thread: { roomId: client.room.id, root: 2 } };
+  const model = returnToDraft(client.chat, unsent);
+  expect([draftsOf(model), openThread(model, 'lobby', 2).model.thread?.draft]).toEqual([[unsent], 'caption']);
 });
