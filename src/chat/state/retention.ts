@@ -8,7 +8,6 @@
  */
 
 import { packCounts, unpackCounts, unpackLastCounts } from '../../lib/compact';
-import { counted } from '../../lib/format';
 import { converted, count, flatListOf, type Of, record, type Schema } from '../../lib/schema';
 import { VERSION_0_5 } from '../values/cluster';
 import { AUDIT_ROOM } from '../values/names';
@@ -194,18 +193,4 @@ function leastUsefulMark(room: RetainedRoom, retentionMs: number, marks: readonl
     min = cost;
   }
   return found;
-}
-
-const AGES = [
-  [86_400_000, 'day'],
-  [3_600_000, 'hour'],
-  [60_000, 'minute'],
-  [1000, 'second'],
-  [1, 'millisecond'],
-] as const;
-
-/** Formats a retention limit for display, such as "30 days" or "for ever". */
-export function retentionText(ageMs: number): string {
-  const unit = AGES.find(([ms]) => ageMs % ms === 0);
-  return ageMs > 0 && unit ? counted(ageMs / unit[0], unit[1]) : 'for ever';
 }

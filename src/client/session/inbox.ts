@@ -1,7 +1,7 @@
 /** Fetches the user's inbox: the rows of several queries, as one list of items with their messages. */
 
 import { type QueryKind, queryOf, type RowsOf } from '../../chat/api/queries';
-import { EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/expired';
+import { EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/retention';
 import { type SidebarRow, withCounts } from '../../chat/values/sidebar-row';
 import type { EffectQueue } from './effects';
 import { type InboxItem, idOf, type MessageEvent } from './events';

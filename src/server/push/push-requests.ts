@@ -19,10 +19,10 @@ import {
 import type { Applied } from '../../chat/state/applied';
 import type { Person } from '../../chat/state/people';
 import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
-import { EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/expired';
 import type { PersonKey } from '../../chat/values/ids';
 import { MAX_SUBSCRIPTIONS_OF_ONE, MINUTE_MS } from '../../chat/values/limits';
 import { storedDetails } from '../../chat/values/notified';
+import { EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/retention';
 import { clipped, Texts } from '../../chat/values/text';
 import { addCount } from '../../lib/multimap';
 import { TokenBucket } from '../../lib/rate';

@@ -1,9 +1,9 @@
 /** The dialog for the current room's settings. The servers report what the user may change. */
 
 import type { RowOf } from '../../chat/api/queries';
-import { retentionText } from '../../chat/state/retention';
 import { DAY_MS } from '../../chat/values/limits';
 import { isConversation } from '../../chat/values/names';
+import { retentionText } from '../../chat/values/retention';
 import { counted } from '../../lib/format';
 import { leaveRoom } from '../../ui/drafts';
 import { formatMemberCount } from '../../ui/room';

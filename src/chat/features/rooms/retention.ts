@@ -4,12 +4,13 @@ import { count, flag, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { event, feature, query, type Result, roomChange } from '../../rules/feature';
 import { refuseDeletingHistory, refuseInRoom, refuseMuted, requireModerator } from '../../rules/preconditions';
-import { ChatRetention, forecast, isShorter, retentionOf, retentionText } from '../../state/retention';
+import { ChatRetention, forecast, isShorter, retentionOf } from '../../state/retention';
 import type { Room } from '../../state/rooms';
 import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS } from '../../values/limits';
 import { AUDIT_ROOM } from '../../values/names';
 import { refuse } from '../../values/refusals';
+import { retentionText } from '../../values/retention';
 import { adminCommand } from './moderation';
 
 /** Sets a room's retention; 0 leaves only the chat's. If that would delete messages, it is refused without `confirmed`. */

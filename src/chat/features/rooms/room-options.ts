@@ -28,7 +28,7 @@ import {
 import { dropForgotten } from '../../rules/temporary-accounts';
 import { maySee } from '../../rules/visibility';
 import { isBot, type Person } from '../../state/people';
-import { retentionOf, retentionText } from '../../state/retention';
+import { retentionOf } from '../../state/retention';
 import {
   conversationKey,
   type EditableRoom,
@@ -42,6 +42,7 @@ import type { Actor } from '../../values/actor';
 import type { PersonKey, PersonRef } from '../../values/ids';
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
+import { retentionText } from '../../values/retention';
 import { withReason } from '../../values/text';
 import { ignores } from '../settings/settings';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';

@@ -1,0 +1,23 @@
+/** How clients and servers word retention. */
+
+import { counted } from '../../lib/format';
+import { NO_SESSION } from './ids';
+import { NOTICE_SENDER_NICK } from './names';
+
+/** Stands in for a message that retention has deleted, where a reminder or a thread still refers to it (ADR 90). */
+export const EXPIRED_TEXT = 'This message has expired.';
+export const EXPIRED_FIELDS = { nick: NOTICE_SENDER_NICK, session: NO_SESSION, author: 0, seq: 0, round: 0, time: 0 };
+
+const AGES = [
+  [86_400_000, 'day'],
+  [3_600_000, 'hour'],
+  [60_000, 'minute'],
+  [1000, 'second'],
+  [1, 'millisecond'],
+] as const;
+
+/** Formats a retention limit for display, such as "30 days" or "for ever". */
+export function retentionText(ageMs: number): string {
+  const unit = AGES.find(([ms]) => ageMs % ms === 0);
+  return ageMs > 0 && unit ? counted(ageMs / unit[0], unit[1]) : 'for ever';
+}
