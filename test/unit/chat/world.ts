@@ -5,7 +5,6 @@ import { decodeDetails } from '../../../src/chat/api/event-kinds';
 import { ChatMachine } from '../../../src/chat/machine';
 import { SnapshotReader } from '../../../src/chat/snapshot';
 import type { Applied, Closed, Opened } from '../../../src/chat/state/applied';
-import { retentionText } from '../../../src/chat/state/retention';
 import { isSweepDue } from '../../../src/chat/sweep';
 import { type AccessRules, OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import type { Seen } from '../../../src/chat/values/epochs';
@@ -13,6 +12,7 @@ import { type ChatEvent, type EventRun, eventsOf, type Outcome } from '../../../
 import type { PersonKey, SessionId } from '../../../src/chat/values/ids';
 import { type ChatLimits, MIN_FILE_BYTES } from '../../../src/chat/values/limits';
 import { explain, type Refusal } from '../../../src/chat/values/refusals';
+import { retentionText } from '../../../src/chat/values/retention';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { hashOfCode } from '../../../src/protocol/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../../support/people';
