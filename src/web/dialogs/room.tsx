@@ -3,6 +3,7 @@
 import type { RowOf } from '../../chat/api/queries';
 import { DAY_MS } from '../../chat/values/limits';
 import { isConversation } from '../../chat/values/names';
+import { retentionText } from '../../chat/values/retention';
 import { counted } from '../../lib/format';
 import { leaveRoom } from '../../ui/drafts';
 import { formatMemberCount } from '../../ui/room';
@@ -39,6 +40,9 @@ export function Room() {
   const { name: room, topic, people, isPrivate, preview } = model.current;
   const hasLocks = useRows('locks', {}).rows?.some((claim) => claim.room === room);
   const { rows: [settings] = [], refusal } = useSettings();
+  const chatMs = useChatRetention();
+  if (isConversation(room))
+    return chatMs === undefined ? <Placeholder /> : <p class="hint">Direct messages are kept {keptFor(chatMs)}.</p>;
   if (useRoomName() === undefined) return <Placeholder refusal={refusal} />;
   return (
     <>
@@ -110,15 +114,29 @@ function Options({ name: room, options }: Settings) {
   );
 }
 
-function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
+const keptFor = (ms: number) => (ms > 0 ? `for ${retentionText(ms)}` : 'without a time limit');
+
+export function useChatRetention(): number | undefined {
+  return useRows('chat-retention', {}).rows?.[0]?.ageMs;
+}
+
+function Retention({ name, retentionMs, mayDeleteHistory }: Settings) {
+  const chatMs = useChatRetention() ?? 0;
+  if (!mayDeleteHistory) return <p class="hint">Messages are kept {keptFor(retentionMs)}.</p>;
+  const hint = `Older messages are deleted for everybody. If the field is empty, they are kept ${keptFor(chatMs)}.`;
+  return <RetentionForm room={name} hint={hint} ageMs={retentionMs === chatMs ? 0 : retentionMs} />;
+}
+
+/** Sets the retention of a room, or without one that of the whole chat. */
+export function RetentionForm({ room, hint, ageMs }: { room?: string; hint: string; ageMs: number }) {
   const { requests } = useDialogContext().chat;
-  const retain = (value: (name: string) => string, confirmed: boolean) =>
-    requests.post({ type: 'retain', room, ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
-  const kept =
-    retentionMs > 0 ? `for ${counted(Number(inDays(retentionMs).toFixed(3)), 'day')}` : 'without a time limit';
-  if (!mayDeleteHistory) return <p class="hint">Messages are kept {kept}.</p>;
+  const retain = (value: (name: string) => string, confirmed: boolean) => {
+    const change = { ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed };
+    if (room) return requests.post({ type: 'retain', room, ...change });
+    return requests.post({ type: 'set-chat-retention', ...change });
+  };
   return (
-    <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave the field empty for no limit.">
+    <Group title={room ? 'Keep at most' : 'Retention of the whole chat'} hint={hint}>
       <SaveForm of="Message retention" verb="Delete" action={retain}>
         <Field
           name="days"
@@ -128,7 +146,7 @@ function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
           max={100_000}
           step="any"
           placeholder="No limit"
-          defaultValue={retentionMs > 0 ? String(inDays(retentionMs)) : ''}
+          defaultValue={ageMs > 0 ? String(inDays(ageMs)) : ''}
         />
       </SaveForm>
     </Group>

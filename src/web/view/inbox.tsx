@@ -16,7 +16,8 @@ import type { Choice } from '../core/choice';
 import { Icon } from '../core/icon';
 import { momentOf } from './day';
 import { opensMenu } from './menu';
-import { Empty, MessageCard, Panel } from './panel';
+import { Empty, MessageCard } from './message-card';
+import { Panel } from './panel';
 import { RoomName } from './room-name';
 import { Count, goTo, listedRooms } from './sidebar';
 import { UrgentState } from './urgent';
@@ -34,7 +35,7 @@ export function Inbox({ chat }: { chat: Chat }) {
   const read = having('notified').filter((one) => !one.unread);
   const cardOf = (item: InboxItem) =>
     item.message && (
-      <MessageCard key={item.message.position} chat={chat} message={item.message} item={item}>
+      <MessageCard key={`${item.message.index} ${item.room}`} chat={chat} message={item.message} item={item}>
         {item.reason === 'urgent' ? (
           <UrgentState chat={chat} message={item.message} which={item.message} />
         ) : (
