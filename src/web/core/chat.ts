@@ -323,7 +323,7 @@ export class Chat {
       this.saveDrafts();
       // Only the tab in use takes over. Otherwise a tab that is being reloaded would lose its pending posts to a hidden one.
       if (!this.ending && this.model.focused && this.model.connection.state === 'online')
-        void this.takeOverClosedTabs();
+        void takeOutboxes(this.options.signer, false).then((all) => all.map((one) => this.takeOver(one)));
     }, 1000);
     this.onViewChange();
   }
@@ -432,18 +432,12 @@ export class Chat {
     void this.checkSignInMethods();
     withPush((push) => push.start(this));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
-    for (const outbox of this.options.outboxes) if (outbox !== this.outbox) this.sendOrphaned(outbox);
+    for (const outbox of this.options.outboxes) if (outbox !== this.outbox) this.takeOver(outbox);
   }
 
-  private async takeOverClosedTabs(): Promise<void> {
-    for (const outbox of await takeOutboxes(this.options.signer, false)) {
-      restoreUnsent(this, outbox);
-      this.sendOrphaned(outbox);
-    }
-  }
-
-  /** Sends the posts that a closed tab has left, through a temporary client. */
-  private sendOrphaned(outbox: TabOutbox): void {
+  /** Takes over from a closed tab. A temporary client sends the posts of its outbox. */
+  private takeOver(outbox: TabOutbox): void {
+    restoreUnsent(this, outbox);
     if (!outbox.saved) return;
     const onEvent = (event: ClientEvent) => {
       if (event.type === 'ended') client.dispose();
