@@ -1024,7 +1024,7 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
 testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits and collapsed sections', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
-  const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 540 } });
+  const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 440 } });
   const { keyboard } = page;
   await press(page, 'Ask again in a week');
   const rooms = Array.from({ length: 10 }, (_, at) => `team-${at + 1}`);
