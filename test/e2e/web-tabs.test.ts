@@ -10,9 +10,12 @@ const FILE = { name: 'dump.log', mimeType: 'text/plain', buffer: Buffer.from('du
 const isAtEnd = (page: Page) =>
   until('the end', () => page.evaluate(`${LIST}.scrollHeight - ${LIST}.scrollTop - ${LIST}.clientHeight < 8`));
 
+/** The list ignores a scroll in the frame in which it is resized, so this tries again. */
 async function scrollUp(page: Page, pixels: number): Promise<void> {
-  await page.evaluate(`${LIST}.scrollTop -= ${pixels}`);
-  await page.locator('.to-end').waitFor();
+  await until('the list is scrolled up', async () => {
+    await page.evaluate(`${LIST}.scrollTop = ${LIST}.scrollHeight - ${LIST}.clientHeight - ${pixels}`);
+    return page.locator('.to-end').isVisible();
+  });
 }
 
 testPage(
@@ -28,6 +31,7 @@ testPage(
     await page.setInputFiles('[type=file]', FILE);
     await press(page, 'Send');
     await sees(page, 'dump.log');
+    await page.locator('.upload').waitFor({ state: 'detached' });
     await isAtEnd(page);
 
     // A row grows without a render, as when a picture loads.
