@@ -394,6 +394,9 @@ function peopleCommands(people: Command): void {
     .option('--keep-links', 'leave the join links open, although the person could return with one')
     .option('--url <address>', `with --bots rotate: ${URL}`)
     .action(async (nick, why, flags) => (await load()).remove(nick, why, flags));
+  add('export <username>', 'save your own messages and files as a zip file, or as an admin those of anybody')
+    .option('--out <file>', 'where to save it (default: USERNAME.zip)')
+    .action(async (nick, flags) => (await import('./maintain/export-person')).exportPerson(nick, flags));
   add('erase <username>', 'remove somebody, and erase all that they wrote from all servers; asks first')
     .addOption(bots())
     .option('--yes', 'do not ask')
@@ -417,7 +420,7 @@ function peopleCommands(people: Command): void {
 
 function maintainCommands(program: Command, onEnd: OnEnd): void {
   peopleCommands(
-    program.command('people').description('list people, set roles, and recover, remove or erase accounts'),
+    program.command('people').description('list people, set roles, and recover, export, remove or erase accounts'),
   );
   clusterCommand(program, 'status', 'show the state of all servers and everything that is wrong')
     .option('--json', 'print one JSON object per line')

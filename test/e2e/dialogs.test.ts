@@ -2,6 +2,7 @@
 
 import type { Page } from 'playwright-core';
 import { synod } from '../support/harness/cluster';
+import { unzipped } from '../support/harness/files';
 import { until } from '../support/harness/until';
 import {
   addDevice,
@@ -230,6 +231,13 @@ testPage(
     ).toBe(true);
     await press(olga, 'Back');
     await press(olga, /^bob/);
+    const [ofBob] = await Promise.all([olga.waitForEvent('download'), confirm(olga, 'Export', /They will be told/)]);
+    await openSettings(bob, 'Profile');
+    const [own] = await Promise.all([bob.waitForEvent('download'), press(bob, 'Export')]);
+    for (const copy of [ofBob, own]) {
+      expect(copy.suggestedFilename()).toBe('bob.zip');
+      expect((await unzipped(await copy.path()))['profile.txt']).toContain('Username: bob');
+    }
     await confirm(olga, 'Erase', /would remove bob/);
     await sees(bob, /olga has removed you/, 'main');
     await says(olga, 'Restore the account');

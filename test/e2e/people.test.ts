@@ -1,10 +1,10 @@
 /** People on a cluster from a plain `synod init`: how they come in, lose a device and leave, and what admins do. */
 
-import { copyFileSync, cpSync, symlinkSync } from 'node:fs';
+import { copyFileSync, cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, synod } from '../support/harness/cluster';
-import { filesWith } from '../support/harness/files';
+import { filesWith, unzipped } from '../support/harness/files';
 import { IrcClient } from '../support/harness/irc-client';
 import type { JsonClient } from '../support/harness/json-client';
 import { until } from '../support/harness/until';
@@ -353,4 +353,24 @@ test("on a server's host, admin commands work with the server's key, without cre
   expect((await names()).filter((name) => !before.includes(name))).toEqual(['ida', 'pager']);
   expect(await audited('invited ida')).toEqual(['_server-key: invited ida']);
   expect(await attempt('people', 'list', ...device('ida'))).toMatchObject({ status: 1, stdout: '' });
+});
+
+test('a member exports their own messages and files, and after their removal the key of a server does', async () => {
+  const eva = await newcomer('eva', 'board');
+  const [sent, zip] = [path.join(cluster.folder, 'plan.bin'), path.join(cluster.folder, 'eva.zip')];
+  const content = 'more than one part '.repeat(30_000);
+  writeFileSync(sent, content);
+  await run('post', '--room', 'board', '--file', sent, 'the plan', ...device('eva'));
+  await does(eva, '/leave', 'board');
+  expect(await attempt('people', 'export', 'ann', '--out', zip, ...device('eva'))).toMatchObject({ status: 1 });
+  expect(readdirSync(cluster.folder).filter((name) => name.startsWith('eva.zip'))).toEqual([]);
+  expect(await run('people', 'export', 'eva', '--out', zip, ...device('eva'))).toMatch(/1 message and 1 file$/);
+  const own = await unzipped(zip);
+  expect(own['messages/board.txt']).toMatch(/in #board, message \d+, with files.board.\d+-plan.bin\nthe plan\n/);
+  expect(Object.values(own).includes(content)).toBe(true);
+  await run('people', 'remove', 'eva');
+  const withoutAccount = { ...process.env, SYNOD_IDENTITY: path.join(cluster.folder, 'nobody') };
+  const byHost = await synod(['people', 'export', 'eva', '--out', zip, '--config', cluster.config], '', withoutAccount);
+  expect(byHost).toMatchObject({ status: 0, stderr: expect.stringContaining('using the key of the server') });
+  expect(Object.keys(await unzipped(zip))).toEqual(Object.keys(own));
 });

@@ -2,6 +2,7 @@
 
 import { bots } from '../features/accounts/bots';
 import { confirmations } from '../features/accounts/confirmations';
+import { personExports } from '../features/accounts/exports';
 import { guests } from '../features/accounts/guests';
 import { identities } from '../features/accounts/identities';
 import { invitations } from '../features/accounts/invitations';
@@ -92,4 +93,5 @@ export const FEATURES = [
   channels,
   cards,
   alerts,
+  personExports,
 ] as const;

@@ -18,6 +18,9 @@ export type Happening = (DeclaredEvents extends { readonly all: infer All } ? Al
   readonly target?: number | undefined;
 };
 
+/** The round of all imported messages. */
+export const IMPORT_ROUND = 0;
+
 /** One event in one room. Immutable. */
 export interface ChatEvent {
   readonly kind: Happening['kind'] | 'unknown';

@@ -61,6 +61,10 @@ export class ChatSession {
     return this.client.state;
   }
 
+  get transfers(): Client['transfers'] {
+    return this.client.transfers;
+  }
+
   get nick(): string {
     return this.state.nick;
   }

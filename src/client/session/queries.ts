@@ -51,6 +51,7 @@ const REPLY_TYPES = {
   pushes: 'pushes',
   mails: 'mails',
   sync: 'sync',
+  export: 'export',
 } as const;
 
 /** Pins and the messages of the inbox are fetched by this many parallel queries, each for a range of at most `PAGE_MESSAGES`. */
@@ -61,7 +62,10 @@ type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPE
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
 export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
-export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'content' | 'pushes' | 'mails' | 'sync' }>;
+export type QuietQuery = Extract<
+  SingleQuery,
+  { readonly type: 'chunk' | 'content' | 'pushes' | 'mails' | 'sync' | 'export' }
+>;
 export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
@@ -100,7 +104,7 @@ interface Pending extends QueryOptions {
 
 function hasNewQuery({ query }: Pending): boolean {
   if (query.type === 'sync') return query.subscriptions.some(({ call }) => isNewQuery(call));
-  return query.type === 'query' && isNewQuery(query);
+  return query.type === 'export' || (query.type === 'query' && isNewQuery(query));
 }
 
 /** Whether a server of the previous release cannot decode the query. */
@@ -383,6 +387,7 @@ export class Queries {
       case 'pushes':
       case 'mails':
       case 'sync':
+      case 'export':
         return undefined;
     }
   }

@@ -717,6 +717,7 @@ export class ClientSession {
       case 'content':
       case 'pushes':
       case 'mails':
+      case 'export':
         return this.queries.onAnswer(message);
       case 'renamed':
         return this.rooms.onFormerName(message.former, message.name);

@@ -20,7 +20,7 @@
 import { Visit } from '../../chat/api/commands';
 import { QueryCall, QueryResult } from '../../chat/api/queries';
 import { PROFILE_ROW } from '../../chat/features/profiles/profiles';
-import { FileId } from '../../chat/values/attachments';
+import { Attachment, FileId } from '../../chat/values/attachments';
 import { Name, SessionId } from '../../chat/values/ids';
 import { MAX_WATCHED } from '../../chat/values/limits';
 import { LogId } from '../../chat/values/log-id';
@@ -156,6 +156,10 @@ const SidebarAnswer = typed('sidebar', { id: count, rows: listOf(SidebarRow), ne
 /** Tells a subscribed client that a room's sidebar row is out of date, or without `room` that all are. */
 const SidebarChanged = typed('sidebar-changed', { room: optional(count) });
 
+/** Where a page of an export begins: a room's ID and a message's index. Both are 0 for the first page. */
+const ExportCursor = record({ room: count, index: count });
+export type ExportCursor = Of<typeof ExportCursor>;
+
 /** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
 export const ClientRequest = union(
   /** Requests a `challenge`, the first step of opening a session. */
@@ -193,6 +197,8 @@ export const ClientRequest = union(
   typed('prelogin', {}),
   LoginRequest,
   MailsRequest,
+  /** Requests a page of one person's messages. `grant` is the position of the command `export-person` (ADR 91). */
+  typed('export', { id: count, grant: count, from: ExportCursor }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -371,6 +377,15 @@ export const ServerMessage = union(
   /** A `challenge` that the client may answer with `login`. */
   typed('login-challenge', { nonce: bytesOf(NONCE_BYTES) }),
   MailsAnswer,
+  /** The response to `export`. Only the first page has the profile and photo, and the last has no `next`. */
+  typed('export', {
+    id: count,
+    runs: WireRuns,
+    next: optional(ExportCursor),
+    hasLoss: flag,
+    profile: optional(text),
+    photo: optional(Attachment),
+  }),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

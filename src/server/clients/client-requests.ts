@@ -47,6 +47,7 @@ import { messagesOf, presentViewOf, viewOf } from '../state/delivery';
 import { MATCHING_COST, STEP_BYTES } from '../state/query-queue';
 import type { Balancers } from './balancers';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
+import { coversFile, exportedView, grantOf, profileOf, readExport } from './exports';
 import type { Gateways } from './gateways';
 import { MessageChecks } from './message-checks';
 import { readAfterCursor } from './replay';
@@ -81,6 +82,7 @@ const MAX_PAID_MS = 250;
 /** About how many bytes of message text are compared with the search terms for one response. */
 const MATCHED_BYTES = 32 * 1024;
 const NO_FILE = 'there is no such file; it may have been deleted, or you may not be allowed to read its message';
+const NO_GRANT = 'this export has expired, or a later one has replaced it; start it again';
 const BAD_TICKET = 'this link or login is not valid any more; sign in to the chat, and open the file there';
 
 /**
@@ -168,9 +170,9 @@ export class ClientRequests {
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
-    // Uploads, searches and counting unread messages may take long, so they get their own queues and do not block the session's reads.
+    // Uploads, searches, exports and counting unread messages may take long, so they get their own queues and do not block the session's reads.
     // A typing indicator must not wait for those reads.
-    const queue = ['chunk', 'search', 'sidebar', 'typing'].includes(request.type)
+    const queue = ['chunk', 'search', 'sidebar', 'typing', 'export'].includes(request.type)
       ? `${request.type} ${session}`
       : session;
     const cost = MATCHING_COST * textsIn(request).reduce((units, { length }) => units + length, 0);
@@ -197,6 +199,8 @@ export class ClientRequests {
         return this.onThread(client, request, done);
       case 'search':
         return this.onSearch(client, request, done);
+      case 'export':
+        return this.onExport(client, request, done);
       case 'query':
         return this.onQuery(client, request, done);
       case 'chunk':
@@ -445,6 +449,31 @@ export class ClientRequests {
     });
   }
 
+  private onExport(client: AssignedClient, { id, grant: position, from }: RequestOf<'export'>, done: Done): void {
+    /** The grant, if the client may use it now. Otherwise this sends the error. */
+    const validGrant = () => {
+      const grant = grantOf(this.context, client);
+      return grant?.position === position ? grant : void this.sendError(client, id, 'not-allowed', NO_GRANT);
+    };
+    const grant = validGrant();
+    if (!grant) return done(0);
+    const reading = () => readExport(this.context, grant, from);
+    this.read(client, id, done, reading, ({ runs, next, hasLoss }) => {
+      if (!validGrant()) return 0;
+      const { chat } = this.context;
+      const kept = this.shown(runs).filter((run) => run.kind !== 'deleted' && chat.keeps(run));
+      const views = kept.map((run) => exportedView(run, grant.person, chat));
+      const { length } = this.fitting(kept);
+      const cut = views[length];
+      this.context.sendTo(client, {
+        ...{ type: 'export', id, runs: views.slice(0, length), hasLoss },
+        next: cut ? { room: cut.roomId as number, index: cut.index } : next,
+        ...(from.room === 0 && profileOf(chat, grant.person)),
+      });
+      return bytesOf(kept);
+    });
+  }
+
   /**
    * Serves a part of a file to the session's person, or to the person whose ticket a gateway shows. All downloads without a session
    * share one rate limit, the size of one person's, which also bounds the verification of tickets.
@@ -467,8 +496,8 @@ export class ClientRequests {
       const reader = hasTicket ? { person: personOnDevice(chat, device), device } : client;
       if (hasTicket && reader.person === '') return void this.sendError(client, id, 'bad-token', BAD_TICKET);
       const file = chat.table(Files).get(request.file);
-      if (file && isWhole(file) && !(isPreview && file.previewBytes === 0) && mayDownload(chat, reader, file))
-        return file;
+      const isAllowed = file && (mayDownload(chat, reader, file) || coversFile(grantOf(this.context, client), file));
+      if (isAllowed && isWhole(file) && !(isPreview && file.previewBytes === 0)) return file;
       this.sendError(client, id, 'no-such-file', NO_FILE);
     };
     const file = readableFile();

@@ -7,6 +7,7 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { safeName } from '../../chat/values/attachments';
 import type { EventRun } from '../../chat/values/events';
+import { IMPORT_ROUND } from '../../chat/values/events';
 import type { ChatLimits } from '../../chat/values/limits';
 import { DAY_MS } from '../../chat/values/limits';
 import { isLongerThan } from '../../chat/values/text';
@@ -18,7 +19,7 @@ import { badInput, type ChatRecord, hasControls, type RecordOf, readRecords, sho
 import { contentOf } from './build/cards';
 import { Catalogue, JSON_LINES } from './build/catalogue';
 import { ExportedLinks, reportingLostLinks } from './build/links';
-import { IMPORT_ROUND, type ImportedMessage, type ImportOptions, NewChat } from './build/new-chat';
+import { type ImportedMessage, type ImportOptions, NewChat } from './build/new-chat';
 import { isArchive, withArchive } from './read/archive';
 import { linesOf, Sorter } from './read/files';
 import { SlackExport } from './slack/export';

@@ -10,6 +10,7 @@ import { isIgnored } from '../../client/text/relevance';
 import { DialogButton, isGuest } from '../core/catalog';
 import { AffectedBots } from './bots';
 import { Button, Field, SaveForm, Switch } from './controls';
+import { ExportEntry } from './export';
 import { formatDevice, relative } from './format';
 import { Role } from './guests';
 import { KnownLinks } from './join-links';
@@ -48,7 +49,7 @@ export function Person({ who }: { who: number }) {
           <DialogLink
             to={{ person: who, isAccount: true }}
             title="Manage account"
-            detail={person ? 'Change their role, or remove them from the chat' : 'Erase their messages'}
+            detail={person ? 'Change their role, or remove them from the chat' : 'Export or erase their messages'}
           />
         </Group>
       )}
@@ -265,6 +266,7 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
             />
           </Entry>
         )}
+        {isPerson && <ExportEntry who={who} nick={nick} />}
         {!isSelf && (
           <Entry
             title="Erase all their messages"

@@ -12,6 +12,7 @@ import { type PushState, pushState } from '../core/push';
 import { canNotify } from '../view/bell';
 import { Channels } from './channels';
 import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
+import { ExportEntry } from './export';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Summary } from './layout';
 import { PhotoEntry } from './pictures';
@@ -40,6 +41,7 @@ export function Profile() {
         <DialogLink to="status" detail="Such as a holiday, with its last day" />
         <DialogLink to="notifications" detail="E-mail, quiet hours, keywords and ignored people" />
         <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
+        <ExportEntry who={person} nick={nick} />
       </Group>
     </>
   );

@@ -1,6 +1,9 @@
 /** Searches the bytes of files. */
+
 import { type Dirent, existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { openPromise } from 'yauzl';
 import { errorCode } from '../../../src/lib/files';
 
 /** The files in a folder, and below it, that have a text. A running server may remove some meanwhile. */
@@ -27,4 +30,11 @@ function entriesBelow(folder: string): readonly Dirent[] {
     if (errorCode(error) !== 'ENOENT' || !existsSync(folder)) throw error;
     return entriesBelow(folder);
   }
+}
+
+/** The entries of a zip file, as texts by path. */
+export async function unzipped(file: string): Promise<Record<string, string>> {
+  const [zip, texts] = [await openPromise(file), {} as Record<string, string>];
+  for await (const entry of zip.eachEntry()) texts[entry.fileName] = await text(await zip.openReadStreamPromise(entry));
+  return texts;
 }

@@ -142,6 +142,8 @@ const COMMANDS = `
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   remove-keeping-links yes    .      .        .        .     .    .     .      .        .      .       .
+  export-person      yes      .      .        .        .     .    .     .      .        .      .       .
+  export-person:own  yes     yes    yes      yes       .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
   set-email          yes      .      .        .        .     .    .     .      .        .      .       .
   unlink-identity    yes      .      .        .        .     .    .     .      .        .      .       .
@@ -257,6 +259,7 @@ const QUERIES = `
   channel-problems   yes    .      .      .      .      .      .      .      .      .      .      .
   channel-checkup    .      .      .      .      .      .      .      .      .      .      .      .
   enabled-version    .      .      .      .      .      .      .      .      .      .      .      .
+  export             .      .      .      .      .      .      .      .      .      .      .      .
   mails              .      .      .      .      .      .      .      .      .      .      .      .
   may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
   sign-on-health      .       .      .        .        .     .    .     .      .        .      .       .
@@ -537,6 +540,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'announce-terminal', code: 'DDDDDDDDDDDD', hash: hash.code, device: text },
     { type: 'remove-person', who, text },
     { type: 'remove-keeping-links', who, text },
+    { type: 'export-person', who },
     { type: 'mute', who, on, text },
     { type: 'add-token', name: '', ...hash },
     addPasskey(1),
@@ -590,6 +594,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     ...Object.fromEntries(all.map((command) => [command.type, command])),
     messages: message,
     'messages:urgent': { ...message, kind: 'urgent' },
+    'export-person:own': { type: 'export-person', who: own },
     'set-group:new': { type: 'set-group', group: 'new', nicks: [] },
     'set-picture:icon': { type: 'set-picture', use: 'chat-icon', file: idOfSecret(secretOf('whole')) },
     'set-room-option:archive': { type: 'set-room-option', room, option: 'archived', on },
@@ -906,6 +911,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'mails':
     case 'active':
       return runQuery({ type: kind, id: 1, after: 0, busy: new Uint8Array(), mailing: [], on: true }).length > 0;
+    case 'export':
+      return runQuery({ type: kind, id: 1, grant: 0, from: { room: 0, index: 0 } }).length > 0;
     case 'attach':
     case 'relay':
       return runQuery({ type: kind, items: [], position: 0, epoch: '' }).length > 0;

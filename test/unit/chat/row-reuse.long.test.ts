@@ -117,6 +117,7 @@ function logOf(seed: number): readonly Round[] {
       ms: 1,
       entries: [{ type: 'backup-report', subject: 'full', problem, isOnDataDisk: false } as const],
     })),
+    ...['bob', 'bob'].map((who) => roundOf(1, [{ type: 'export-person', who }])),
     ...['robot', 'bob'].map((who) => roundOf(1, [{ type: 'erase-person', who, confirmed: true }])),
     roundOf(1, [{ type: 'retain', room, ageMs: 1, confirmed: true }]),
     { ms: 86_400_000, entries: [{ type: 'sweep' }] },

@@ -48,6 +48,7 @@ import { typeOf } from '../../../chat/values/attachments';
 import { newCluster } from '../../../chat/values/cluster';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS } from '../../../chat/values/display-names';
 import type { EventRun, Happening } from '../../../chat/values/events';
+import { IMPORT_ROUND } from '../../../chat/values/events';
 import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../../chat/values/ids';
 import { type ChatLimits, MAX_IN_USER_GROUP, MAX_USER_GROUP_MANAGERS } from '../../../chat/values/limits';
 import { WHOLE_ROOM_NAME } from '../../../chat/values/mentions';
@@ -76,9 +77,6 @@ import { type Catalogue, type Entry, isPrivate, type PersonEntry, type RoomEntry
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
 import { Naming } from './naming';
 import type { ImportReport } from './report';
-
-/** The round of all imported messages. */
-export const IMPORT_ROUND = 0;
 
 export interface ImportOptions {
   readonly limits: ChatLimits;

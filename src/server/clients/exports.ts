@@ -1,0 +1,128 @@
+/** Reads one person's profile and messages, page by page, for the holder of an export grant (ADR 91). */
+
+import { ExportGrants } from '../../chat/features/accounts/exports';
+import { pictureOf } from '../../chat/features/files/pictures';
+import type { StoredFile } from '../../chat/features/files/uploads';
+import { profileRow } from '../../chat/features/profiles/profiles';
+import { emailOf } from '../../chat/rules/identity-state';
+import { hasAccess } from '../../chat/rules/visibility';
+import type { Person } from '../../chat/state/people';
+import type { Room } from '../../chat/state/rooms';
+import type { ChatState } from '../../chat/state/state';
+import type { Actor } from '../../chat/values/actor';
+import { type EventRun, eventsOf, IMPORT_ROUND, runOf } from '../../chat/values/events';
+import { firstOf } from '../../lib/first-of';
+import { countScan } from '../../lib/steps';
+import type { ExportCursor, WireRun } from '../../protocol/wire/client';
+import { runsOf } from '../../store/history/block';
+import type { History } from '../../store/history/history';
+import { blockWith, readIndex } from '../../store/history/reading';
+import { ALL_TARGETS, indexKey, withEdits } from '../../store/history/target-index';
+import type { Work } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../state/context';
+import { viewOf } from '../state/delivery';
+
+/** One page scans at most this many blocks of the history. */
+const PAGE_BLOCKS = 64;
+
+export interface Grant {
+  readonly person: Person;
+  /** Only what is before this position may be read. */
+  readonly position: number;
+}
+
+/** The grant that a session may use now. An admin who has lost the role since the command may read only their own messages. */
+export function grantOf({ chat, logClock }: ServerContext, actor: Actor): Grant | undefined {
+  const row = chat.table(ExportGrants).get(actor.person);
+  if (row?.device !== actor.device || row.until < logClock.now.monotonicTime) return undefined;
+  const person = chat.personNumbered(row.person);
+  const isAllowed = hasAccess(chat, actor.person) && (person?.key === actor.person || chat.actsAsAdmin(actor));
+  return person && isAllowed ? { person, position: row.position } : undefined;
+}
+
+export function coversFile(grant: Grant | undefined, { author, use, after }: StoredFile): boolean {
+  return grant?.person.number === author && use !== 'upload' && after < grant.position;
+}
+
+/** The profile as lines for a person to read, and the photo. */
+export function profileOf(chat: ChatState, person: Person) {
+  const { nick, name, realName, title, timeZone } = profileRow(chat, person);
+  const fields = {
+    Username: nick,
+    'Earlier usernames': person.formerNicks.join(', '),
+    Name: name,
+    'Full name': realName,
+    Title: title,
+    'E-mail address': emailOf(chat, person.key),
+    'Time zone': timeZone,
+    Status: person.away,
+    Role: person.state === 'removed' ? 'removed' : person.role,
+    Rooms: Array.from(person.rooms.keys(), (key) => `#${chat.nameOf(key)}`).join(', '),
+  };
+  const lines = Object.entries(fields).flatMap(([label, value]) => (value ? `${label}: ${value}\n` : []));
+  const photo = pictureOf(chat, person.key);
+  return { profile: lines.join(''), photo: photo && { ...photo, name: photo.type.replace('image/', 'photo.') } };
+}
+
+/** A message with the name that its room had then, because the person may not know a later one. An import keeps no earlier names. */
+export function exportedView(run: EventRun, person: Person, chat: ChatState): WireRun {
+  const { id, key, options } = chat.roomsByKey.get(run.room) as Room;
+  const isHidden = run.round === IMPORT_ROUND && options.includes('invite-only') && !person.rooms.has(key);
+  return { ...viewOf(run, person.key, chat), ...(isHidden && { room: `private-room-${id}` }) };
+}
+
+export interface ExportPage {
+  /** One message each, with its latest text. Deleted messages are not yet filtered out. */
+  readonly runs: readonly EventRun[];
+  readonly next: ExportCursor | undefined;
+  /** Whether messages or edits, of any author, were lost with a damaged disk. */
+  readonly hasLoss: boolean;
+}
+
+/** Scans rooms in the order of their IDs. Nothing records all the rooms in which a person wrote, so it takes every named room. */
+export function* readExport(
+  { chat, history, options }: ServerContext,
+  { person, position }: Grant,
+  from: ExportCursor,
+): Work<ExportPage> {
+  const keys = [...chat.namedRooms, ...chat.conversations(person.key)];
+  countScan(keys.length);
+  const left = keys.map((key) => chat.roomsByKey.get(key) as Room).filter(({ id }) => id >= from.room);
+  const rooms = firstOf(left, PAGE_BLOCKS + 1, (a, b) => a.id - b.id);
+  const runs: EventRun[] = [];
+  let [blocks, hasLoss] = [0, false];
+  const isFull = () => blocks >= PAGE_BLOCKS || runs.length >= options.limits.server.pageEvents;
+  for (const { id, key, floor, messages } of rooms) {
+    let index = Math.max(floor.index + 1, id === from.room ? from.index : 0);
+    do {
+      if (isFull()) return { runs, next: { room: id, index }, hasLoss };
+      blocks += 1;
+      if (index > messages) break;
+      const block = yield* blockWith(history, key, index);
+      if (block && block.position >= position) break;
+      const all = block ? runsOf(block) : [];
+      const own = eventsOf(all.filter((run) => isWrittenBy(person, run)))
+        .filter((one) => one.index >= index && one.position < position)
+        .map(runOf);
+      const edits = yield* editsOf(history, own);
+      hasLoss ||= !block || [...all, ...edits].some(({ kind }) => kind === 'lost' || kind === 'incomplete');
+      runs.push(...withEdits(own, edits));
+      index = 1 + (block?.messages ?? index);
+    } while (index <= messages);
+  }
+  return { runs, next: undefined, hasLoss };
+}
+
+/** Leaves out the notices that servers write in a person's name. Those may be in rooms that the person does not know. */
+function isWrittenBy({ number }: Person, { author, kind, seq, round }: EventRun): boolean {
+  const isTyped = kind === 'message' || kind === 'action' || (kind === 'notice' && (seq > 0 || round === IMPORT_ROUND));
+  return author === number && isTyped;
+}
+
+/** The latest edits of these messages of one room, and an `incomplete` event if a damaged file may have more. */
+function* editsOf(history: History, messages: readonly EventRun[]): Work<readonly EventRun[]> {
+  const [edits, wanted] = [[] as EventRun[], { ...ALL_TARGETS, others: 0n }];
+  for (const key of new Set(messages.map(({ room, index }) => indexKey(room, index))))
+    edits.push(...(yield* readIndex(history, key, messages[0]?.position ?? 0, history.position, wanted)));
+  return edits;
+}

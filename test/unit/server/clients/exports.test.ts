@@ -1,0 +1,237 @@
+/** What an export of one person contains, and who may read it. */
+
+import type { Command } from '../../../../src/chat/api/commands';
+import type { Person } from '../../../../src/chat/state/people';
+import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
+import { idOfSecret } from '../../../../src/chat/values/attachments';
+import { type EventRun, eventsOf, IMPORT_ROUND } from '../../../../src/chat/values/events';
+import { TransferError, type Transfers } from '../../../../src/client/session/transfers';
+import { PersonExport } from '../../../../src/client/text/person-export';
+import type { ServerLimits } from '../../../../src/config/server-limits';
+import type { ClientRequest } from '../../../../src/protocol/wire/client';
+import { exportedView } from '../../../../src/server/clients/exports';
+import * as reading from '../../../../src/store/history/reading';
+import { personKey } from '../../../support/people';
+import { code, id, World } from '../../chat/world';
+import { ServerHarness, say, UNLIMITED_QUERIES } from '../harness';
+
+const [ANN, BOB, CAT, OTHER_DEVICE] = [1, 2, 3, 4];
+const HOUR_MS = 3_600_000;
+
+/** Ann is an admin. She, Bob and Cat are in the lobby and in the private room #staff. */
+class Scene {
+  readonly server: ServerHarness;
+  private readonly sent = new Map<number, number>();
+
+  constructor(limits: Partial<ServerLimits> = {}) {
+    const access = { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) };
+    this.server = new ServerHarness({ ...UNLIMITED_QUERIES, ...limits }, undefined, access);
+    for (const [at, nick] of ['ann', 'bob', 'cat'].entries()) {
+      this.open(at + 1, nick);
+      this.does(at + 1, { type: 'join', room: 'lobby' }, { type: 'join', room: 'staff' });
+    }
+    this.does(ANN, { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true });
+  }
+
+  open(who: number, nick: string, more = {}): void {
+    this.server.assign(who);
+    this.server.open(who, who, nick, more);
+    this.server.request(who, { type: 'read', after: this.server.core.status().position });
+  }
+
+  /** @returns the code of the refusal, if any */
+  tries(who: number, command: Command): string | undefined {
+    const seq = (this.sent.get(who) ?? 0) + 1;
+    this.sent.set(who, seq);
+    this.server.submit(who, who, seq, [command], seq - 1);
+    return this.server.toldTo(who, 'failed').find((one) => one.seq === seq)?.code;
+  }
+
+  does(who: number, ...commands: readonly Command[]): void {
+    for (const command of commands) expect(this.tries(who, command)).toBeUndefined();
+  }
+
+  upload(who: number, content: string): string {
+    const secret = idOfSecret(content);
+    const file = idOfSecret(secret);
+    this.does(who, { type: 'upload', secret, room: '', bytes: content.length, previewBytes: 0 });
+    this.server.request(who, { type: 'chunk', id: 1, file, index: 1, bytes: Buffer.from(content, 'latin1') });
+    this.server.pass(20);
+    return file;
+  }
+
+  share(who: number, room: string, name: string, content: string): string {
+    const file = this.upload(who, content);
+    this.does(who, { type: 'share', room, file, name, text: '' });
+    return file;
+  }
+
+  grant(who: number, nick: string): number {
+    this.does(who, { type: 'export-person', who: nick });
+    return this.server.acked(who, who).at(-1)?.firstPosition ?? 0;
+  }
+
+  ask(who: number, request: object) {
+    this.server.request(who, { ...request, id: 7 } as ClientRequest);
+    const answer = this.server.told.findLast(({ message }) => 'id' in message && message.id === 7)?.message;
+    if (answer?.type === 'error') throw new TransferError(answer.code, answer.message);
+    return answer;
+  }
+
+  download(who: number, file: string): Uint8Array {
+    return Object(this.ask(who, { type: 'content', file, isPreview: false, offset: 0, length: 99 })).bytes;
+  }
+
+  /** The copy's texts by path. @param onEntry runs before each entry is read */
+  async copy(who: number, grant: number, onEntry = (_: string) => {}): Promise<Record<string, string>> {
+    const download = (file: string) => this.download(who, file);
+    const transfers = {
+      sendQuery: async (query: object) => this.ask(who, query),
+      download: async function* (file: string) {
+        yield download(file);
+      },
+    };
+    const texts: Record<string, string> = {};
+    for await (const { name, input } of new PersonExport(transfers as unknown as Transfers, grant).entries()) {
+      expect(Object.keys(texts)).not.toContain(name);
+      onEntry(name);
+      texts[name] = typeof input === 'string' ? input : '';
+      if (typeof input !== 'string')
+        for await (const part of input) texts[name] += Buffer.from(part).toString('latin1');
+    }
+    return texts;
+  }
+
+  history(who: number, room: string): readonly string[] {
+    const { runs } = Object(this.ask(who, { type: 'history', room, before: 0, limit: 99 }));
+    return eventsOf(runs).map(({ nick, text }) => `${nick}: ${text}`);
+  }
+}
+
+const rowsIn = (copy: Record<string, string>) =>
+  Object.entries(copy)
+    .filter(([name]) => name.startsWith('json/'))
+    .flatMap(([, lines]) => lines.trimEnd().split('\n'))
+    .map((line) => JSON.parse(line));
+const textsIn = (copy: Record<string, string>) => rowsIn(copy).map(({ text }) => text);
+
+afterEach(() => jest.restoreAllMocks());
+
+test.each([
+  ['the person', BOB],
+  ['an admin, after a removal,', ANN],
+])('%s gets the present messages and files of the person, and nothing else', async (_, who) => {
+  const scene = new Scene();
+  scene.does(CAT, say('hidden: by cat'), say('hidden: to bob', '@bob'));
+  scene.does(BOB, { ...say('an answer'), target: 1 } as Command, say('hidden: deleted'), say('hidden: replaced'));
+  scene.does(BOB, { type: 'delete', room: 'lobby', index: 3 }, { type: 'edit', room: 'lobby', index: 4, text: 'new' });
+  scene.does(BOB, say('to cat', '@cat'), { type: 'set-profile', who: '', title: 'Cook' });
+  scene.does(BOB, { type: 'set-picture', use: 'photo', file: scene.upload(BOB, '\x89PNG\r\n') });
+  scene.does(BOB, { type: 'join', room: 'gone' }, say('hidden: in a deleted room', 'gone'));
+  scene.does(ANN, { type: 'join', room: 'gone' }, { type: 'delete-room', room: 'gone', confirmed: true });
+  scene.share(BOB, 'staff', 'plan.txt', 'the plan');
+  scene.share(CAT, 'staff', 'hidden.txt', 'hidden: a file');
+  scene.does(BOB, { type: 'add-bot', nick: 'helper', room: 'staff', renew: false, code: code('helper') });
+  scene.does(BOB, { type: 'leave', room: 'staff', text: '' });
+  scene.does(ANN, { type: 'rename-room', room: 'staff', name: 'hidden-name' });
+  if (who === ANN) scene.does(ANN, { type: 'remove-person', who: 'bob', text: '' });
+  const copy = await scene.copy(who, scene.grant(who, 'bob'));
+  expect(rowsIn(copy).map(({ time, ...row }) => row)).toEqual([
+    { room: 'lobby', index: 2, text: 'an answer', replyTo: 1 },
+    { room: 'lobby', index: 4, text: 'new', edited: true },
+    { room: 'staff', index: 1, text: 'plan.txt', file: 'files/staff/1-plan.txt' },
+    { room: '@cat', index: 2, text: 'to cat' },
+  ]);
+  expect(copy).toMatchObject({ 'files/staff/1-plan.txt': 'the plan', 'photo.png': '\x89PNG\r\n' });
+  expect(copy['messages/lobby.txt']).toMatch(/^2023-11-1\d \d\d:\d\d in #lobby, message 2, reply to 1\nan answer\n/);
+  expect(copy['profile.txt']).toMatch(/Username: bob\nTitle: Cook\n/);
+  expect(JSON.stringify(copy)).not.toMatch(/hidden|INCOMPLETE/);
+});
+
+test('the notices that servers write in the name of a person are not exported', async () => {
+  const scene = new Scene();
+  scene.does(BOB, { type: 'add-bot', nick: 'helper', room: 'staff', renew: false, code: code('helper') });
+  scene.does(ANN, { type: 'remove-person', who: 'bob', text: '' }, { ...say('own'), kind: 'notice' } as Command);
+  expect(scene.history(ANN, 'staff')).toContainEqual(expect.stringMatching(/^ann: The bot helper has stopped/));
+  expect(textsIn(await scene.copy(ANN, scene.grant(ANN, 'ann')))).toEqual(['own']);
+});
+
+test('an imported message does not name a private room that its author has left, because the name may be newer', () => {
+  const world = new World();
+  world.open(id(ANN), 'ann');
+  world.open(id(BOB), 'bob');
+  for (const who of [ANN, BOB]) world.does(id(who), { type: 'join', room: 'staff' });
+  world.does(id(ANN), { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true });
+  const imported = { ...(world.does(id(BOB), say('old', 'staff')).runs[0] as EventRun), round: IMPORT_ROUND };
+  const name = () => exportedView(imported, world.state.personNamed('bob') as Person, world.state).room;
+  expect(name()).toBe('staff');
+  world.does(id(BOB), { type: 'leave', room: 'staff', text: '' });
+  expect(name()).toMatch(/^private-room-\d+$/);
+});
+
+test('small pages over many rooms give each message once, and none that is later than the command', async () => {
+  const scene = new Scene({ pageEvents: 50, pageBytes: 20_000 });
+  const written = Array.from({ length: 300 }, (_, at) => `line ${at}`);
+  for (const text of written) scene.does(BOB, say(text));
+  for (let room = 0; room < 70; room += 1) scene.does(ANN, { type: 'join', room: `empty${room}` });
+  scene.does(BOB, say('last', '@cat'));
+  const grant = scene.grant(ANN, 'bob');
+  scene.does(BOB, say('later'), say('later', '@cat'));
+  expect(textsIn(await scene.copy(ANN, grant))).toEqual([...written, 'last']);
+});
+
+test('an export is audited, and tells the person with a notice that the admin has not authored', () => {
+  const scene = new Scene();
+  scene.grant(ANN, 'bob');
+  expect(scene.history(ANN, '!audit')).toContain('ann: exported the messages and files of bob');
+  expect(scene.history(BOB, '@bob')).toEqual([expect.stringMatching(/^_synod: The admin ann has exported your/)]);
+});
+
+test.each<[string, (scene: Scene) => unknown]>([
+  ['four hours have passed', (scene) => Object.assign(scene.server, { nowMs: scene.server.nowMs + 4 * HOUR_MS })],
+  ['the admin has become a member', (scene) => scene.does(ANN, { type: 'role', who: 'cat', role: 'member' })],
+  ['the admin has exported somebody else', (scene) => scene.grant(CAT, 'ann')],
+])('messages and files cannot be read once %s', async (_, change) => {
+  const scene = new Scene();
+  const file = scene.share(BOB, '@ann', 'a', 'private');
+  scene.does(ANN, { type: 'role', who: 'cat', role: 'admin' });
+  expect(() => scene.download(CAT, file)).toThrow('no such file');
+  const grant = scene.grant(CAT, 'bob');
+  expect(scene.download(CAT, file)).toHaveLength(7);
+  change(scene);
+  scene.server.pass(10);
+  await expect(scene.copy(CAT, grant)).rejects.toThrow('this export has expired');
+  expect(() => scene.download(CAT, file)).toThrow('no such file');
+});
+
+test('a grant opens no later, unposted or foreign file, and serves no other account or credential', async () => {
+  const scene = new Scene();
+  const files = [scene.upload(BOB, 'unposted'), scene.share(CAT, '@bob', 'a', 'of cat')];
+  const grant = scene.grant(ANN, 'bob');
+  for (const file of [...files, scene.share(BOB, '@cat', 'a', 'later')])
+    expect(() => scene.download(ANN, file)).toThrow('no such file');
+  scene.does(ANN, { type: 'invite', code: code('phone') });
+  scene.open(OTHER_DEVICE, 'ann', { code: 'phone' });
+  for (const who of [CAT, OTHER_DEVICE]) await expect(scene.copy(who, grant)).rejects.toThrow('has expired');
+});
+
+test('a token that only chats cannot export, and a member cannot repeat an export without end', () => {
+  const scene = new Scene();
+  const own = { type: 'export-person', who: 'bob' } as const;
+  scene.does(BOB, { type: 'add-token', name: '', code: code('token') });
+  scene.open(OTHER_DEVICE, 'bob', { code: 'token' });
+  expect(scene.tries(OTHER_DEVICE, own)).toBe('not-allowed');
+  scene.does(BOB, own, own, own, own, own);
+  expect(scene.tries(BOB, own)).toBe('list-full');
+});
+
+test('a copy says that it is incomplete if a message is missing, or a file is deleted meanwhile', async () => {
+  const scene = new Scene();
+  scene.share(BOB, 'lobby', 'a.txt', 'content');
+  const grant = scene.grant(BOB, 'bob');
+  const deleting = (name: string) =>
+    name.startsWith('files/') && scene.does(BOB, { type: 'delete', room: 'lobby', index: 1 });
+  expect((await scene.copy(BOB, grant, deleting))['README.txt']).toMatch(/INCOMPLETE: files.lobby.1-a.txt is cut/);
+  jest.spyOn(reading, 'blockWith').mockImplementation(function* () {});
+  expect((await scene.copy(BOB, grant))['README.txt']).toMatch(/INCOMPLETE: a damaged disk has lost messages/);
+});
