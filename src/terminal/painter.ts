@@ -6,7 +6,7 @@
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
 import type { View } from './screen';
-import { cellsOf, cellsOfCharacter } from './state/cells';
+import { cellsOf, cellsOfCharacter, graphemes } from './state/cells';
 import type { Size, WindowEffect } from './state/state';
 import { CODES } from './view/links';
 import { SGR, withoutColours } from './view/style';
@@ -34,9 +34,19 @@ interface Internals {
   readonly program: { _write(text: string): void };
 }
 
-/** Turns on bracketed paste and reports of the focus, and saves the title of the terminal's window. */
-const MODES_ON = '\u001b[?2004h\u001b[?1004h\u001b[22;2t';
-const MODES_OFF = '\u001b[?2004l\u001b[?1004l\u001b[23;2t';
+/** The modes that the window needs: the sequence that sets each, and the one that restores it. */
+const MODES = [
+  // Bracketed paste, reports of the focus, and a saved title.
+  ['\u001b[?2004h\u001b[?1004h\u001b[22;2t', '\u001b[?2004l\u001b[?1004l\u001b[23;2t'],
+  // The keypad types characters. Blessed has just switched it to application mode.
+  ['\u001b>', ''],
+  // xterm sends Alt as ESC. The mode is saved and restored, because other terminals have it on already.
+  ['\u001b[?1036s\u001b[?1036h', '\u001b[?1036r'],
+  // xterm's modifyOtherKeys and kitty's keyboard protocol tell Shift-Enter from Enter. Old terminals take the first for a style.
+  ['\u001b[>4;1m\u001b[m\u001b[>5u', '\u001b[>4m\u001b[m\u001b[<u'],
+];
+const MODES_ON = MODES.map(([on]) => on).join('');
+const MODES_OFF = MODES.map(([, off]) => off).join('');
 /** Enables click and wheel reports, in SGR encoding to support over 223 columns. Shift-drag still selects text. */
 const MOUSE_ON = '\u001b[?1000h\u001b[?1006h';
 const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
@@ -62,6 +72,8 @@ const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
 const MAX_LINKS = 1000;
 /** The placeholder in the second cell of a wide character. Blessed outputs nothing for it. */
 const COVERED = '\u0003';
+/** Matches what makes a terminal join the parts of an emoji, or widen it. */
+const JOINING = /\p{Cf}|\ufe0f|\u20e3|(?<=.)\p{Emoji_Modifier}/gu;
 
 /** The fallback size if the terminal reports none or a single cell, as a serial line or a newly started container may. */
 const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
@@ -73,6 +85,8 @@ export interface PainterOptions {
   readonly unicode: boolean;
   /** Whether to send OSC 8 hyperlinks to the terminal. */
   readonly links: boolean;
+  /** See `multiplexerOf`. */
+  readonly multiplexer?: 'screen' | 'other' | undefined;
 }
 
 export class Painter {
@@ -115,11 +129,18 @@ export class Painter {
     canvas.render = () => this.fill() as never;
     this.suppressRepaints();
     this.replaceCodes();
-    this.write(MODES_ON);
+    this.setModes();
   }
 
   get size(): Size {
     return { columns: Number(this.screen.width), rows: Number(this.screen.height) };
+  }
+
+  /** Asks for the colour of the background (OSC 11). The answer arrives as input, so the terminal must be in raw mode. */
+  askBackground(): void {
+    const question = `\u001b]11;?${BELL}`;
+    // GNU screen does not answer, but passes the content of a DCS on to its terminal.
+    if (terminalName() !== 'linux') this.write(process.env.STY ? `\u001bP${question}\u001b\\` : question);
   }
 
   onResize(then: () => void): void {
@@ -178,7 +199,7 @@ export class Painter {
     this.isReleased = false;
     this.screen.enter();
     this.forget();
-    this.write(MODES_ON);
+    this.setModes();
   }
 
   destroy(): void {
@@ -235,7 +256,7 @@ export class Painter {
     const { columns, rows } = this.size;
     const left = layout.rooms > 0 ? layout.rooms + 1 : 0;
     const right = left + layout.conversation;
-    const bar = this.options.unicode ? '│' : '|';
+    const bar = SGR.dim + (this.options.unicode ? '│' : '|');
     this.fillRow(0, 0, columns, view.title);
     for (const [row, text] of view.banner.entries()) this.fillRow(1 + row, 0, columns, text);
     for (let row = 0; row < layout.height; row += 1) {
@@ -280,13 +301,15 @@ export class Painter {
     const end = Math.min(left + width, line.length);
     let attributes = PLAIN;
     let link = '';
+    let isLink = false;
     let isStruck = false;
     let x = left;
     for (const part of (this.options.unicode ? row : row.replaceAll('…', '~').replaceAll('·', '-')).split(CODES)) {
       isStruck = part === SGR.strike || (isStruck && part !== SGR.reset);
-      if (part.startsWith(LINK)) link = this.numberOf(part);
+      const shown = isLink ? this.asLink(attributes) : attributes;
+      if (part.startsWith(LINK)) [link, isLink] = [this.numberOf(part), part !== NO_LINK];
       else if (CODES.test(part)) attributes = this.attributesAfter(part, attributes);
-      else for (const symbol of symbolsOf(part)) x = this.fillCell(line, x, end, attributes, symbol, link, isStruck);
+      else for (const symbol of graphemes(part)) x = this.fillCell(line, x, end, shown, symbol, link, isStruck);
     }
     while (x < end) x = this.fillCell(line, x, end, PLAIN, ' ');
   }
@@ -298,14 +321,24 @@ export class Painter {
     return `${LINK_NUMBER}${known < 0 ? this.links.push(sequence) - 1 : known}${LINK_TEXT}`;
   }
 
+  /** Underlines a link. It keeps the colours of its text, if that has any, because its own may be unreadable on their background. */
+  private asLink(attributes: number): number {
+    const isPlain = (attributes & PLAIN) === PLAIN;
+    const coloured = isPlain ? this.attributesAfter(this.view?.linkStyle ?? '', PLAIN) : attributes;
+    return this.attributesAfter(SGR.underline, coloured);
+  }
+
   private attributesAfter(sgr: string, attributes: number): number {
+    // GNU screen shows italics reversed, which would look like a mention.
+    if (sgr === SGR.italic && this.options.multiplexer === 'screen')
+      return this.attributesAfter(SGR.underline, attributes);
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
     // Removing the colours may leave an empty style sequence. Skip it, because blessed would treat it as a reset of all styles.
     if (wanted === NO_CODES) return attributes;
     return this.screen.attrCode(SUBSTITUTES[wanted] ?? wanted, attributes, PLAIN);
   }
 
-  /** Writes one character, which may be two cells wide, into the screen buffer. @returns the column after it */
+  /** Writes one grapheme, which may be several cells wide, into the screen buffer. @returns the column after it */
   private fillCell(
     line: Cells,
     x: number,
@@ -317,12 +350,16 @@ export class Painter {
   ): number {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
-    if (x + cells > end) return end;
+    if (x + cells > end) return x < end ? this.fillCell(line, x, end, PLAIN, ' ') : end;
+    const [first = ''] = symbol;
+    const isComposite = cells > cellsOfCharacter(first) || /\ufe0f|\u{e007f}/u.test(symbol);
+    const text = isComposite ? this.pinned(symbol, x, cells) : symbol;
     // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
-    const drawn = isStruck ? `${SGR.strike}${symbol}${NOT_STRUCK}` : symbol;
+    const drawn = isStruck ? `${SGR.strike}${text}${NOT_STRUCK}` : text;
     for (let at = 0; at < cells; at += 1) {
       const cell = line[x + at];
-      const character = at > 0 ? COVERED : link === '' ? drawn : `${link}${drawn}${LINK_STOP}`;
+      const covered = isComposite ? toColumn(x + at + 1) : COVERED;
+      const character = at > 0 ? covered : link === '' ? drawn : `${link}${drawn}${LINK_STOP}`;
       if (!cell || (cell[0] === attributes && cell[1] === character)) continue;
       cell[0] = attributes;
       cell[1] = character;
@@ -331,10 +368,26 @@ export class Painter {
     return x + cells;
   }
 
+  /**
+   * Draws a composite grapheme on blanks, and then places the cursor, so that the row is right whatever width the terminal gives
+   * it (ADR 88). A multiplexer or mosh redraws rows by its own widths, so there the parts are drawn unjoined.
+   */
+  private pinned(symbol: string, x: number, cells: number): string {
+    const { unicode, multiplexer } = this.options;
+    const parts = this.view?.hasAnswered && !multiplexer ? symbol : symbol.replace(JOINING, '');
+    return toColumn(x) + ' '.repeat(cells) + toColumn(x) + (unicode ? parts : '?') + toColumn(x + 1);
+  }
+
   private setTitle(title: string): void {
     if (this.isReleased || title === this.title) return;
     this.title = title;
-    if (terminalName() !== 'linux') this.write(`\u001b]2;${title}\u0007`);
+    if (terminalName() !== 'linux') this.write(`\u001b]2;${title.replace(JOINING, '')}\u0007`);
+  }
+
+  /** Blessed's own modes must arrive first: it sets the keypad, and kitty keeps the keyboard's mode for each screen. */
+  private setModes(): void {
+    this.screen.program.flush();
+    this.write(MODES_ON);
   }
 
   private setMouse(on: boolean): void {
@@ -349,14 +402,8 @@ export class Painter {
   }
 }
 
-/** Splits a text into characters, each together with the zero-width combining marks that follow it. */
-function symbolsOf(text: string): readonly string[] {
-  const symbols: string[] = [];
-  for (const character of text) {
-    if (cellsOfCharacter(character) > 0) symbols.push(character);
-    else if (symbols.length > 0) symbols.push(symbols.pop() + character);
-  }
-  return symbols;
+function toColumn(x: number): string {
+  return `\u001b[${x + 1}G`;
 }
 
 /** The terminal's name for blessed. Blessed does not know most terminals, and would use only 8 colours for them. */
@@ -376,6 +423,12 @@ export function takesLinks({ TERM = '', COLORTERM = '', VTE_VERSION, TMUX, STY }
   return !/^(|dumb|xterm|linux|vt\d.*|(screen|dvtm|eterm)\b.*)$/.test(TERM);
 }
 
+/** The multiplexer in which the window runs, also at the other end of ssh. tmux imitates screen if `TERM` says so. */
+export function multiplexerOf({ TERM = '', TMUX, STY, ZELLIJ }: NodeJS.ProcessEnv): PainterOptions['multiplexer'] {
+  if (STY || TERM.startsWith('screen')) return 'screen';
+  return TMUX || ZELLIJ || /^(tmux|dvtm)/.test(TERM) ? 'other' : undefined;
+}
+
 /** The first version of GNOME's terminal library with links that work: 0.50.1. */
 const FIRST_VTE = 5001;
 
@@ -387,14 +440,11 @@ export function clipboardSequence(text: string): string {
 const BELL = '\u0007';
 
 /**
- * The escape sequence for a notification: the bell, or a desktop notification. The latter uses OSC 777 for terminals that support
- * only that, and OSC 9 otherwise. Sending both would show two notifications in some terminals.
+ * The escape sequence for a notification: the bell, and for `desktop` also OSC 777 for terminals that support
+ * only that, or else OSC 9. Sending both would show two notifications in some terminals.
  * @param environment used to identify the terminal
  */
-export function notificationSequence(
-  { how, title, text, isCall }: Notification,
-  environment: NodeJS.ProcessEnv,
-): string {
+export function notificationSequence({ how, title, text }: Notification, environment: NodeJS.ProcessEnv): string {
   if (how === 'off') return '';
   if (how === 'bell') return BELL;
   const { TERM = '', TMUX, VTE_VERSION } = environment;
@@ -404,6 +454,6 @@ export function notificationSequence(
   const sequence = `\u001b]${description}${BELL}`;
   // tmux forwards sequences that it does not support only if they are wrapped in its passthrough sequence.
   const passed = TMUX ? `\u001bPtmux;${sequence.replaceAll('\u001b', '\u001b\u001b')}\u001b\\` : sequence;
-  // Many terminals drop desktop notifications, which a call cannot risk.
-  return isCall ? passed + BELL : passed;
+  // Most terminals drop desktop notifications without a sign, so the bell rings too.
+  return passed + BELL;
 }

@@ -134,7 +134,10 @@ export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly C
   const all = [...places, ...messageActions(chat).filter(isNamed), ...generalActions(chat).filter(isNamed)];
   const found = fuzzyFilter(all, typed, ({ label }) => label);
   const search: Choice = { label: `Search for "${typed}"`, note: '', act: (now) => startSearch(now, typed) };
-  return typed === '' ? found : [...found, search];
+  // Without a server the list may lack the room that the user means. If Enter only searched, their next line would stay here.
+  const isUnlisted = chat.connection.state !== 'online' && /^[#@]?[^\s#@]+$/.test(typed) && found.length === 0;
+  const named = isUnlisted ? [placeChoice(chat, typed.replace(/^#/, ''), '')] : [];
+  return typed === '' ? found : [...found, ...named, search];
 }
 
 function placeChoice(chat: ChatModel, name: string, displayName: string): Choice {
@@ -158,6 +161,7 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
     return answer.rows.map((row) => {
       const { name, title, guest = row.guest } = byPerson.get(row.person) ?? {};
       const note = noteOf(
+        row.moderator && 'moderator',
         guest && 'guest',
         row.anonymous && 'anonymous',
         !row.online && 'offline',
@@ -166,7 +170,7 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
         title,
         row.away,
       );
-      return { label: (row.moderator ? '@' : '') + row.name + botMark(row), note, act: switchTo(`@${row.name}`) };
+      return { label: row.name + botMark(row), note, act: switchTo(`@${row.name}`) };
     });
   }
   if (answer.what === 'alert-cards' && requestedRoom(chat, answer.args.room) === chat.current)

@@ -1,8 +1,7 @@
 /** What happens while the pane is scrolled up. */
 
 import fc from 'fast-check';
-import { view } from '../../../src/terminal/screen';
-import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
+import { formatCounts } from '../../../src/terminal/view/status';
 import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/ui/messages';
 import { message, OWN, roomEvent, sidebar } from '../client/events';
 import { inputRows, rows, Story } from './window-model';
@@ -30,13 +29,12 @@ describe('a message that comes while the pane is scrolled up', () => {
     const story = scrolledUp().hear(message({ index: 61 }), message({ index: 62, text: 'alice: look' }));
     expect(room(story)).toMatchObject({ unread: 2, mentions: 1, readThrough: 60 });
     expect(rows(story).at(-1)).toMatch(/^ \d+ messages below, 2 new: PgDn, Alt-End$/);
-    expect(view(story.state, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
+    expect(formatCounts(story.chat.current)).toBe(' 2 !1');
     story.press('pagedown', 'pagedown');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
-    expect(rows(story).slice(-3)).toEqual([
+    expect(rows(story).slice(-4)).toEqual([
       ' -- new --',
-      '09:10              bob: hello',
-      '09:10              bob: alice: look',
+      ' bob  09:10', '   hello', ' ! alice: look',
     ]);
   });
 
@@ -172,13 +170,13 @@ test('a message counts as read if and only if it has been on screen', () => {
 describe('a room whose join is confirmed late', () => {
   const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
-  test('is not switched to if the user has moved to another room or is typing', () => {
-    const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');
+  test('is not switched to if the user has moved to another room, and keeps what they have typed in it', () => {
+    const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-3');
     story.hear(joinOf('dev'));
     expect(story.current).toBe('@bob');
     expect(inputRows(story)[0]).toBe('-- you joined #dev: /join dev shows it');
     const typing = Story.online().enter('/join dev').type('secr').hear(joinOf('dev'));
-    expect(typing.current).toBe('lobby');
+    expect([typing.current, typing.room.draft]).toEqual(['dev', 'secr']);
   });
 });
 

@@ -35,6 +35,7 @@ async function restored(shell: Shell): Promise<number> {
     alternate: false,
     cursor: true,
     focus: false,
+    keys: [],
     mouse: false,
     paste: false,
     title: 'mine',
@@ -130,6 +131,7 @@ test('Ctrl-Z returns to the shell, and fg to the window', async () => {
       alternate: false,
       cursor: true,
       focus: false,
+      keys: [],
       mouse: false,
       paste: false,
       title: 'mine',
@@ -165,7 +167,7 @@ test("back in the foreground, the window uses the terminal's new size", async ()
   // Only the shell gets the resize signal.
   shell.resize(40, 12);
   shell.write('fg\r');
-  await shell.until(/^ #lobby\n(?:.*\n){9} alice \| #lobby.*\n> draft$/, true);
+  await shell.until(/^ #lobby ─{32}\n(?:.*\n){9} alice \| #lobby.*\n> draft$/, true);
   shell.write('x');
   await shell.until(/^> draftx$/m, true);
 });
@@ -187,12 +189,12 @@ test('after another process stopped and continued it, the window is drawn again 
 test('shrinking the terminal and enlarging it again restores the same screen', async () => {
   const [shell] = await started();
   shell.write('/me says 漢字 and é to nobody in particular, at some length, so that it takes more than one row\r');
-  await shell.until(/so that it\n.*one row \(said\)/, true);
+  await shell.until(/so that it takes\n.*one row \(said\)/, true);
   shell.write('a draft');
   await shell.until(/^> a draft$/m, true);
   const { text, cells } = shell;
   shell.resize(20, 5);
-  await shell.until(/^ #lobby\n.*one row\n.*\(said\)\n alice \| #lobby.*\n> a draft$/, true);
+  await shell.until(/^ #lobby ─+\n↑alice .*\n.*\(said\)\n alice \| #lobby.*\n> a draft$/, true);
   shell.resize(80, 24);
   await shell.until(new RegExp(`^${text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`), true);
   expect(shell.cells).toEqual(cells);
@@ -257,6 +259,7 @@ printf '%s\\n' "$answer" >> "$1"
       paste: true,
       cursor: true,
       focus: true,
+      keys: ['altSendsEscape', 'modifyOtherKeys', 'kitty'],
       mouse: true,
       title: '#lobby - synod',
     });
@@ -340,6 +343,7 @@ test('a paste is one undo step, shows its line breaks, and sends nothing', async
     paste: true,
     cursor: true,
     focus: true,
+    keys: ['altSendsEscape', 'modifyOtherKeys', 'kitty'],
     mouse: true,
     title: '#lobby - synod',
   });
@@ -348,13 +352,13 @@ test('a paste is one undo step, shows its line breaks, and sends nothing', async
   expect(shell.text).not.toContain('(said)');
   shell.write('\r');
   await shell.until(/three \(said\)/, true);
-  expect(shell.text).toMatch(/alice: one.*\n.*│ {22}┊ two.*\n.*│ {22}┊ three/);
+  expect(shell.text).toMatch(/^ {3}one *\n {3}two *\n {3}three/m);
 });
 
 test('typed emoji arrive whole', async () => {
   const [shell] = await started();
   shell.write('👍🏽 漢字 é\u001b[D\u007f');
-  await shell.until(/> 👍 漢字é/, true);
+  await shell.until(/> 👍 +漢字é/, true);
 });
 
 test('without Unicode all glyphs are ASCII', async () => {
@@ -373,3 +377,8 @@ function isAlive(pid: number): boolean {
     return false;
   }
 }
+
+test('in GNU screen, which would then hold back Esc, the window does not ask for mouse reports', async () => {
+  const [shell] = await started('', { STY: '1.pts-0.host' });
+  expect(shell.state).toMatchObject({ mouse: false, paste: true });
+});

@@ -18,7 +18,7 @@ function candidates(client: TestClient): readonly string[] {
 function among(): TestClient {
   const client = TestClient.online();
   for (const [at, nick] of ['bob', 'Bobby', 'carla'].entries()) client.hear(roomEvent({ nick, index: 2 + at }));
-  return client.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 })).show(1);
+  return client.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 })).change({ notices: [] });
 }
 
 function tab(text: string): TestClient {
@@ -75,7 +75,7 @@ test('nick completion offers the people who posted most recently first', () => {
 });
 
 test.each([
-  ['/set theme ', ['dark', 'light', '16', 'none']],
+  ['/set theme ', ['auto', 'dark', 'light', '16', '16-light', 'none']],
   ['/msg ', ['bob', 'Bobby', 'carla']],
   ['/ignore ', ['bob', 'Bobby', 'carla']],
   ['/leave ', ['lobby', 'dev']],
