@@ -396,7 +396,7 @@ function peopleCommands(people: Command): void {
     .action(async (nick, why, flags) => (await load()).remove(nick, why, flags));
   add('export <username>', 'save your own messages and files as a zip file, or as an admin those of anybody')
     .option('--out <file>', 'where to save it (default: USERNAME.zip)')
-    .action(async (nick, flags) => (await import('./maintain/export-person')).exportPerson(nick, flags));
+    .action(async (nick, flags) => (await load()).exportPerson(nick, flags));
   add('erase <username>', 'remove somebody, and erase all that they wrote from all servers; asks first')
     .addOption(bots())
     .option('--yes', 'do not ask')

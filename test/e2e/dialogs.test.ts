@@ -236,7 +236,7 @@ testPage(
     const [own] = await Promise.all([bob.waitForEvent('download'), press(bob, 'Export')]);
     for (const copy of [ofBob, own]) {
       expect(copy.suggestedFilename()).toBe('bob.zip');
-      expect((await unzipped(await copy.path()))['profile.txt']).toContain('Username: bob');
+      expect((await unzipped(await copy.path()))['messages.txt']).toContain('Username: bob');
     }
     await confirm(olga, 'Erase', /would remove bob/);
     await sees(bob, /olga has removed you/, 'main');

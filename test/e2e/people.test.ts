@@ -364,9 +364,9 @@ test('a member exports their own messages and files, and after their removal the
   await does(eva, '/leave', 'board');
   expect(await attempt('people', 'export', 'ann', '--out', zip, ...device('eva'))).toMatchObject({ status: 1 });
   expect(readdirSync(cluster.folder).filter((name) => name.startsWith('eva.zip'))).toEqual([]);
-  expect(await run('people', 'export', 'eva', '--out', zip, ...device('eva'))).toMatch(/1 message and 1 file$/);
+  await run('people', 'export', 'eva', '--out', zip, ...device('eva'));
   const own = await unzipped(zip);
-  expect(own['messages/board.txt']).toMatch(/in #board, message \d+, with files.board.\d+-plan.bin\nthe plan\n/);
+  expect(own['messages.txt']).toMatch(/in #board, message \d+, with files.\d+-plan.bin\n {2}the plan\n/);
   expect(Object.values(own).includes(content)).toBe(true);
   await run('people', 'remove', 'eva');
   const withoutAccount = { ...process.env, SYNOD_IDENTITY: path.join(cluster.folder, 'nobody') };

@@ -307,7 +307,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'node-sqlite3-wasm': ['store/search/database.ts'],
   msgpackr: ['protocol/wire/'],
   'fs-native-extensions': ['store/journal/'],
-  'client-zip': ['cli/maintain/export-person.ts', 'web/dialogs/export.tsx'],
+  'client-zip': ['cli/maintain/people.ts', 'web/dialogs/export.tsx'],
   yauzl: ['tools/import/read/archive.ts'],
   zod: ['config/', 'tools/', 'cli/hosts/recovery.ts'],
   '@aws-sdk/client-s3': ['tools/backup/bucket.ts'],

@@ -201,7 +201,6 @@ export const REFUSAL_TEXTS = {
   },
   'list-full': {
     'group-full': (max: number) => `a group can have at most ${max} members; remove some first`,
-    'too-many-exports': (hours: number) => `you have exported too often; try again in ${hours} hours`,
     'too-many-alerts': () => 'too many alerts are open to report more in this room; resolve old ones first',
     'too-many-heartbeats': () => 'too many webhooks expect heartbeats; remove one first',
     'too-many-groups': (max: number) => `the chat has ${max} groups, the most allowed; remove one first`,

@@ -1,17 +1,21 @@
-/** `synod people`: lists accounts, sets roles, recovers an account after a lost device, and removes or erases people. */
+/** `synod people`: lists accounts, sets roles, recovers an account after a lost device, and exports, removes or erases people. */
 
+import { rename, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, needsConfirmation } from '../../chat/api/commands';
 import type { RowOf } from '../../chat/api/queries';
+import { fold } from '../../chat/values/names';
 import type { ErasedEvent } from '../../client/session/events';
 import { linkOf, newCode } from '../../client/session/invitations';
+import { TransferError } from '../../client/session/transfers';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
 import { answerLines, erasedText, formatInvitation } from '../../client/text/events';
+import { exportEntries } from '../../client/text/person-export';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { CSV_HEADER, csvLine, expiryOf } from '../../tools/import/build/invitations';
-import { asAdmin, postAsAdmin } from '../chat/admin-session';
+import { asAdmin, postAsAdmin, withRole } from '../chat/admin-session';
 import { endDateOf, printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import type { SessionFlags, UserSession } from '../chat/user-session';
@@ -30,6 +34,8 @@ interface RemovalFlags extends SessionFlags {
 
 /** How long to wait for the servers to report that the person's messages are erased. */
 const ERASE_MS = 120_000;
+/** How long to wait for each part of an export, which includes a failover. Seconds. */
+const PART_S = 60;
 
 async function allAccounts(user: UserSession): Promise<readonly RowOf<'accounts'>[]> {
   const all: RowOf<'accounts'>[] = [];
@@ -180,6 +186,25 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
     if (!how) throw new ExitError(EXIT.unconfirmed, 'erasing the messages was not confirmed in time; see synod status');
     printResult(flags, { nick, erased: how.erased, servers: how.servers }, erasedText(how));
+  });
+}
+
+export function exportPerson(nick: string, flags: SessionFlags & { readonly out?: string }): Promise<void> {
+  const [file, problems] = [flags.out ?? `${nick}.zip`, [] as string[]];
+  const isOwn = ({ session }: UserSession) => fold(session.nick) === fold(nick);
+  return withRole(isOwn, targetOf(flags), flags, 'command', async ({ session, done, inTime }) => {
+    const { makeZip } = await import('client-zip');
+    const { position } = await done(session.post({ type: 'export-person', who: nick }));
+    const zip = makeZip(exportEntries(session.client.transfers, position, (why) => problems.push(why))).values();
+    const parts = { [Symbol.asyncIterator]: () => ({ next: () => inTime(zip.next(), PART_S) }) };
+    // Only a finished copy gets the real name.
+    await writeFile(`${file}.partial`, parts, { mode: 0o600, flush: true }).catch(async (error) => {
+      await rm(`${file}.partial`, { force: true });
+      throw error instanceof TransferError ? new ExitError(EXIT.failure, `the export failed: ${error.message}`) : error;
+    });
+    await rename(`${file}.partial`, file);
+    if (problems[0]) throw new ExitError(EXIT.data, `${file} is saved, but may be incomplete: ${problems[0]}`);
+    printResult(flags, { nick, file }, `${file} has the profile, messages and files of ${nick}`);
   });
 }
 

@@ -36,7 +36,7 @@ export class ChatSession {
   readonly ended = this.ending.promise;
   /** Resolves when the latest `markRead` has been confirmed or refused. */
   marked: Promise<void> = Promise.resolve();
-  private readonly client: Client;
+  readonly client: Client;
   private readonly requests = new Requests(() => this.client);
   /** Callbacks waiting for a message posted with `say`. Keyed by request ID until the post is acked, then by log position. */
   private readonly posted = new Map<string, OnOwnMessage>();
@@ -59,10 +59,6 @@ export class ChatSession {
 
   get state(): SessionState {
     return this.client.state;
-  }
-
-  get transfers(): Client['transfers'] {
-    return this.client.transfers;
   }
 
   get nick(): string {

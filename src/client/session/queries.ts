@@ -62,10 +62,8 @@ type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPE
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
 export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
-export type QuietQuery = Extract<
-  SingleQuery,
-  { readonly type: 'chunk' | 'content' | 'pushes' | 'mails' | 'sync' | 'export' }
->;
+type QuietType = 'chunk' | 'content' | 'pushes' | 'mails' | 'sync' | 'export';
+export type QuietQuery = Extract<SingleQuery, { readonly type: QuietType }>;
 export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */

@@ -12,29 +12,23 @@ import type { ChatState } from '../../chat/state/state';
 import type { Actor } from '../../chat/values/actor';
 import { type EventRun, eventsOf, IMPORT_ROUND, runOf } from '../../chat/values/events';
 import { firstOf } from '../../lib/first-of';
-import { countScan } from '../../lib/steps';
 import type { ExportCursor, WireRun } from '../../protocol/wire/client';
 import { runsOf } from '../../store/history/block';
-import type { History } from '../../store/history/history';
 import { blockWith, readIndex } from '../../store/history/reading';
 import { ALL_TARGETS, indexKey, withEdits } from '../../store/history/target-index';
-import type { Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 import { viewOf } from '../state/delivery';
 
 /** One page scans at most this many blocks of the history. */
 const PAGE_BLOCKS = 64;
+const ONLY_EDITS = { ...ALL_TARGETS, others: 0n };
 
-export interface Grant {
-  readonly person: Person;
-  /** Only what is before this position may be read. */
-  readonly position: number;
-}
+type Grant = NonNullable<ReturnType<typeof grantOf>>;
 
 /** The grant that a session may use now. An admin who has lost the role since the command may read only their own messages. */
-export function grantOf({ chat, logClock }: ServerContext, actor: Actor): Grant | undefined {
+export function grantOf({ chat, logClock }: ServerContext, actor: Actor) {
   const row = chat.table(ExportGrants).get(actor.person);
-  if (row?.device !== actor.device || row.until < logClock.now.monotonicTime) return undefined;
+  if (!row || row.device !== actor.device || row.until < logClock.now.monotonicTime) return undefined;
   const person = chat.personNumbered(row.person);
   const isAllowed = hasAccess(chat, actor.person) && (person?.key === actor.person || chat.actsAsAdmin(actor));
   return person && isAllowed ? { person, position: row.position } : undefined;
@@ -56,8 +50,6 @@ export function profileOf(chat: ChatState, person: Person) {
     'E-mail address': emailOf(chat, person.key),
     'Time zone': timeZone,
     Status: person.away,
-    Role: person.state === 'removed' ? 'removed' : person.role,
-    Rooms: Array.from(person.rooms.keys(), (key) => `#${chat.nameOf(key)}`).join(', '),
   };
   const lines = Object.entries(fields).flatMap(([label, value]) => (value ? `${label}: ${value}\n` : []));
   const photo = pictureOf(chat, person.key);
@@ -71,22 +63,13 @@ export function exportedView(run: EventRun, person: Person, chat: ChatState): Wi
   return { ...viewOf(run, person.key, chat), ...(isHidden && { room: `private-room-${id}` }) };
 }
 
-export interface ExportPage {
-  /** One message each, with its latest text. Deleted messages are not yet filtered out. */
-  readonly runs: readonly EventRun[];
-  readonly next: ExportCursor | undefined;
-  /** Whether messages or edits, of any author, were lost with a damaged disk. */
-  readonly hasLoss: boolean;
-}
-
-/** Scans rooms in the order of their IDs. Nothing records all the rooms in which a person wrote, so it takes every named room. */
-export function* readExport(
-  { chat, history, options }: ServerContext,
-  { person, position }: Grant,
-  from: ExportCursor,
-): Work<ExportPage> {
+/**
+ * Scans rooms in the order of their IDs. Nothing records all the rooms in which a person wrote, so it takes every named room.
+ * @returns one run for each message, which may have been deleted since. `hasLoss`: a damaged disk has lost messages or edits of anybody
+ */
+export function* readExport(context: ServerContext, { person, position }: Grant, from: ExportCursor) {
+  const { chat, history, options } = context;
   const keys = [...chat.namedRooms, ...chat.conversations(person.key)];
-  countScan(keys.length);
   const left = keys.map((key) => chat.roomsByKey.get(key) as Room).filter(({ id }) => id >= from.room);
   const rooms = firstOf(left, PAGE_BLOCKS + 1, (a, b) => a.id - b.id);
   const runs: EventRun[] = [];
@@ -104,7 +87,9 @@ export function* readExport(
       const own = eventsOf(all.filter((run) => isWrittenBy(person, run)))
         .filter((one) => one.index >= index && one.position < position)
         .map(runOf);
-      const edits = yield* editsOf(history, own);
+      const edits: EventRun[] = [];
+      for (const range of new Set(own.map((one) => indexKey(key, one.index))))
+        edits.push(...(yield* readIndex(history, range, block?.position ?? 0, history.position, ONLY_EDITS)));
       hasLoss ||= !block || [...all, ...edits].some(({ kind }) => kind === 'lost' || kind === 'incomplete');
       runs.push(...withEdits(own, edits));
       index = 1 + (block?.messages ?? index);
@@ -113,16 +98,7 @@ export function* readExport(
   return { runs, next: undefined, hasLoss };
 }
 
-/** Leaves out the notices that servers write in a person's name. Those may be in rooms that the person does not know. */
+/** Leaves out what servers write in a person's name, without a command. That may be in rooms that the person does not know. */
 function isWrittenBy({ number }: Person, { author, kind, seq, round }: EventRun): boolean {
-  const isTyped = kind === 'message' || kind === 'action' || (kind === 'notice' && (seq > 0 || round === IMPORT_ROUND));
-  return author === number && isTyped;
-}
-
-/** The latest edits of these messages of one room, and an `incomplete` event if a damaged file may have more. */
-function* editsOf(history: History, messages: readonly EventRun[]): Work<readonly EventRun[]> {
-  const [edits, wanted] = [[] as EventRun[], { ...ALL_TARGETS, others: 0n }];
-  for (const key of new Set(messages.map(({ room, index }) => indexKey(room, index))))
-    edits.push(...(yield* readIndex(history, key, messages[0]?.position ?? 0, history.position, wanted)));
-  return edits;
+  return author === number && (seq > 0 || round === IMPORT_ROUND) && ['message', 'action', 'notice'].includes(kind);
 }

@@ -12,9 +12,7 @@ import { NOTICE_SENDER_NICK } from '../../values/names';
 import { refuse } from '../../values/refusals';
 import { refuseNonMember } from './people';
 
-const GRANT_HOURS = 4;
-/** How often somebody who is no admin may renew a grant before it expires. Each time adds a message to the audit room. */
-const MAX_EXPORTS = 5;
+const GRANT_MS = 4 * 3_600_000;
 
 /** Each account has at most one grant, which its next export replaces. */
 export const ExportGrants = table('export-grants', {
@@ -28,8 +26,6 @@ export const ExportGrants = table('export-grants', {
     position: count,
     /** When the grant expires, on the log's monotonic clock. */
     until: count,
-    /** How many exports the holder has started since they last had no grant. */
-    exports: count,
   }),
   key: ({ holder }) => holder,
   bounds: (limits) => ({ rows: limits.people }),
@@ -41,15 +37,10 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   const { application, state, person, actor, author } = request;
   const found = findPerson(state, who);
   const isOwn = found?.key === person.key;
-  const denied = isOwn ? undefined : requireAdmin(state, actor, 'other');
+  const denied = (isOwn ? undefined : requireAdmin(state, actor, 'other')) ?? (found && refuseNonMember(found));
   if (denied || !found) return denied ?? refuse('no-such-person', who);
-  const refusal = refuseNonMember(found);
-  if (refusal) return refusal;
-  const grants = state.table(ExportGrants);
-  const exports = 1 + (grants.get(person.key)?.exports ?? 0);
-  if (exports > MAX_EXPORTS && !state.actsAsAdmin(actor)) return refuse('too-many-exports', GRANT_HOURS);
-  const [position, until] = [state.position + 1, application.monotonicTime + GRANT_HOURS * 3_600_000];
-  grants.put({ holder: person.key, device: actor.device, person: found.number, position, until, exports });
+  const [position, until] = [state.position + 1, application.monotonicTime + GRANT_MS];
+  state.table(ExportGrants).put({ holder: person.key, device: actor.device, person: found.number, position, until });
   application.audit(author, `exported the messages and files of ${found.nick}`);
   const by = person.key === HOST_ADMIN ? 'Somebody with the key of a server' : `The admin ${person.nick}`;
   const text = isOwn

@@ -4,13 +4,13 @@ import type { Command } from '../../../../src/chat/api/commands';
 import type { Person } from '../../../../src/chat/state/people';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
 import { idOfSecret } from '../../../../src/chat/values/attachments';
-import { type EventRun, eventsOf, IMPORT_ROUND } from '../../../../src/chat/values/events';
+import { type ChatEvent, eventsOf, IMPORT_ROUND, runOf } from '../../../../src/chat/values/events';
 import { TransferError, type Transfers } from '../../../../src/client/session/transfers';
-import { PersonExport } from '../../../../src/client/text/person-export';
+import { exportEntries } from '../../../../src/client/text/person-export';
 import type { ServerLimits } from '../../../../src/config/server-limits';
 import type { ClientRequest } from '../../../../src/protocol/wire/client';
 import { exportedView } from '../../../../src/server/clients/exports';
-import * as reading from '../../../../src/store/history/reading';
+import { History } from '../../../../src/store/history/history';
 import { personKey } from '../../../support/people';
 import { code, id, World } from '../../chat/world';
 import { ServerHarness, say, UNLIMITED_QUERIES } from '../harness';
@@ -92,12 +92,11 @@ class Scene {
       },
     };
     const texts: Record<string, string> = {};
-    for await (const { name, input } of new PersonExport(transfers as unknown as Transfers, grant).entries()) {
-      expect(Object.keys(texts)).not.toContain(name);
+    const onIncomplete = (why: string) => Object.assign(texts, { why });
+    for (const { name, input } of exportEntries(transfers as unknown as Transfers, grant, onIncomplete)) {
       onEntry(name);
-      texts[name] = typeof input === 'string' ? input : '';
-      if (typeof input !== 'string')
-        for await (const part of input) texts[name] += Buffer.from(part).toString('latin1');
+      texts[name] = '';
+      for await (const part of input) texts[name] += Buffer.from(part).toString('latin1');
     }
     return texts;
   }
@@ -108,12 +107,7 @@ class Scene {
   }
 }
 
-const rowsIn = (copy: Record<string, string>) =>
-  Object.entries(copy)
-    .filter(([name]) => name.startsWith('json/'))
-    .flatMap(([, lines]) => lines.trimEnd().split('\n'))
-    .map((line) => JSON.parse(line));
-const textsIn = (copy: Record<string, string>) => rowsIn(copy).map(({ text }) => text);
+const textsIn = (copy: Record<string, string>) => copy['messages.txt']?.match(/(?<=^ {2}).*/gm);
 
 afterEach(() => jest.restoreAllMocks());
 
@@ -131,28 +125,30 @@ test.each([
   scene.does(ANN, { type: 'join', room: 'gone' }, { type: 'delete-room', room: 'gone', confirmed: true });
   scene.share(BOB, 'staff', 'plan.txt', 'the plan');
   scene.share(CAT, 'staff', 'hidden.txt', 'hidden: a file');
-  scene.does(BOB, { type: 'add-bot', nick: 'helper', room: 'staff', renew: false, code: code('helper') });
   scene.does(BOB, { type: 'leave', room: 'staff', text: '' });
   scene.does(ANN, { type: 'rename-room', room: 'staff', name: 'hidden-name' });
   if (who === ANN) scene.does(ANN, { type: 'remove-person', who: 'bob', text: '' });
   const copy = await scene.copy(who, scene.grant(who, 'bob'));
-  expect(rowsIn(copy).map(({ time, ...row }) => row)).toEqual([
-    { room: 'lobby', index: 2, text: 'an answer', replyTo: 1 },
-    { room: 'lobby', index: 4, text: 'new', edited: true },
-    { room: 'staff', index: 1, text: 'plan.txt', file: 'files/staff/1-plan.txt' },
-    { room: '@cat', index: 2, text: 'to cat' },
+  const [, photo, plan = ''] = Object.keys(copy);
+  expect(Object.entries(copy).slice(1)).toEqual([
+    [photo, '\x89PNG\r\n'],
+    [expect.stringMatching(/^files.\d+-plan.txt$/), 'the plan'],
   ]);
-  expect(copy).toMatchObject({ 'files/staff/1-plan.txt': 'the plan', 'photo.png': '\x89PNG\r\n' });
-  expect(copy['messages/lobby.txt']).toMatch(/^2023-11-1\d \d\d:\d\d in #lobby, message 2, reply to 1\nan answer\n/);
-  expect(copy['profile.txt']).toMatch(/Username: bob\nTitle: Cook\n/);
-  expect(JSON.stringify(copy)).not.toMatch(/hidden|INCOMPLETE/);
+  expect(copy['messages.txt']?.split(/\n\n2023-11-1\d \d\d:\d\d /)).toEqual([
+    expect.stringMatching(/^Username: bob\nTitle: Cook\n/),
+    'in #lobby, message 2, reply to 1\n  an answer',
+    'in #lobby, message 4, edited\n  new',
+    `in #staff, message 1, with ${plan}\n  plan.txt`,
+    'to @cat, message 2\n  to cat\n',
+  ]);
+  expect(JSON.stringify(copy)).not.toContain('hidden');
 });
 
 test('the notices that servers write in the name of a person are not exported', async () => {
   const scene = new Scene();
-  scene.does(BOB, { type: 'add-bot', nick: 'helper', room: 'staff', renew: false, code: code('helper') });
+  scene.does(BOB, { type: 'add-bot', nick: 'helper', room: 'lobby', renew: false, code: code('helper') });
   scene.does(ANN, { type: 'remove-person', who: 'bob', text: '' }, { ...say('own'), kind: 'notice' } as Command);
-  expect(scene.history(ANN, 'staff')).toContainEqual(expect.stringMatching(/^ann: The bot helper has stopped/));
+  expect(scene.history(ANN, 'lobby')).toContainEqual(expect.stringMatching(/^ann: The bot helper has stopped/));
   expect(textsIn(await scene.copy(ANN, scene.grant(ANN, 'ann')))).toEqual(['own']);
 });
 
@@ -162,7 +158,7 @@ test('an imported message does not name a private room that its author has left,
   world.open(id(BOB), 'bob');
   for (const who of [ANN, BOB]) world.does(id(who), { type: 'join', room: 'staff' });
   world.does(id(ANN), { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true });
-  const imported = { ...(world.does(id(BOB), say('old', 'staff')).runs[0] as EventRun), round: IMPORT_ROUND };
+  const imported = runOf({ ...(world.say(id(BOB), 'staff', 'old').events[0] as ChatEvent), round: IMPORT_ROUND });
   const name = () => exportedView(imported, world.state.personNamed('bob') as Person, world.state).room;
   expect(name()).toBe('staff');
   world.does(id(BOB), { type: 'leave', room: 'staff', text: '' });
@@ -215,23 +211,24 @@ test('a grant opens no later, unposted or foreign file, and serves no other acco
   for (const who of [CAT, OTHER_DEVICE]) await expect(scene.copy(who, grant)).rejects.toThrow('has expired');
 });
 
-test('a token that only chats cannot export, and a member cannot repeat an export without end', () => {
+test('a token that only chats cannot export', () => {
   const scene = new Scene();
   const own = { type: 'export-person', who: 'bob' } as const;
   scene.does(BOB, { type: 'add-token', name: '', code: code('token') });
   scene.open(OTHER_DEVICE, 'bob', { code: 'token' });
   expect(scene.tries(OTHER_DEVICE, own)).toBe('not-allowed');
-  scene.does(BOB, own, own, own, own, own);
-  expect(scene.tries(BOB, own)).toBe('list-full');
 });
 
-test('a copy says that it is incomplete if a message is missing, or a file is deleted meanwhile', async () => {
+test('an export fails if a file is deleted meanwhile, and says that it is incomplete if a message is missing', async () => {
   const scene = new Scene();
   scene.share(BOB, 'lobby', 'a.txt', 'content');
   const grant = scene.grant(BOB, 'bob');
   const deleting = (name: string) =>
     name.startsWith('files/') && scene.does(BOB, { type: 'delete', room: 'lobby', index: 1 });
-  expect((await scene.copy(BOB, grant, deleting))['README.txt']).toMatch(/INCOMPLETE: files.lobby.1-a.txt is cut/);
-  jest.spyOn(reading, 'blockWith').mockImplementation(function* () {});
-  expect((await scene.copy(BOB, grant))['README.txt']).toMatch(/INCOMPLETE: a damaged disk has lost messages/);
+  await expect(scene.copy(BOB, grant, deleting)).rejects.toThrow('no such file');
+  jest.spyOn(History.prototype, 'sourcesWith').mockReturnValue([]);
+  expect(await scene.copy(BOB, grant)).toEqual({
+    'messages.txt': expect.stringContaining('INCOMPLETE'),
+    why: expect.stringContaining('a damaged disk'),
+  });
 });
