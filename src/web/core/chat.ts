@@ -18,7 +18,6 @@ import {
 import type { Greeting } from '../../client/session/gateway-dealer';
 import type { DeviceKey } from '../../client/session/identity';
 import { Requests } from '../../client/session/requests';
-import type { Outbox } from '../../client/session/saved-session';
 import { eventText } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { parseLink } from '../../client/text/history-location';
@@ -36,7 +35,7 @@ import type { ChatModel, Notice } from '../../ui/model';
 import { onEvent } from '../../ui/on-event';
 import { onPreferenceSet } from '../../ui/preferences';
 import type { VisibleMessages } from '../../ui/read-markers';
-import { errorNotice, findRoom, idOrName, NO_ROOM, notice, showRoom, viewerOf } from '../../ui/rooms';
+import { errorNotice, findRoom, idOrName, NO_ROOM, showRoom, viewerOf } from '../../ui/rooms';
 import { run } from '../../ui/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../../ui/thread';
 import { afterChange, onFocus, opening } from '../../ui/update';
@@ -50,15 +49,16 @@ import { sentence } from './notice-text';
 import { OfflineCopyStore } from './offline-copy-store';
 import { INPUTS, isTouch } from './screen';
 import { clientOptions, type GatewaySockets } from './socket';
-import { load, save } from './storage';
+import { load, save, type TabOutbox, takeOutboxes } from './storage';
 import { Toasts } from './toasts';
+import { restoreUnsent, saveUnsent, showIfFailed } from './unsent';
 
 export interface ChatOptions {
   readonly greeting: Greeting;
   readonly socket: GatewaySockets;
   readonly signer: DeviceKey;
   /** The stores of unconfirmed posts: those left by closed tabs, followed by a new one for this tab. */
-  readonly outboxes: readonly Outbox[];
+  readonly outboxes: readonly TabOutbox[];
   readonly onChange: () => void;
 }
 
@@ -101,8 +101,7 @@ export class Chat {
     (room) => idOrName(this.model, room),
   );
   readonly client: Client;
-  /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
-  private readonly orphanedOutboxes: readonly Outbox[];
+  private readonly outbox: TabOutbox;
   private readonly offlineCopy = new OfflineCopyStore(this);
   private lastError = CLOSED;
   private savedRoom: string | undefined;
@@ -125,10 +124,9 @@ export class Chat {
     const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, hasButtons: true };
     // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
-    const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
-    this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
+    this.outbox = options.outboxes.at(code === '' ? 0 : -1) as TabOutbox;
     this.client = this.connect({
-      outbox,
+      outbox: this.outbox,
       code,
       onEvent: (event) => this.onEvent(event),
       onProfiles: (profiles) => {
@@ -137,6 +135,7 @@ export class Chat {
       },
     });
     for (const effect of effects) this.execute(effect);
+    for (const outbox of options.outboxes) restoreUnsent(this, outbox);
     this.listen();
     keepProbing(this.client);
     // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
@@ -240,7 +239,7 @@ export class Chat {
     if (this.model.current.preview) return this.act((model) => errorNotice(model, 'join this room first'));
     if (this.drafts.isBlocked(pane)) return this.act((model) => errorNotice(model, REPLIES_ONLY));
     if (pane === 'room') this.navigation.uncover();
-    this.attachments.add(this.drafts.keyOf(pane), files);
+    this.attachments.add(pane, files);
     if (!isTouch()) focusInput(pane);
   }
 
@@ -302,7 +301,8 @@ export class Chat {
 
   /** Whether messages or files would be lost with this page. */
   get hasUnsaved(): boolean {
-    return (this.client.state.unconfirmedMessages > 0 && this.client.savedIn === '') || this.attachments.hasUnsent;
+    const { client, attachments } = this;
+    return (client.state.unconfirmedMessages > 0 && client.savedIn === '') || attachments.unsent.length > 0;
   }
 
   private listen(): void {
@@ -321,18 +321,31 @@ export class Chat {
       // An update without a change advances the model's time, which ends typing indicators and pauses.
       if (!this.ending) this.act((model) => model);
       this.saveDrafts();
+      // Only the tab in use takes over. Otherwise a tab that is being reloaded would lose its pending posts to a hidden one.
+      if (!this.ending && this.model.focused && this.model.connection.state === 'online')
+        void this.takeOverClosedTabs();
     }, 1000);
     this.onViewChange();
   }
 
   private takeFiles(event: Event, data: DataTransfer | null): void {
+    const isPaste = event.type === 'paste';
     // Office programs put an image of the copied text on the clipboard too. Paste the text instead of uploading the image.
-    const isText = event.type === 'paste' && data?.types.includes('text/html') && data.getData('text/plain') !== '';
-    if (!data || data.files.length === 0 || isText || this.ending) return;
-    event.preventDefault();
+    const isText = isPaste && data?.types.includes('text/html') && data.getData('text/plain') !== '';
+    if (!data || isText || this.ending) return;
     const isInThread =
       this.navigation.coversRoom || (event.target instanceof Element && event.target.closest('.thread'));
-    this.attach(this.model.thread && isInThread ? 'thread' : 'room', [...data.files]);
+    const pane = this.model.thread && isInThread ? 'thread' : 'room';
+    if (isPaste && data.types.length === 0) this.pastePicture(pane).catch(() => {});
+    if (data.files.length === 0) return;
+    event.preventDefault();
+    this.attach(pane, [...data.files]);
+  }
+
+  /** WebKitGTK leaves a picture out of the `paste` event, but lets its handler read the clipboard. */
+  private async pastePicture(pane: Pane): Promise<void> {
+    const item = (await navigator.clipboard.read()).find(({ types }) => types.includes('image/png'));
+    if (item) this.attach(pane, [new File([await item.getType('image/png')], 'image.png', { type: 'image/png' })]);
   }
 
   private followLink(): void {
@@ -352,11 +365,12 @@ export class Chat {
     return `tab room ${keyText(this.options.signer.key)}`;
   }
 
-  /** Saves the drafts and the current room, if they changed in this tab. */
-  private saveDrafts(): void {
+  /** Saves the drafts, what else is unsent, and the current room. */
+  saveDrafts(): void {
     const { name } = this.model.current;
     if (this.ending) return;
     this.drafts.save();
+    saveUnsent(this, this.outbox);
     if (name === this.savedRoom || isConversation(name)) return;
     this.savedRoom = name;
     for (const key of ['room', this.roomOfTab]) save(key, name || undefined);
@@ -374,6 +388,7 @@ export class Chat {
     this.offlineCopy.hideUnlessLoading();
     this.attachments.onEvent(event);
     this.drafts.onEvent(event);
+    showIfFailed(this, this.outbox, event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     this.forgetCopies(changesOf(before, event), event);
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
@@ -417,17 +432,25 @@ export class Chat {
     void this.checkSignInMethods();
     withPush((push) => push.start(this));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
-    for (const outbox of this.orphanedOutboxes) {
-      const onEvent = (event: ClientEvent) => {
-        if (event.type === 'ended') client.dispose();
-        if (event.type === 'error')
-          this.act((model) =>
-            notice(model, `a message from a tab that you closed may not have been sent: ${event.message}`),
-          );
-      };
-      const client = this.connect({ outbox, code: '', onEvent });
-      client.close();
+    for (const outbox of this.options.outboxes) if (outbox !== this.outbox) this.sendOrphaned(outbox);
+  }
+
+  private async takeOverClosedTabs(): Promise<void> {
+    for (const outbox of await takeOutboxes(this.options.signer, false)) {
+      restoreUnsent(this, outbox);
+      this.sendOrphaned(outbox);
     }
+  }
+
+  /** Sends the posts that a closed tab has left, through a temporary client. */
+  private sendOrphaned(outbox: TabOutbox): void {
+    if (!outbox.saved) return;
+    const onEvent = (event: ClientEvent) => {
+      if (event.type === 'ended') client.dispose();
+      showIfFailed(this, outbox, event);
+    };
+    const client = this.connect({ outbox, code: '', onEvent });
+    client.close();
   }
 
   /** The chat's URL, if this page is at another origin. */
