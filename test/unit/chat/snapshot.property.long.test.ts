@@ -31,7 +31,7 @@ function* walked(walk: SnapshotWalk, items = 3): Generator<unknown> {
 const cutAt = fc.double({ min: 0, max: 1, noNaN: true });
 
 test('random logs have every kind of command', () => {
-  const drawn = toGroupCommands(fc.sample(command, { numRuns: 4000, seed: 1 })).map(({ type }) => type);
+  const drawn = toGroupCommands(fc.sample(command, { numRuns: 12_000, seed: 1 })).map(({ type }) => type);
   expect(new Set(drawn)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
 });
 
