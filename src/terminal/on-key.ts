@@ -21,7 +21,7 @@ import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } fro
 import { hasUnread } from '../ui/unread';
 import { MAX_DRAFT_UNITS, textOf } from './state/draft';
 import { cleanText, edit, endAction, enterLine, paste, replaceDraft } from './state/editor';
-import { chordOf, type Key, withoutPrefix } from './state/keys';
+import { afterPrefix, chordOf, type Key } from './state/keys';
 import { splitCaption } from './state/paths';
 import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from './state/state';
 import { inputWidth } from './view/input-view';
@@ -52,7 +52,7 @@ export function onKey(state: WindowState, key: Key): WindowUpdated {
   const mayBeWheel = state.chat.preferences.mouse === 'off' && (key.name === 'up' || key.name === 'down') && !key.shift;
   if (state.isPrefixed) {
     const ready = { ...state, isPrefixed: false };
-    return chord === 'escape' ? noEffects(ready) : onPlainKey(ready, mayBeWheel ? key : withoutPrefix(key));
+    return chord === 'escape' ? noEffects(ready) : onPlainKey(ready, mayBeWheel ? key : afterPrefix(key));
   }
   if (chord === 'C-x') return noEffects({ ...state, isPrefixed: true });
   return mayBeWheel ? scrollFocused(state, key.name === 'up' ? 1 : -1) : onPlainKey(state, key);

@@ -90,15 +90,19 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
   return [...filled, belowRow(room, scrolled, width)];
 }
 
-/** The first row of a full pane. If the heading of its run is off screen, repeats it. @param cut how many rows of the item are */
+/**
+ * The first row of a full pane. If the heading of its run is off screen, repeats it.
+ * @param cut how many rows of the item are above the pane
+ */
 function topRow(room: RoomModel, index: number, cut: number, row: string, pane: Pane): string {
   const item = itemAt(room, index);
   if (!isPost(item) || (cut <= separators(room, index, pane).length && !isContinued(room, index, pane))) return row;
   const { text, isAbove } = headingOf(item, pane);
-  // The arrow says that the heading covers a row of the message.
-  return isAbove
-    ? SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '')
-    : besideHeading(text, row.slice(columnWidth(pane)), pane);
+  if (!isAbove) return besideHeading(text, row.slice(columnWidth(pane)), pane);
+  const isFollowed = index + 1 < room.entries.length + room.echoes.length && isContinued(room, index + 1, pane);
+  if (!isFollowed && cut === rowsOf(room, index, pane).length - 1) return row;
+  // The arrow says that the heading covers a row of the run, which has more rows below.
+  return SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '');
 }
 
 /** Whether `topRow` would cover the first row of this entry with its heading. */

@@ -7,11 +7,13 @@ import { Select } from './controls';
 import { DialogLink, Group, Placeholder } from './layout';
 import { Waiting } from './people';
 import { useDialogContext, useRows } from './queries';
+import { RetentionForm, useChatRetention } from './room';
 
 export function Admin() {
   const { requests } = useDialogContext().chat;
   const { rows: [permissions] = [], refusal } = useRows('permissions', {});
   const { summary } = useHealth();
+  const retentionMs = useChatRetention() ?? 0;
   if (!permissions) return <Placeholder refusal={refusal} />;
   return (
     <>
@@ -40,6 +42,7 @@ export function Admin() {
           set={(deleteHistory) => requests.post({ type: 'set-permissions', deleteHistory })}
         />
       </Group>
+      <RetentionForm hint="Older messages and files are deleted, also in direct messages." ageMs={retentionMs} />
       <Group title="This chat">
         <DialogLink to="bots" detail="All programs that post here, and their owners" />
         <DialogLink to="audit" detail="What admins did, and who invited whom" />

@@ -133,6 +133,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc.record({ type: fc.constant('post-cards'), room, cards, urgent: fc.boolean() }),
       fc.record({ type: fc.constant('edit-cards'), room, index: fc.constantFrom(1, 2), cards }),
       fc.constant({ type: 'heartbeat' }),
+      fc.record({ type: fc.constant('set-chat-retention'), ageMs: fc.constantFrom(0, 5000), confirmed: fc.boolean() }),
       fc.record({ type: fc.constant('resolve-alert'), room, index: fc.constantFrom(1, 2) }),
       fc.record({ type: fc.constant('set-alert-group'), nick, group, severity: fc.constant('error') }),
       fc.record({ type: fc.constant('set-heartbeat'), nick, seconds: fc.constantFrom(0, 10) }),
@@ -155,6 +156,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   },
   { weight: 3, arbitrary: mailCommands },
   { weight: 1, arbitrary: fc.constant({ type: 'acknowledge-incidents' as const }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('export-person' as const), who }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('erase-person' as const), who, confirmed: fc.boolean() }) },
   {
     weight: 3,

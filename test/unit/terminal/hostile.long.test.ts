@@ -96,7 +96,8 @@ const PLACES: Readonly<Record<string, TextSite>> = {
         before: 0,
       }),
   },
-  'a draft': { isTyped: true, tell: (story, text) => story.happen({ type: 'paste', text, time: TIME }) },
+  // The draft is never empty, because the status line's hint depends on that.
+  'a draft': { isTyped: true, tell: (story, text) => story.type('x').happen({ type: 'paste', text, time: TIME }) },
 };
 
 /** A window that shows the text at `place`, between other messages. */

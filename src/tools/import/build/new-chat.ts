@@ -33,6 +33,7 @@ import { UrgentOptOuts } from '../../../chat/rules/urgent-calls';
 import { Nicks } from '../../../chat/state/nick-index';
 import { type EditablePerson, isBot, MAX_FORMER_NICKS, newPerson, type Person } from '../../../chat/state/people';
 import { Permissions } from '../../../chat/state/permissions';
+import { ChatRetention } from '../../../chat/state/retention';
 import {
   conversationKey,
   type EditableRoom,
@@ -48,6 +49,7 @@ import { typeOf } from '../../../chat/values/attachments';
 import { newCluster } from '../../../chat/values/cluster';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS } from '../../../chat/values/display-names';
 import type { EventRun, Happening } from '../../../chat/values/events';
+import { IMPORT_ROUND } from '../../../chat/values/events';
 import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../../chat/values/ids';
 import { type ChatLimits, MAX_IN_USER_GROUP, MAX_USER_GROUP_MANAGERS } from '../../../chat/values/limits';
 import { WHOLE_ROOM_NAME } from '../../../chat/values/mentions';
@@ -76,9 +78,6 @@ import { type Catalogue, type Entry, isPrivate, type PersonEntry, type RoomEntry
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
 import { Naming } from './naming';
 import type { ImportReport } from './report';
-
-/** The round of all imported messages. */
-export const IMPORT_ROUND = 0;
 
 export interface ImportOptions {
   readonly limits: ChatLimits;
@@ -274,8 +273,9 @@ export class NewChat {
     return application.runs;
   }
 
-  addChat({ name = '', icon, permissions }: RecordOf<'chat'>): readonly EventRun[] {
+  addChat({ name = '', icon, permissions, retention }: RecordOf<'chat'>): readonly EventRun[] {
     if (permissions) this.state.table(Permissions).put(permissions);
+    if (retention) this.state.table(ChatRetention).put(retention);
     this.state.table(Branding).merge({ name: cleanProfileText(name) });
     if (name.length > MAX_PROFILE_UNITS) this.options.tell("left out the end of the chat's name, as it is too long");
     return icon ? this.addPicture(icon) : [];

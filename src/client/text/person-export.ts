@@ -1,0 +1,51 @@
+/** Fetches a copy of one person's profile, messages and files, as the entries of a zip file (ADR 91). */
+
+import { type Attachment, safeName } from '../../chat/values/attachments';
+import { eventsOf } from '../../chat/values/events';
+import { isConversation } from '../../chat/values/names';
+import type { MessageEvent } from '../session/events';
+import { eventOf } from '../session/log-events';
+import type { ReplyTo } from '../session/queries';
+import type { Transfers } from '../session/transfers';
+import { clockOf, dateOf, localTimeZone } from './dates';
+
+const LOSS = 'a damaged disk has lost messages of this chat, whose authors are unknown';
+
+/**
+ * Each entry must be read to its end before the next is requested.
+ * @param grant the position of the command `export-person` @param onIncomplete is told why messages may be missing @throws TransferError
+ */
+export function* exportEntries(transfers: Transfers, grant: number, onIncomplete: (why: string) => void) {
+  const files = new Map<string, Attachment>();
+  async function* pages() {
+    const encoder = new TextEncoder();
+    let hasLoss = false;
+    for (let from: ReplyTo<'export'>['next'] = { room: 0, index: 0 }; from; ) {
+      const page: ReplyTo<'export'> = await transfers.sendQuery<'export'>({ type: 'export', grant, from });
+      const messages = eventsOf(page.runs).map(eventOf) as MessageEvent[];
+      if (page.photo) files.set(page.photo.name, page.photo);
+      for (const message of messages) if (message.file) files.set(pathOf(message, message.file), message.file);
+      if (page.profile) yield encoder.encode(`${page.profile}Times are in ${localTimeZone()}.\n`);
+      yield encoder.encode(messages.map(formatMessage).join(''));
+      hasLoss ||= page.hasLoss;
+      from = page.next;
+    }
+    if (!hasLoss) return;
+    onIncomplete(LOSS);
+    yield encoder.encode(`\nTHIS COPY MAY BE INCOMPLETE: ${LOSS}.\n`);
+  }
+  yield { name: 'messages.txt', input: pages() };
+  for (const [name, { id, bytes }] of files) yield { name, input: transfers.download(id, 0, bytes) };
+}
+
+function pathOf({ position }: MessageEvent, { name }: Attachment): string {
+  return `files/${position}-${safeName(name)}`;
+}
+
+/** A heading, and the text below it. Only headings are not indented, so that a program can tell the messages apart. */
+function formatMessage(message: MessageEvent): string {
+  const { room, index, time, text, target, edited, action, file } = message;
+  const place = `${dateOf(time)} ${clockOf(time)} ${isConversation(room) ? 'to ' : 'in #'}${room}, message ${index}`;
+  const facts = [place, target && `reply to ${target}`, edited && 'edited', file && `with ${pathOf(message, file)}`];
+  return `\n${facts.filter(Boolean).join(', ')}\n  ${action ? '/me ' : ''}${text.replaceAll('\n', '\n  ')}\n`;
+}
