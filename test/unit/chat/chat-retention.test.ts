@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
 import { Reminders } from '../../../src/chat/features/notifications/reminders';
 import { roomOfKey } from '../../../src/chat/rules/application';
-import { withoutCommand } from '../../../src/chat/values/ids';
 import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { MAX_EXPIRING_ROOMS } from '../../../src/chat/sweep';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import { withoutCommand } from '../../../src/chat/values/ids';
 import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { AUDIT_ROOM } from '../../../src/chat/values/names';
 import { keyFor } from '../../support/people';
@@ -82,7 +82,10 @@ describe('the retention of the whole chat', () => {
     const world = chat();
     for (let at = 0; at <= MAX_EXPIRING_ROOMS; at += 1) {
       const application = world.state.newApplication(1, 1, 1);
-      application.addEvent(roomOfKey(world.state, `r${at}`, `r${at}`), withoutCommand('x'), { kind: 'message', text: 'x' });
+      application.addEvent(roomOfKey(world.state, `r${at}`, `r${at}`), withoutCommand('x'), {
+        kind: 'message',
+        text: 'x',
+      });
     }
     world.does(ALICE, forChat(DAY_MS));
     const expired = () => [...world.state.roomsByKey.values()].filter(({ floor }) => floor.position > 0).length;
@@ -95,7 +98,9 @@ describe('when its message expires', () => {
   function withReminder(version?: number): World {
     const world = chat(version);
     world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'call the bank'));
-    const messages = [{ room: 'lobby', index: 1, position: world.state.position, author: 1, isText: true, isDeleted: false }];
+    const messages = [
+      { room: 'lobby', index: 1, position: world.state.position, author: 1, isText: true, isDeleted: false },
+    ];
     const group = world.group(BOB, { type: 'later', room: 'lobby', index: 1, at: DAY_MS, on: true });
     world.apply({ type: 'resolved', group, messages, erasedAt: 0, resolved: [] });
     expect(world.state.table(Reminders).size).toBe(1);
@@ -120,7 +125,10 @@ describe('when its message expires', () => {
 
   test('an alert gets a new card without its text, goes on calling, and regains the text when it is repeated', () => {
     const world = monitored();
-    const [event, card] = [{ key: 'k', severity: 'critical', label: 'secret host' } as const, { title: 'secret title' }];
+    const [event, card] = [
+      { key: 'k', severity: 'critical', label: 'secret host' } as const,
+      { title: 'secret title' },
+    ];
     world.does(ALICE, forChat(MINUTE_MS));
     report(world, event, { card });
     expect(urgencies(pass(world, 90_000))).toEqual(['2 waiting']);
@@ -154,6 +162,10 @@ describe('when its message expires', () => {
     const reply = (target: number) => ({ ...say('lobby', 'hi'), target }) as Command;
     world.does(ALICE, forChat(HOUR_MS), say('lobby', 'one'), say('lobby', 'two'), follow(1));
     world.sweep(DAY_MS);
-    expect(verdicts(world.does(BOB, reply(1), follow(2), reply(2)))).toEqual(['ok', 'no-such-message', 'announcements']);
+    expect(verdicts(world.does(BOB, reply(1), follow(2), reply(2)))).toEqual([
+      'ok',
+      'no-such-message',
+      'announcements',
+    ]);
   });
 });

@@ -32,10 +32,7 @@ describe('a message that comes while the pane is scrolled up', () => {
     expect(formatCounts(story.chat.current)).toBe(' 2 !1');
     story.press('pagedown', 'pagedown');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
-    expect(rows(story).slice(-4)).toEqual([
-      ' -- new --',
-      ' bob  09:10', '   hello', ' ! alice: look',
-    ]);
+    expect(rows(story).slice(-4)).toEqual([' -- new --', ' bob  09:10', '   hello', ' ! alice: look']);
   });
 
   test('causes a notification if it mentions the person', () => {
