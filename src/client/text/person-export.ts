@@ -3,17 +3,20 @@
 import { type Attachment, safeName } from '../../chat/values/attachments';
 import { eventsOf } from '../../chat/values/events';
 import { isConversation } from '../../chat/values/names';
+import { counted } from '../../lib/format';
 import type { MessageEvent } from '../session/events';
 import { eventOf } from '../session/log-events';
 import type { ReplyTo } from '../session/queries';
-import type { Transfers } from '../session/transfers';
+import { TransferError, type Transfers } from '../session/transfers';
 import { clockOf, dateOf, localTimeZone } from './dates';
 
+/** The most that the directory of a zip file below 4 GB can count. */
+const MAX_LISTED_FILES = 65_535;
 const LOSS = 'a damaged disk has lost messages of this chat, whose authors are unknown';
 
 /**
  * Each entry must be read to its end before the next is requested.
- * @param grant the position of the command `export-person` @param onIncomplete is told why messages may be missing @throws TransferError
+ * @param grant the position of the command `export-person` @param onIncomplete is told why something may be missing @throws TransferError
  */
 export function* exportEntries(transfers: Transfers, grant: number, onIncomplete: (why: string) => void) {
   const files = new Map<string, Attachment>();
@@ -34,8 +37,21 @@ export function* exportEntries(transfers: Transfers, grant: number, onIncomplete
     onIncomplete(LOSS);
     yield encoder.encode(`\nTHIS COPY MAY BE INCOMPLETE: ${LOSS}.\n`);
   }
+  const missing: string[] = [];
+  async function* content(name: string, { id, bytes }: Attachment) {
+    try {
+      yield* transfers.download(id, 0, bytes);
+    } catch (error) {
+      if (!(error instanceof TransferError && ['no-such-file', 'damaged'].includes(error.code))) throw error;
+      missing.push(`${name}: ${error.message}\n`);
+    }
+  }
   yield { name: 'messages.txt', input: pages() };
-  for (const [name, { id, bytes }] of files) yield { name, input: transfers.download(id, 0, bytes) };
+  for (const [name, file] of files) yield { name, input: content(name, file) };
+  if (files.size >= MAX_LISTED_FILES) onIncomplete(`some programs unpack only ${MAX_LISTED_FILES} of its files`);
+  if (missing.length === 0) return;
+  onIncomplete(`${counted(missing.length, 'file')} could not be read, as INCOMPLETE.txt in it says`);
+  yield { name: 'INCOMPLETE.txt', input: `These files are empty or cut short:\n${missing.join('')}` };
 }
 
 function pathOf({ position }: MessageEvent, { name }: Attachment): string {

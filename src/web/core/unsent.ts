@@ -5,21 +5,36 @@
 
 import { roomLabel } from '../../chat/values/names';
 import type { ClientEvent } from '../../client/session/events';
-import { draftOf, replyDraft, returnToDraft } from '../../ui/drafts';
+import { draftOf, returnToDraft } from '../../ui/drafts';
 import type { RoomDraft } from '../../ui/model';
 import { addNotice, roomsOf } from '../../ui/rooms';
 import type { Chat } from './chat';
 import { load, save, type TabOutbox } from './storage';
 
 /** A text and the input that it came from. A file has a name, and an ID once its upload has begun. */
-export type Unsent = { readonly draft: RoomDraft; readonly fileName?: string; readonly fileId?: string };
+export interface Unsent {
+  readonly draft: RoomDraft;
+  readonly fileName?: string;
+  readonly fileId?: string;
+  readonly urgent?: boolean | undefined;
+}
 
-export function saveUnsent({ model, attachments }: Chat, { unsentKey }: TabOutbox): void {
+/** What each tab has saved last. Only changes are saved, so that what a sign-out in another tab has deleted stays deleted. */
+const lastSaved = new WeakMap<TabOutbox, string>();
+
+export function saveUnsent({ model, attachments }: Chat, outbox: TabOutbox): void {
   const failed = [...roomsOf(model), model.thread ?? []]
     .flat()
-    .flatMap((room) => room.failed.map(({ text, target }) => ({ draft: draftOf(room, replyDraft(text, target)) })));
+    .flatMap((room) =>
+      room.failed.map(({ text, target, urgent }) => ({
+        draft: draftOf({ ...room, ...(target && { root: room.root ?? target }) }, text),
+        urgent,
+      })),
+    );
   const all = [...attachments.unsent, ...failed];
-  save(unsentKey, all.length > 0 ? all : undefined);
+  const text = JSON.stringify(all);
+  if (text !== lastSaved.get(outbox)) save(outbox.unsentKey, all.length > 0 ? all : undefined);
+  lastSaved.set(outbox, text);
 }
 
 export function restoreUnsent(chat: Chat, { unsentKey, saved }: TabOutbox): void {
@@ -31,9 +46,11 @@ export function restoreUnsent(chat: Chat, { unsentKey, saved }: TabOutbox): void
   if (lost.length === 0) return;
   chat.act((model) => lost.reduce((next, { draft }) => returnToDraft(next, draft), model));
   chat.drafts.save();
-  const lines = lost.map(({ draft: { name, thread, text }, fileName = 'A message' }) => {
+  const lines = lost.map(({ draft: { name, thread, text }, fileName, urgent }) => {
     const where = `${thread ? 'a thread in ' : ''}${roomLabel(name)}`;
-    return `${fileName} was not sent to ${where} before its tab closed.${text && ' Your text is back in that input.'}`;
+    // The outcome of a failed post may be unknown.
+    const what = fileName ? `${fileName} was not` : `${urgent ? 'An urgent' : 'A'} message may not have been`;
+    return `${what} sent to ${where} before its tab closed.${text && ' Your text is back in that input.'}`;
   });
   chat.toasts.add(lines.join('\n'), true, 'until dismissed');
 }

@@ -155,6 +155,35 @@ describe('when its message expires', () => {
     expect(world.state.table(UrgentMessages).size).toBe(0);
   });
 
+  test('an unanswered urgent message stays in the inbox as a note, for its usual week', () => {
+    const world = team();
+    world.does(ALICE, forChat(2 * HOUR_MS));
+    post(world, ALICE, { type: 'say', room: 'lobby', text: '@bob the secret', kind: 'urgent' });
+    pass(world, 5 * HOUR_MS);
+    expect(JSON.stringify(world.history.at(-2))).toContain('An urgent message from alice has expired');
+    expect(runQuery(world.state, keyFor(BOB), 'urgent-messages')).toMatchObject([{ state: 'unanswered' }]);
+    world.sweep(8 * DAY_MS);
+    expect(world.state.table(UrgentMessages).size).toBe(0);
+  });
+
+  test.each([
+    ['once under a retention of a moment', 1, 1],
+    ['each time under a retention of an hour', HOUR_MS, 3],
+  ])('an alert that is not repeated gets a new card %s', (_, ageMs, expected) => {
+    const world = monitored();
+    world.does(ALICE, forChat(ageMs));
+    report(world, { key: 'k' });
+    const { events } = pass(world, 3.5 * HOUR_MS);
+    expect(events.filter(({ text }) => text.includes('has expired'))).toHaveLength(expected);
+  });
+
+  test('an alert gets no new card in an archived room, where nobody could resolve it', () => {
+    const world = monitored();
+    report(world, { key: 'k' });
+    world.does(ALICE, forChat(HOUR_MS), { type: 'set-room-option', room: 'lobby', option: 'archived', on: true });
+    expect(pass(world, 2 * HOUR_MS).events).toEqual([]);
+  });
+
   test("an announcement's thread can be answered, but members cannot start one, which the room would show", () => {
     const world = chat();
     world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });

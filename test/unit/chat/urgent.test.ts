@@ -338,6 +338,16 @@ describe('the push of a call', () => {
     expect(nextPush(world)).toEqual({ type: 'later', afterMs: 30_000 });
   });
 
+  test('waits for the next step when retention has replaced its message', () => {
+    const world = withPhone();
+    world.does(ALICE, { type: 'set-chat-retention', ageMs: 3 * MINUTE_MS, confirmed: true });
+    post(world, ALICE, urgent('@oncall'));
+    passMinutes(world, 4);
+    expect(phoneOf(world).notifications.filter(({ index }) => index > 1)).toEqual([]);
+    passMinutes(world, 1);
+    expect(phoneOf(world).notifications).toContainEqual(expect.objectContaining({ index: 2, isShown: false }));
+  });
+
   test('comes first, and is not evicted by later messages of its room', () => {
     const world = withPhone();
     const { position = 0 } = post(world, ALICE, urgent('@oncall')).events[0] ?? {};

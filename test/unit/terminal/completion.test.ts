@@ -71,7 +71,7 @@ describe('completion suggestions', () => {
     const story = tab('/ret');
     expect(conversation(story)).toHaveLength(view(story.state, UNICODE_GLYPHS).layout.height);
     const [first, second] = conversation(story).slice(-candidates(story).length);
-    expect(first).toMatch(/^ \/retain {2}30d\|forever/);
+    expect(first).toMatch(/^ \/retain {2}\[all\] 30d\|forever/);
     expect(second).toMatch(/^ \/re\w+ {2}\S/);
     const reversed = view(story.press('tab').state, UNICODE_GLYPHS).conversation.filter((row) =>
       row.includes('\u001b[7m'),

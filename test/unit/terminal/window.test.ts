@@ -16,6 +16,7 @@ jest.mock('../../../src/terminal/painter', () => ({
   Painter: class {
     size = { columns: 80, rows: 24 };
     askBackground() {}
+    forget() {}
     onResize() {}
     paint() {}
     write() {}

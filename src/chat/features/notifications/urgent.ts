@@ -190,12 +190,14 @@ function call(application: Application, row: UrgentMessage): void {
   });
 }
 
-/** Moves an urgent message's calls to the message that was just added. */
-export function callAgain(application: Application, row: UrgentMessage): void {
+/** Moves an urgent message's state to the message that was just added. Its steps stay as they were, so this pushes nothing. */
+export function moveCall(application: Application, row: UrgentMessage): void {
   const { runs } = application;
   const { index, position } = runs.at(-1) as EventRun;
   markUrgent(application, runs.length - 1);
-  call(application, { ...rescheduled(row, application.time), index, position, root: index });
+  const moved = { ...row, index, position, root: index };
+  save(application, moved);
+  announce(application, moved, { state: row.state, called: row.state === 'waiting' ? row.called : undefined });
 }
 
 /** Takes one person of each list in turn, so that a large group cannot crowd out a small one. Nobody is taken twice. */

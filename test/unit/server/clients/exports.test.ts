@@ -219,13 +219,17 @@ test('a token that only chats cannot export', () => {
   expect(scene.tries(OTHER_DEVICE, own)).toBe('not-allowed');
 });
 
-test('an export fails if a file is deleted meanwhile, and says that it is incomplete if a message is missing', async () => {
+test('an export goes on without a missing file or message, and says that it is incomplete', async () => {
   const scene = new Scene();
   scene.share(BOB, 'lobby', 'a.txt', 'content');
   const grant = scene.grant(BOB, 'bob');
   const deleting = (name: string) =>
     name.startsWith('files/') && scene.does(BOB, { type: 'delete', room: 'lobby', index: 1 });
-  await expect(scene.copy(BOB, grant, deleting)).rejects.toThrow('no such file');
+  expect(Object.entries(await scene.copy(BOB, grant, deleting)).slice(1)).toEqual([
+    [expect.stringMatching(/a\.txt$/), ''],
+    ['why', expect.stringContaining('INCOMPLETE.txt')],
+    ['INCOMPLETE.txt', expect.stringContaining('a.txt: there is no such file')],
+  ]);
   jest.spyOn(History.prototype, 'sourcesWith').mockReturnValue([]);
   expect(await scene.copy(BOB, grant)).toEqual({
     'messages.txt': expect.stringContaining('INCOMPLETE'),
