@@ -2,18 +2,22 @@
 
 import { conversationKey } from '../state/rooms';
 import type { ChatState } from '../state/state';
+import { VERSION_0_5 } from '../values/cluster';
 import { HOST_ADMIN, NOTICE_SENDER, type PersonKey, withoutCommand } from '../values/ids';
 import { NOTICE_SENDER_NICK } from '../values/names';
 import type { StoredDetails } from '../values/notified';
 import { shorten } from '../values/text';
 import { type Application, roomOfKey } from './application';
 
-/** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
+/**
+ * Posts a notice in a person's conversation with themselves, which every kind of client shows.
+ * @param sender by default a name that nobody can take; servers of 0.4.0 use another
+ */
 export function tell(
   application: Application,
   person: PersonKey,
   text: string,
-  sender = 'sign-in',
+  sender = application.state.isEnabled(VERSION_0_5) ? NOTICE_SENDER_NICK : 'sign-in',
   details: Pick<StoredDetails, 'mentions' | 'knownTo'> = {},
 ): void {
   if (person === HOST_ADMIN) return;

@@ -39,7 +39,7 @@ export function parseInterval(typed: string): number {
 }
 
 /**
- * Parses `30m`, `2h`, `3 weeks`, or a day (`tomorrow`, `monday`, `2026-11-24`), a time of day (`14:30`) or both. A day alone means 09:00.
+ * Parses `30m`, `2h`, `3 weeks`, or a day (`tomorrow`, `monday`, `2026-11-24`), a time of day (`14:30`, `5pm`) or both. A day alone means 09:00.
  * @returns milliseconds since the epoch; undefined if the text is invalid, or the time is not after `now`
  */
 export function parseFutureTime(typed: string, now: number): number | undefined {
@@ -47,7 +47,7 @@ export function parseFutureTime(typed: string, now: number): number | undefined 
     /^([1-9]\d{0,3}) ?([mhdw])(?:(?:in|inute|our|r|ay|eek)s?)?$/.exec(typed.toLowerCase()) ?? [];
   if (amount) return now + Number(amount) * (UNIT_MS[unit] ?? 0);
   const [all, day = '', hour = 9, minute = 0] =
-    /^(?:([\w-]+)(?: +|$))?(?:([01]?\d|2[0-3]):([0-5]\d))?$/.exec(typed.toLowerCase()) ?? [];
+    /^(?:([\w-]+)(?: +|$))?(?:([01]?\d|2[0-3]):([0-5]\d))?$/.exec(to24Hours(typed).toLowerCase()) ?? [];
   if (!all) return undefined;
   const week = Array.from({ length: 8 }, (_, days) => toDate(now).setDate(toDate(now).getDate() + days));
   const isNamed = (time: number, days: number) =>
@@ -55,6 +55,14 @@ export function parseFutureTime(typed: string, now: number): number | undefined 
   return [endOfDay(day) ?? 0, ...week.filter(isNamed)]
     .map((time) => toDate(time).setHours(Number(hour), Number(minute), 0, 0))
     .find((time) => time > now);
+}
+
+/** Rewrites a time such as `5pm` or `9:30 am` at the end of a text as `17:00` or `9:30`. */
+export function to24Hours(text: string): string {
+  return text.replace(
+    /(?<=^| )(0?[1-9]|1[0-2])(:\d\d)? ?([ap])m$/i,
+    (_, hour, minutes = ':00', half) => `${(hour % 12) + (/p/i.test(half) ? 12 : 0)}${minutes}`,
+  );
 }
 
 /** Formats a time of day as `09:10` or `09:10:30`. */

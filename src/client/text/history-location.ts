@@ -4,7 +4,7 @@ import { conversationName, fold, isConversation, nicksIn } from '../../chat/valu
 import { clipped } from '../../chat/values/text';
 import { attempt } from '../../lib/attempt';
 import { toDate } from '../../lib/format';
-import { endOfDay } from './dates';
+import { endOfDay, to24Hours } from './dates';
 
 /** `position`: a position in the log. `index`: the index of a message in its room. `time`: milliseconds since the epoch. */
 export type HistoryLocation =
@@ -64,7 +64,9 @@ export function parseLink(text: string): Link | undefined {
 
 /** Parses a date or time in the user's time zone. A bare time of day that is later than now refers to yesterday. */
 function timeOf(text: string, now: number): number | undefined {
-  const words = /^(?:(today|yesterday|\d{4}-\d{2}-\d{2})(?: +|$))?(?:(\d{1,2}):(\d{2})(?::(\d{2}))?)?$/i.exec(text);
+  const words = /^(?:(today|yesterday|\d{4}-\d{2}-\d{2})(?: +|$))?(?:(\d{1,2}):(\d{2})(?::(\d{2}))?)?$/i.exec(
+    to24Hours(text),
+  );
   const [, day = '', hour, minute = '0', second = '0'] = words ?? [];
   if (!words || (day === '' && hour === undefined)) return undefined;
   const date = dayOf(day.toLowerCase(), now);

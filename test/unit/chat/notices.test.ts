@@ -1,0 +1,18 @@
+/** What the servers write to people about their accounts. */
+
+import { tell } from '../../../src/chat/rules/notices';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import { FIRST_LIMITS } from '../../../src/chat/values/limits';
+import { keyFor } from '../../support/people';
+import { ALICE, World } from './world';
+
+test.each([
+  [VERSION_0_5, '_synod'],
+  [VERSION_0_5 - 1, 'sign-in'],
+])('under protocol version %i, a notice about an account comes from %s', (version, nick) => {
+  const world = new World(FIRST_LIMITS, version);
+  world.open(ALICE, 'alice');
+  const application = world.state.newApplication(1, 1, 1);
+  tell(application, keyFor(ALICE), 'hello');
+  expect(application.runs).toMatchObject([{ nick }]);
+});
