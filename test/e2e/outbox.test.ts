@@ -37,7 +37,7 @@ test('messages typed while no server runs survive a killed window, and are poste
   shell.write(open);
   await shell.until(/Cannot connect/, true);
   for (const text of TEXTS) shell.write(`${text}\r`);
-  await shell.until(/◦ alice: first[\s\S]*◦ alice: second[\s\S]*◦ alice: third/, true);
+  await shell.until(/alice\s+◦ first\s+◦ second\s+◦ third/, true);
   const [file = ''] = outboxes();
   const kept = path.join(state, 'synod', file);
   expect(statSync(kept).mode & 0o777).toBe(0o600);
@@ -50,7 +50,7 @@ test('messages typed while no server runs survive a killed window, and are poste
   cluster.startAll();
   await cluster.untilServing();
   shell.write(`reset; ${open}`);
-  await shell.until(/\d:\d\d +alice: first[\s\S]*\d:\d\d +alice: second[\s\S]*\d:\d\d +alice: third/, true);
+  await shell.until(/alice +\d+:\d\d\s+first\s+second\s+third/, true);
   expect(outboxes()).toHaveLength(1);
   // The draft was restored too. Ctrl-U clears it, so that nothing is left to save.
   await shell.until(/half a tho/, true);

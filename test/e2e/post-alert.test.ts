@@ -129,11 +129,18 @@ test('no file has the words of a card after it is deleted, edited or expired, or
   await send({ type: 'delete', room: 'lobby', index: indexOf('xdeleted') });
   await send({ type: 'erase-person', who: 'leaky', confirmed: true });
   await send({ type: 'retain', room: 'brief', keep: '1h' });
-  let aheadMs = 2 * 3600_000;
-  await until('all is erased', async () => {
-    aheadMs += 30_000;
-    setAhead(aheadMs);
-    await sleep(100);
-    return words.flatMap(holders).length === 0;
-  }).catch(() => expect(words.map(holders)).toEqual([]));
+  let aheadMs = 0;
+  const erased = (gone: readonly string[]) => {
+    aheadMs += 2 * 3600_000;
+    return until('all is erased', async () => {
+      aheadMs += 30_000;
+      setAhead(aheadMs);
+      await sleep(100);
+      return gone.flatMap(holders).length === 0;
+    }).catch(() => expect(gone.map(holders)).toEqual([]));
+  };
+  // An alert keeps its key while it fires, so that its monitor can resolve it.
+  await erased(['xdeleted', 'yexpiredinfo', 'yexpiredwarning', 'yexpirederror', 'zedited', 'qerased']);
+  await send({ type: 'alert', room: 'brief', alerts: [{ key: 'yexpired', state: 'resolved' }] });
+  await erased(words);
 });

@@ -15,9 +15,10 @@ import { roomsBySection } from '../../../src/ui/settings';
 /** Clients load different amounts of history, so only a screenful is compared. */
 const SCREEN_MESSAGES = 30;
 
-/** A room from which the user was kicked stays open on purpose, and so does a closed conversation that was on screen. */
+/** A room from which the user was kicked stays open on purpose. So do a closed conversation and a deleted room that are on screen. */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
-  return roomsBySection(model).filter(({ name, isKicked, row }) => name && !isKicked && !row?.closed);
+  const rooms = roomsBySection(model).filter((room) => !(room.isPlaceholder && room === model.current));
+  return rooms.filter(({ name, isKicked, row }) => name && !isKicked && !row?.closed);
 }
 
 export function shownOfChat(model: ChatModel) {
