@@ -7,6 +7,7 @@ import { findMentions } from '../chat/values/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../chat/values/names';
 import { usualLevel } from '../chat/values/notification-levels';
 import type { ReplyFields } from '../chat/values/replies';
+import { retentionText } from '../chat/values/retention';
 import type { ByName } from '../chat/values/room-address';
 import { utf8Length } from '../chat/values/text';
 import { type Action, say, type WindowCommand } from '../client/commands/actions';
@@ -335,6 +336,8 @@ function confirmationOf(model: ChatModel, command: ByName<Command>): string | Qu
   if (command.type === 'allow-urgent') return queryOf('urgent-setting');
   if (command.type === 'set-alert-group' || command.type === 'set-heartbeat')
     return queryOf('alert-settings', { nick: command.nick });
+  if (command.type === 'set-chat-retention')
+    return `the retention of the whole chat is now: ${retentionText(command.ageMs)}`;
   if (command.type === 'remove-group') return `@${command.group} is deleted`;
   return 'group' in command ? queryOf('groups', { group: command.group }) : undefined;
 }

@@ -57,3 +57,9 @@ test('a reminder that comes due notifies although its message has expired', () =
     expect.objectContaining({ type: 'notify', text: 'This message has expired.' }),
   );
 });
+
+test('/retain all says what it has set, because no room gets an event', () => {
+  const client = TestClient.online().enter('/retain all 90d');
+  client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
+  expect(client.notices.at(-1)).toContain('the retention of the whole chat is now: 90 days');
+});
