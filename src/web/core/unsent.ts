@@ -23,14 +23,12 @@ export interface Unsent {
 const lastSaved = new WeakMap<TabOutbox, string>();
 
 export function saveUnsent({ model, attachments }: Chat, outbox: TabOutbox): void {
-  const failed = [...roomsOf(model), model.thread ?? []]
-    .flat()
-    .flatMap((room) =>
-      room.failed.map(({ text, target, urgent }) => ({
-        draft: draftOf({ ...room, ...(target && { root: room.root ?? target }) }, text),
-        urgent,
-      })),
-    );
+  const failed = [...roomsOf(model), model.thread ?? []].flat().flatMap((room) =>
+    room.failed.map(({ text, target, urgent }) => ({
+      draft: draftOf({ ...room, ...(target && { root: room.root ?? target }) }, text),
+      urgent,
+    })),
+  );
   const all = [...attachments.unsent, ...failed];
   const text = JSON.stringify(all);
   if (text !== lastSaved.get(outbox)) save(outbox.unsentKey, all.length > 0 ? all : undefined);
