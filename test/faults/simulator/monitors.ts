@@ -133,9 +133,8 @@ export class Monitors {
     this.isBeating = false;
     await this.settle('a new interval', ON_TIME_MS);
 
-    await this.stopService();
+    const rounds = await this.stopService();
     // The job does not retry, so the first sweep comes before its next request.
-    const rounds = cluster.checks.chosen.length;
     await this.settle('an outage', RECOVERED_MS, () => cluster.checks.chosen.length > rounds);
     await this.wait(ON_TIME_MS);
     this.beat();
@@ -156,17 +155,24 @@ export class Monitors {
     this.job?.post({ type: 'heartbeat' });
   }
 
-  /** All servers freeze, or all or most of them die. The log's monotonic clock stands still only if all die. */
-  private async stopService(): Promise<void> {
+  /**
+   * All servers freeze, or all or most of them die. The log's monotonic clock stands still only if all die.
+   * @returns how many rounds were chosen before the outage ended. Frozen servers may have chosen more when this returns
+   */
+  private async stopService(): Promise<number> {
     const { cluster, random } = this;
     const { servers, f } = cluster;
     const dead = cluster.config.storage === 'memory' ? 0 : (pick([0, f + 1, servers.length], random.next()) as number);
     cluster.note('outage', dead > 0 ? `${dead} servers die` : 'all servers freeze');
     if (dead === 0) for (const { process } of servers) process?.pause(OUTAGE_MS);
-    // A restart that an earlier fault has scheduled must not end the outage.
-    for (const endMs = cluster.nowMs + OUTAGE_MS; cluster.nowMs < endMs && !cluster.violation; await this.wait(1000))
+    let rounds = 0;
+    for (const endMs = cluster.nowMs + OUTAGE_MS; cluster.nowMs < endMs && !cluster.violation; await this.wait(1000)) {
+      // A restart that an earlier fault has scheduled must not end the outage.
       for (const slot of servers.slice(0, dead)) cluster.killServer(slot);
+      rounds = cluster.checks.chosen.length;
+    }
     for (const slot of servers) cluster.startServer(slot);
+    return rounds;
   }
 
   private act(): void {
