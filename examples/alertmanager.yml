@@ -6,7 +6,8 @@ route:
   group_by: [alertname]
   group_wait: 30s
   group_interval: 1m
-  repeat_interval: 1h
+  # A repetition notifies nobody. It reopens an alert that Alertmanager has resolved only because it had lost its Prometheus.
+  repeat_interval: 5m
   routes:
     # watchdog.rules.yml has this alert. Requests go out only at multiples of group_interval, so repeat_interval is shorter.
     - matchers: [alertname = Watchdog]

@@ -216,7 +216,7 @@ function isForReader({ mention, group }: Span, { person, message: { notifies, me
   return group ? notifies === 'mention' && !mentions?.some((one) => one.person === person) : notifies === 'everyone';
 }
 
-/** The lines of a code block, highlighted if its parts are known, and otherwise all in the hue of a literal. */
+/** The lines of a code block. They have one colour until the highlighter has split the block into parts. */
 function codeLines(text: string, language: string, { code }: Frame): readonly string[] {
   const parts = code?.partsOf(text, language || (HUNK.test(text) ? 'diff' : '')) ?? [{ text, kind: 'hljs-literal' }];
   const marked = parts.map(({ text, kind = '' }) => {

@@ -95,19 +95,24 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
  * @param cut how many rows of the item are above the pane
  */
 function topRow(room: RoomModel, index: number, cut: number, row: string, pane: Pane): string {
-  const item = itemAt(room, index);
-  if (!isPost(item) || (cut <= separators(room, index, pane).length && !isContinued(room, index, pane))) return row;
-  const { text, isAbove } = headingOf(item, pane);
+  if (!isHeadingCut(room, index, cut, pane)) return row;
+  const { text, isAbove } = headingOf(itemAt(room, index), pane);
   if (!isAbove) return besideHeading(text, row.slice(columnWidth(pane)), pane);
-  const isFollowed = index + 1 < room.entries.length + room.echoes.length && isContinued(room, index + 1, pane);
-  if (!isFollowed && cut === rowsOf(room, index, pane).length - 1) return row;
   // The arrow says that the heading covers a row of the run, which has more rows below.
-  return SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '');
+  const covering = SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '');
+  return isTopRowCovered(room, index, cut, pane) ? covering : row;
 }
 
-/** Whether `topRow` would cover the first row of this entry with its heading. */
-function isCoveredAtTop(room: RoomModel, index: number, pane: Pane): boolean {
-  return isContinued(room, index, pane) && headingOf(itemAt(room, index), pane).isAbove;
+/** Whether the heading of an item's run is off screen if `cut` of its rows are above the pane. */
+function isHeadingCut(room: RoomModel, index: number, cut: number, pane: Pane): boolean {
+  return isPost(itemAt(room, index)) && (cut > separators(room, index, pane).length || isContinued(room, index, pane));
+}
+
+/** Whether a repeated heading takes the place of the pane's top row. It spares the last row of a run. */
+function isTopRowCovered(room: RoomModel, index: number, cut: number, pane: Pane): boolean {
+  if (!isHeadingCut(room, index, cut, pane) || !headingOf(itemAt(room, index), pane).isAbove) return false;
+  const isFollowed = index + 1 < room.entries.length + room.echoes.length && isContinued(room, index + 1, pane);
+  return isFollowed || cut < heightOf(room, index, pane) - 1;
 }
 
 /** The lines of the copy view (F3): the notices, and above them as many messages as fit, as raw text for the terminal to wrap. */
@@ -225,7 +230,7 @@ function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): num
 /** The scroll position at which entry `at` is the first visible one; undefined if the end of the room would be visible too. */
 export function scrolledTo(room: RoomModel, at: number, pane: Pane): Scrolled | undefined {
   const { entries } = room;
-  let rows = at < entries.length && isCoveredAtTop(room, at, pane) ? 1 : 0;
+  let rows = at < entries.length && isTopRowCovered(room, at, 0, pane) ? 1 : 0;
   for (let index = at; index < entries.length; index += 1) {
     rows += heightOf(room, index, pane);
     const hidden = rows - (pane.height - 1);
@@ -242,10 +247,10 @@ export function firstVisible(room: RoomModel, { below, hidden }: Scrolled, pane:
   let first = 0;
   for (let at = entries.length - 1 - below; at >= 0 && left > 0; at -= 1) {
     const entry = entries.at(at);
-    // In a scrolled pane, a heading covers the top row.
-    const isCovered = left === 1 && first > 0 && below + hidden > 0 && entry && headingOf(entry, pane).isAbove;
+    const height = heightOf(room, at, pane);
+    const isCovered = left === 1 && first > 0 && below + hidden > 0 && isTopRowCovered(room, at, height - 1, pane);
     if (entry?.type === 'message' && !isCovered) first = entry.index;
-    left -= heightOf(room, at, pane);
+    left -= height;
   }
   return first;
 }

@@ -3,7 +3,10 @@
 import fc from 'fast-check';
 import { view } from '../../../src/terminal/screen';
 import { cellsOf } from '../../../src/terminal/state/cells';
+import { paneOf } from '../../../src/terminal/view/layout';
+import { firstVisible } from '../../../src/terminal/view/room-view';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
+import type { Scrolled } from '../../../src/ui/room-model';
 import { ignoring, message, OWN, roomEvent, TIME } from '../client/events';
 import { bare, rows, Story } from './window-model';
 
@@ -18,6 +21,17 @@ test.each([8, 9])('in a window of %i rows, a repeated heading never hides all th
     ...Array.from({ length: 20 }, (_, n) => said(2 + n, { nick: `n${n}`, author: 9 + n })),
   );
   expect(words(rows(story)).slice(0, 2).join(' ')).toContain('line');
+});
+
+test.each([8, 9, 10, 11])('in a scrolled window of %i rows, the first visible message is the one on top', (height) => {
+  const story = at(70, height).hear(
+    ...Array.from({ length: 40 }, (_, n) => said(2 + n, { nick: `n${n >> 1}`, author: 9 + (n >> 1) })),
+  );
+  for (let step = 0; step < 4; step += 1) {
+    const { current } = story.press('pageup').state.chat;
+    const first = firstVisible(current, current.scrolled as Scrolled, paneOf(story.state));
+    expect(/line (\d+)/.exec(rows(story).join('\n'))?.[1]).toBe(String(first));
+  }
 });
 
 test('from 64 columns on, text and code get 60 columns and a margin, whatever else is on the screen', () => {

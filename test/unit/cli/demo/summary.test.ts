@@ -26,7 +26,14 @@ test('the summary names the faults and the pauses', async () => {
   expect(summaryOf(['killed server 3', 'wiped server 3'], [OUTAGE, { ...OUTAGE, afterMs: 4000 }], tally)).toEqual([
     'You killed server 3, wiped server 3.',
     'Your window paused to reconnect for 0.31 s, 4.00 s.',
-    'Nothing was lost or doubled. Of 1 bot message, the slowest waited 5.20 s.',
+    'Of 1 bot message, the slowest waited 5.20 s.',
+    'Nothing was lost or doubled.',
+  ]);
+});
+
+test('the summary counts the pauses if there are too many to list', () => {
+  expect(summaryOf([], Array(7).fill(OUTAGE), new Tally())).toEqual([
+    `Your window paused to reconnect 7 times, lately for ${Array(6).fill('0.31 s').join(', ')}.`,
   ]);
 });
 
