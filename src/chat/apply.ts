@@ -20,7 +20,7 @@ import {
 import { applySignInRules } from './features/accounts/identities';
 import { applyRescue } from './features/accounts/people';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
-import { takeHeartbeat } from './features/alerts/heartbeats';
+import { isHeartbeat, takeHeartbeat } from './features/alerts/heartbeats';
 import { applyIncident } from './features/alerts/incidents';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
@@ -253,6 +253,7 @@ function applyNewCommand(
   const refuseAll = (refusal: Refusal) => {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, before, refusal);
   };
+  const sent = command.type === 'once' ? command.command : command;
   let position = before;
   if (!state.sessions.has(id)) {
     refuseAll(refuse('session-gone'));
@@ -266,8 +267,9 @@ function applyNewCommand(
     if (isGateway && !session.via) forgetOverdue(application);
   } else if (session.person === HOST_ADMIN && command.type !== 'close' && !ACCOUNT_COMMANDS.has(command.type)) {
     refuseAll(refuse('not-for-server-key'));
-  } else if (takeHeartbeat(application, session.person, command.type === 'once' ? command.command : command)) {
-    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, state.position);
+  } else if (isHeartbeat(state, session.person, sent)) {
+    const refusal = takeHeartbeat(application, session.person, sent);
+    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, state.position, refusal);
   } else if (command.type === 'messages') {
     const { type, room, texts, kind, tags, target, inRoom, recipients } = command;
     // Copying field by field is much faster than spreading.

@@ -462,6 +462,16 @@ describe('a heartbeat', () => {
     expect([isFiring(world), minutesLeft(world)]).toEqual([false, 1]);
   });
 
+  test('is refused while its alert could not be posted, so that the sender does not rely on it', () => {
+    const world = everyHour();
+    const archive = (on: boolean) =>
+      world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'archived', on });
+    expect(verdicts(archive(true))).toEqual(['ok']);
+    expect(verdicts(world.does(HOOK, { type: 'heartbeat' }))).toEqual(['archived']);
+    archive(false);
+    expect(verdicts(world.does(HOOK, { type: 'heartbeat' }))).toEqual(['ok']);
+  });
+
   test('is not given by a report that only resolves', () => {
     const world = everyHour();
     pass(world, 50 * MINUTE_MS);

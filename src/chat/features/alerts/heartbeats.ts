@@ -18,6 +18,7 @@ import { asPerson } from '../../values/actor';
 import { VERSION_0_5 } from '../../values/cluster';
 import { PersonKey, withoutCommand } from '../../values/ids';
 import { MAX_HEARTBEAT_SECONDS } from '../../values/limits';
+import { type Refusal, refuse } from '../../values/refusals';
 import { applyReport } from './reports';
 
 export const MAX_HEARTBEATS = { ofOne: 100, ofAll: 2000 } as const;
@@ -65,16 +66,24 @@ export function expectHeartbeat(application: Application, webhook: Person, secon
 /** A command as a heartbeat sees it. */
 type Sent = { readonly type: string; readonly alerts?: readonly { readonly state: string }[] };
 
-/** Takes a webhook's post as its heartbeat, if it has one. @returns whether it has, so that nothing is to be posted */
-export function takeHeartbeat(application: Application, sender: PersonKey, { type, alerts }: Sent): boolean {
-  const { state, time } = application;
+/** Whether a command is the post of a webhook that expects heartbeats, so that `takeHeartbeat` applies it. */
+export function isHeartbeat(state: ChatState, sender: PersonKey, { type }: Sent): boolean {
   const heartbeats = state.table(Heartbeats);
-  const row = heartbeats.size > 0 ? heartbeats.get(sender) : undefined;
-  if (!row || !['messages', 'say', 'share', 'post-cards', 'alert', 'heartbeat'].includes(type)) return false;
+  if (heartbeats.size === 0 || !heartbeats.has(sender)) return false;
+  return ['messages', 'say', 'share', 'post-cards', 'alert', 'heartbeat'].includes(type);
+}
+
+/** Posts nothing. Refuses while the heartbeat's alert could not be posted, so that the sender does not rely on it. */
+export function takeHeartbeat(application: Application, sender: PersonKey, { alerts }: Sent): Refusal | undefined {
+  const { state, time } = application;
+  const webhook = state.people.get(sender) as Person;
+  const room = roomOf(state, webhook, '');
+  const refusal = room ? refuseInRoom(state, room, asPerson(sender)) : refuse('not-in-room', '');
   // Alertmanager resolves its watchdog when Prometheus has died, which is the opposite of a sign of life.
-  if (!alerts || alerts.some((one) => one.state === 'firing'))
-    expectHeartbeat(application, state.people.get(sender) as Person, row.seconds, time);
-  return true;
+  const isAlive = !alerts || alerts.some((one) => one.state === 'firing');
+  const { seconds } = state.table(Heartbeats).get(sender) as Heartbeat;
+  if (isAlive && !refusal) expectHeartbeat(application, webhook, seconds, time);
+  return refusal;
 }
 
 /** @returns false if the webhook cannot post now */
