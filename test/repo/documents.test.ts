@@ -18,20 +18,27 @@ import * as references from './references';
 const { filesIn, read, root } = references;
 const DOCUMENTS = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesIn('docs', '.md')];
 
+/** The payloads with which a client opens a session, posts and reads. The page on the protocol goes no further. */
+const BASIC_MESSAGES = [
+  ...['greet', 'open', 'submit', 'read', 'history', 'query'],
+  ...['challenge', 'welcome', 'refused', 'acks', 'failed', 'deliver', 'page', 'answer', 'error', 'state', 'slowed'],
+];
+
 /** The page, the name in the comment before the table, and a function from the page's present table to the right one. */
 const GENERATED: readonly (readonly [string, string, (present: string) => string])[] = [
   ['reference/commands', 'slash commands', references.slashCommands],
   ['reference/commands', 'keys', references.keys],
   ['reference/command-line', 'command line', references.commandLineCommands],
-  ['reference/command-line', 'shared options', references.sharedOptions],
+  ['reference/command-line', 'common options', references.commonOptions],
   ['reference/settings', 'numeric settings', references.numericSettings],
   ['reference/limits', 'limits', references.limits],
   ['reference/http-api', 'operations', references.operations],
+  ['reference/http-api', 'other operations', references.otherOperations],
   ['adr/README', 'decisions', references.decisions],
   ['reference/protocol', 'routing frames from a client', () => tableOf(FromClient)],
   ['reference/protocol', 'routing frames to a client', () => tableOf(ToClient)],
-  ['reference/protocol', 'requests', () => tableOf(ClientRequest)],
-  ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage)],
+  ['reference/protocol', 'requests', () => tableOf(ClientRequest, BASIC_MESSAGES)],
+  ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage, BASIC_MESSAGES)],
   ['reference/protocol', 'kinds of events', () => tableOfKinds()],
 ];
 

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { MAX_HEARTBEATS } from '../../src/chat/features/alerts/heartbeats';
 import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/state/alerts';
 import { JOIN_LINKS, URGENT_PER_HOUR } from '../../src/chat/values/limits';
@@ -64,47 +64,43 @@ function commandsOf(parent: Command, prefix = 'synod'): readonly (readonly [stri
 
 const CLI_COMMANDS = commandsOf(commandLine(() => {}));
 const optionsOf = (command: Command) => command.options.filter(({ hidden }) => !hidden);
-const helpOfOption = (option: Option) => prose(commandHelp.optionDescription(option));
-const commandHelp = commandLine(() => {}).createHelp();
 
-/** For each flag, the description that most commands give it, if at least two do. */
-const SHARED_OPTIONS = (() => {
-  const all = CLI_COMMANDS.flatMap(([, command]) =>
-    optionsOf(command).map((one) => [one.flags, helpOfOption(one)] as const),
-  );
-  const uses = (flags: string, help: string) => all.filter((other) => other[0] === flags && other[1] === help).length;
-  return new Map(all.filter((one) => uses(...one) >= 2).sort((a, b) => uses(...a) - uses(...b)));
-})();
-
-/** The page explains these once, as "client". */
-const CLIENT_OPTIONS = ['--config', '--connect', '--key', '--identity'].map(code);
+/** The page explains these once, and leaves them out of each command's row. */
+const COMMON_OPTIONS = ['--config', '--connect', '--key', '--identity', '--json'];
 
 export function commandLineCommands(): string {
-  const rows = CLI_COMMANDS.map(([name, command]) => {
-    const isShared = (option: Option) => SHARED_OPTIONS.get(option.flags) === helpOfOption(option);
-    const options = optionsOf(command);
-    const details = [
-      prose(command.description()),
-      ...command.registeredArguments.flatMap((one) => {
-        const help = commandHelp.argumentDescription(one);
-        return help ? [`${code(one.name())}: ${prose(help)}`] : [];
-      }),
-      ...options.filter((one) => !isShared(one)).map((one) => `${code(one.flags)}: ${helpOfOption(one)}`),
-    ];
-    const shared = options.filter(isShared).map(({ long, flags }) => code(long ?? flags));
-    const isClient = CLIENT_OPTIONS.every((one) => shared.includes(one));
-    return [
-      code(`${name} ${command.usage()}`.replace(' [options]', '').trim()),
-      details.join('<br>'),
-      (isClient ? ['client', ...shared.filter((one) => !CLIENT_OPTIONS.includes(one))] : shared).join(' '),
-    ];
-  });
-  return table(['command', 'what it does, and its own options', 'shared options'], rows);
+  const rows = CLI_COMMANDS.map(([name, command]) => [
+    code(`${name} ${command.usage()}`.replace(' [options]', '').trim()),
+    prose(command.description()),
+    optionsOf(command)
+      .flatMap(({ long = '' }) => (COMMON_OPTIONS.includes(long) ? [] : [code(long)]))
+      .join(' '),
+  ]);
+  return table(['command', 'what it does', 'further options'], rows);
 }
 
-export function sharedOptions(): string {
-  const rows = [...SHARED_OPTIONS].map(([flags, help]) => [code(flags), help]);
-  return table(['option', 'meaning'], rows.reverse());
+/** The common options, as `synod history` describes them. */
+export function commonOptions(): string {
+  const [, history] = CLI_COMMANDS.find(([name]) => name === 'synod history') as [string, Command];
+  const help = history.createHelp();
+  const rows = optionsOf(history)
+    .filter(({ long = '' }) => COMMON_OPTIONS.includes(long))
+    .map((option) => [code(option.flags), prose(help.optionDescription(option))]);
+  return table(['option', 'meaning'], rows);
+}
+
+/** What most programs need. The page only names the other operations, which the OpenAPI document describes. */
+const MAIN_OPERATIONS = [
+  ...['post', 'edit', 'delete', 'react', 'topic', 'join', 'acknowledge', 'set-group', 'alert'],
+  ...['add-consumer', 'advance', 'lock', 'renew', 'unlock'],
+  ...['me', 'history', 'thread', 'search', 'inbox', 'rooms', 'names', 'alerts'],
+];
+
+export function otherOperations(): string {
+  const others = OPERATIONS.filter(({ name }) => !MAIN_OPERATIONS.includes(name));
+  const namesOf = (method: string) =>
+    others.flatMap((one) => (one.method === method ? [code(one.name)] : [])).toSorted();
+  return ['POST', 'GET'].map((method) => `- **${method}:** ${namesOf(method).join(', ')}`).join('\n');
 }
 
 export function operations(): string {
@@ -112,7 +108,8 @@ export function operations(): string {
     ...Object.entries(fields).map(([name, one]) => (isRequired(one) ? code(name) : `[${code(name)}]`)),
     ...Object.keys(more).map(code),
   ];
-  const rows = OPERATIONS.map(({ method, name, fields, more, summary }) => [
+  const main = MAIN_OPERATIONS.flatMap((name) => OPERATIONS.filter((one) => one.name === name));
+  const rows = main.map(({ method, name, fields, more, summary }) => [
     code(`${method} ${name}`),
     fieldsOf(fields, more).join(' '),
     prose(summary),

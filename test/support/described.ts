@@ -10,13 +10,14 @@ const NAMED = new Map<Schema<unknown>, string>([
   [WireRuns, 'events'],
 ]);
 
-/** The members of a union as the rows of a table: number, type, and the values that follow in the array. */
-export function tableOf({ holds }: Schema<unknown>): string {
-  if (holds.kind === 'converted') return tableOf(holds.inner);
+/** The members of a union, or `only` those of these types, as the rows of a table: number, type, and the values that follow in the array. */
+export function tableOf({ holds }: Schema<unknown>, only?: readonly string[]): string {
+  if (holds.kind === 'converted') return tableOf(holds.inner, only);
   if (holds.kind !== 'union') throw new Error('only a union makes a table');
-  const rows = holds.members.map((member, place) => {
+  const rows = holds.members.flatMap((member, place) => {
     const type = 'type' in member ? member.type : '';
-    return `| ${holds.numbers[place]} | \`${type}\` | ${fieldsOf(member)} |`;
+    if (only && !only.includes(String(type))) return [];
+    return [`| ${holds.numbers[place]} | \`${type}\` | ${fieldsOf(member)} |`];
   });
   return ['| | message | values |', '| ---: | --- | --- |', ...rows].join('\n');
 }
