@@ -130,19 +130,19 @@ test('every file that the documents name exists', () => {
   }
 });
 
-describe("the testing guide's table of promises", () => {
+describe("the README's claims", () => {
   const readme = read('README.md');
-  const rows = read('docs/how-to/test.md').match(/^\| ".*/gm) ?? [];
-  const quotes = rows.flatMap((row) => row.match(/"[^"]+"/g) ?? []).map((quote) => quote.slice(1, -1));
 
-  test('quotes only what the README says, and names a test or benchmark in each row', () => {
-    expect(quotes.filter((quote) => !readme.replace(/\s+/g, ' ').includes(quote))).toEqual([]);
-    expect(rows.filter((row) => !/`(test|bench)\/\S+\.ts`/.test(row))).toEqual([]);
+  test('each promise links to a test', () => {
+    const promises = readme.split('## What it promises')[1]?.split('\n## ')[0]?.match(/^- .*(\n {2}.*)*/gm);
+    expect(promises?.filter((promise) => !/\]\(test\/\S+\.test\.ts\)/.test(promise))).toEqual([]);
   });
 
-  test("quotes each item of the README's lists", () => {
-    const items = readme.match(/^- .*(\n {2}.*)*/gm);
-    expect(items?.filter((item) => !quotes.some((quote) => item.includes(quote)))).toEqual([]);
+  test("the testing guide's table quotes only what the README says, and names a test or benchmark in each row", () => {
+    const rows = read('docs/how-to/test.md').match(/^\| ".*/gm) ?? [];
+    const quotes = rows.flatMap((row) => row.match(/"[^"]+"/g) ?? []).map((quote) => quote.slice(1, -1));
+    expect(quotes.filter((quote) => !readme.replace(/\s+/g, ' ').includes(quote))).toEqual([]);
+    expect(rows.filter((row) => !/`(test|bench)\/\S+\.ts`/.test(row))).toEqual([]);
   });
 });
 
