@@ -134,7 +134,10 @@ describe("the README's claims", () => {
   const readme = read('README.md');
 
   test('each promise links to a test', () => {
-    const promises = readme.split('## What it promises')[1]?.split('\n## ')[0]?.match(/^- .*(\n {2}.*)*/gm);
+    const promises = readme
+      .split('## What it promises')[1]
+      ?.split('\n## ')[0]
+      ?.match(/^- .*(\n {2}.*)*/gm);
     expect(promises?.filter((promise) => !/\]\(test\/\S+\.test\.ts\)/.test(promise))).toEqual([]);
   });
 
