@@ -18,20 +18,27 @@ import * as references from './references';
 const { filesIn, read, root } = references;
 const DOCUMENTS = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesIn('docs', '.md')];
 
+/** The payloads with which a client opens a session, posts and reads. The page on the protocol goes no further. */
+const BASIC_MESSAGES = [
+  ...['greet', 'open', 'submit', 'read', 'history', 'query'],
+  ...['challenge', 'welcome', 'refused', 'acks', 'failed', 'deliver', 'page', 'answer', 'error', 'state', 'slowed'],
+];
+
 /** The page, the name in the comment before the table, and a function from the page's present table to the right one. */
 const GENERATED: readonly (readonly [string, string, (present: string) => string])[] = [
   ['reference/commands', 'slash commands', references.slashCommands],
   ['reference/commands', 'keys', references.keys],
   ['reference/command-line', 'command line', references.commandLineCommands],
-  ['reference/command-line', 'shared options', references.sharedOptions],
+  ['reference/command-line', 'common options', references.commonOptions],
   ['reference/settings', 'numeric settings', references.numericSettings],
   ['reference/limits', 'limits', references.limits],
   ['reference/http-api', 'operations', references.operations],
+  ['reference/http-api', 'other operations', references.otherOperations],
   ['adr/README', 'decisions', references.decisions],
   ['reference/protocol', 'routing frames from a client', () => tableOf(FromClient)],
   ['reference/protocol', 'routing frames to a client', () => tableOf(ToClient)],
-  ['reference/protocol', 'requests', () => tableOf(ClientRequest)],
-  ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage)],
+  ['reference/protocol', 'requests', () => tableOf(ClientRequest, BASIC_MESSAGES)],
+  ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage, BASIC_MESSAGES)],
   ['reference/protocol', 'kinds of events', () => tableOfKinds()],
 ];
 
@@ -123,19 +130,22 @@ test('every file that the documents name exists', () => {
   }
 });
 
-describe("the testing guide's table of promises", () => {
+describe("the README's claims", () => {
   const readme = read('README.md');
-  const rows = read('docs/how-to/test.md').match(/^\| ".*/gm) ?? [];
-  const quotes = rows.flatMap((row) => row.match(/"[^"]+"/g) ?? []).map((quote) => quote.slice(1, -1));
 
-  test('quotes only what the README says, and names a test or benchmark in each row', () => {
-    expect(quotes.filter((quote) => !readme.replace(/\s+/g, ' ').includes(quote))).toEqual([]);
-    expect(rows.filter((row) => !/`(test|bench)\/\S+\.ts`/.test(row))).toEqual([]);
+  test('each promise links to a test', () => {
+    const promises = readme
+      .split('## What it promises')[1]
+      ?.split('\n## ')[0]
+      ?.match(/^- .*(\n {2}.*)*/gm);
+    expect(promises?.filter((promise) => !/\]\(test\/\S+\.test\.ts\)/.test(promise))).toEqual([]);
   });
 
-  test("quotes each item of the README's lists", () => {
-    const items = readme.match(/^- .*(\n {2}.*)*/gm);
-    expect(items?.filter((item) => !quotes.some((quote) => item.includes(quote)))).toEqual([]);
+  test("the testing guide's table quotes only what the README says, and names a test or benchmark in each row", () => {
+    const rows = read('docs/how-to/test.md').match(/^\| ".*/gm) ?? [];
+    const quotes = rows.flatMap((row) => row.match(/"[^"]+"/g) ?? []).map((quote) => quote.slice(1, -1));
+    expect(quotes.filter((quote) => !readme.replace(/\s+/g, ' ').includes(quote))).toEqual([]);
+    expect(rows.filter((row) => !/`(test|bench)\/\S+\.ts`/.test(row))).toEqual([]);
   });
 });
 
