@@ -8,6 +8,7 @@ import { nameOf, whoOf } from '../client/text/names';
 import { formatTyping } from '../ui/attention';
 import { prefetchNames } from '../ui/completion';
 import { andThen, noEffects } from '../ui/effects';
+import { updateLinked } from '../ui/linked-messages';
 import { answeredBy, changesOf } from '../ui/message-changes';
 import type { ChatModel } from '../ui/model';
 import { onEvent } from '../ui/on-event';
@@ -77,7 +78,8 @@ export function openWindow(options: WindowOpening, size: Size, time: number): Wi
 export function update(before: WindowState, event: WindowEvent, time: number): WindowUpdated {
   const inputAt = INPUTS.has(event.type) || (event.type === 'focus' && event.focused) ? time : before.chat.inputAt;
   const now = { ...before, chat: { ...before.chat, time, inputAt } };
-  const updated = andThen(handle(now, event), (changed) => {
+  const cause = event.type === 'client' ? event.event : undefined;
+  const settled = andThen(handle(now, event), (changed) => {
     const hasMoved = INPUTS.has(event.type) && changed.chat.current.key !== before.chat.current.key;
     const tidied = hasMoved
       ? { ...changed, chat: dropOldNotices(before.chat, { ...changed.chat, confirmation: undefined }) }
@@ -86,13 +88,13 @@ export function update(before: WindowState, event: WindowEvent, time: number): W
     const isOver = handled.overlay?.type === 'search' && !handled.chat.search;
     const state = isOver ? { ...handled, overlay: undefined } : keepSelection(before, handled);
     const chat = withCoverage(state);
-    const cause = event.type === 'client' ? event.event : undefined;
     const after = afterChange(before.chat, chat, visibleIn(state), cause);
     const shown = withChat(state, after);
     if (!after.effects.some(({ type }) => type === 'reveal')) return shown;
     // The room has opened at its first unread message, so other messages are visible now.
     return andThen(shown, (next) => withChat(next, afterChange(after.model, next.chat, visibleIn(next), cause)));
   });
+  const updated = andThen(settled, (state) => withChat(state, updateLinked(state.chat, cause)));
   if (event.type === 'key') prefetchNames({ ...updated.model.chat, current: focusOf(updated.model.chat) });
   return { ...updated, model: revealNewNotice(before.chat, updated.model) };
 }
@@ -117,8 +119,8 @@ export function needsTick(state: WindowState): boolean {
   // The read markers of a thread are rate-limited, so the last one may be waiting.
   if (chat.thread && (chat.thread.readThrough ?? 0) > chat.thread.marked.index) return true;
   if (chat.reach.some(({ changedAt }) => changedAt !== undefined)) return true;
-  // An alert says for how long it has been firing.
-  if (chat.openAlerts.length > 0) return true;
+  // An alert says for how long it has been firing, and linked messages are fetched again.
+  if (chat.openAlerts.length + chat.linked.length > 0) return true;
   return hasConnectionProblem(chat) || chat.list === 'inbox' || formatTyping(chat) !== '';
 }
 

@@ -8,6 +8,7 @@ import { isPaused } from '../chat/features/settings/quiet-hours';
 import { roomLabel } from '../chat/values/names';
 import { isOpen } from '../chat/values/urgency';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../client/session/events';
+import { messageQuery } from '../client/session/queries';
 import { nameOf, withMentionNames } from '../client/text/names';
 import { type Note, noteOf } from '../client/text/notifications';
 import { isCalledBy } from '../client/text/relevance';
@@ -82,9 +83,7 @@ export function fetchCalls(model: ChatModel): Updated {
   const wanted = model.calls.filter(isWanted).slice(0, Math.max(0, free));
   return {
     model: wanted.reduce((next, call) => changeCall(next, call, { fetch: 'requested' }), model),
-    effects: wanted.map(({ room, index }) =>
-      queryFor({ type: 'call', room, index }, { type: 'history', room, before: index + 1, limit: 1 }),
-    ),
+    effects: wanted.map(({ room, index }) => queryFor({ type: 'call', room, index }, messageQuery(room, index))),
   };
 }
 

@@ -80,6 +80,7 @@ export type Purpose =
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
   | { readonly type: 'due'; readonly at: number; readonly index: number }
   | { readonly type: 'review'; readonly typed: string; readonly advice: string }
+  | { readonly type: 'link' }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };
 

@@ -112,10 +112,12 @@ function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocat
 }
 
 /** The destination's room: the one that a link names, that of the search result at this position, or else the current room. */
-function roomOfPlace({ search, current, nick }: ChatModel, place: HistoryLocation): string | undefined {
+function roomOfPlace({ search, current, nick, linked }: ChatModel, place: HistoryLocation): string | undefined {
   if (place.type !== 'position') return current.name;
   const found = search?.messages.find(({ position }) => position === place.position);
-  return place.room === undefined ? (found?.room ?? current.name) : linkedRoom(place.room, nick);
+  // A link's name may have passed to another room.
+  const shown = linked.find(({ message }) => message?.position === place.position)?.message;
+  return place.room === undefined ? (found?.room ?? current.name) : (shown?.room ?? linkedRoom(place.room, nick));
 }
 
 /** Starts a jump. @param position the log position that the user typed, if any */

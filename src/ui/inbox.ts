@@ -6,6 +6,7 @@ import { isConversation } from '../chat/values/names';
 import type { WhichMessage } from '../chat/values/room-address';
 import type { AnswerEvent, ClientEvent, InboxEvent, InboxItem } from '../client/session/events';
 import { expiredMessage } from '../client/session/inbox';
+import { messageQuery } from '../client/session/queries';
 import { clockOf, formatDay } from '../client/text/dates';
 import { withMentionNames } from '../client/text/names';
 import { noteOf } from '../client/text/notifications';
@@ -146,9 +147,7 @@ export function onDueRows(model: ChatModel, event: AnswerEvent): Updated | undef
       ({ room, index, at, due }) =>
         due && waiting.some((one) => one.at === at && one.index === index && one.room === room),
     )
-    .map(({ room, index, at }) =>
-      queryFor({ type: 'due', at, index }, { type: 'history', room, before: index + 1, limit: 1 }),
-    );
+    .map(({ room, index, at }) => queryFor({ type: 'due', at, index }, messageQuery(room, index)));
   return { model: { ...model, reminders: event.rows }, effects };
 }
 

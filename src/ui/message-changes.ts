@@ -12,10 +12,11 @@ import type { SidebarRow } from '../chat/values/sidebar-row';
 import type { ClientEvent, InboxItem, ListedMessage, MessageEvent, SearchResults } from '../client/session/events';
 import { expiredMessage, outlivesRetention } from '../client/session/inbox';
 import { afterLater, changesText } from '../client/session/log-events';
+import { messageQuery } from '../client/session/queries';
 import { withoutIgnored } from '../client/text/relevance';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import { mapEntries, messageAt, messagesIn, replaceMessage, viewEnd } from './messages';
-import type { ChatModel } from './model';
+import type { Call, ChatModel } from './model';
 import type { LoggedEntry, RoomModel } from './room-model';
 import { changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
 import { hasUnread, updateUnread } from './unread';
@@ -78,10 +79,10 @@ function mayHaveReply({ index, thread, replies = [] }: MessageEvent, reply: numb
   );
 }
 
-/** Applies a change to the timelines, the open thread, quotations, search results, the inbox and the calls. */
+/** Applies a change to the timelines, the open thread, quotations, search results, the inbox, the calls and linked messages. */
 export function changeMessages(before: ChatModel, change: Change): ChatModel {
   const { place } = change;
-  const { thread, search, inbox, calls } = before;
+  const { thread, search, inbox, calls, linked } = before;
   const key = place && roomOf(before, place)?.key;
   const model = changeRooms(before, (room) => {
     if (place && room.key !== key) return room;
@@ -89,14 +90,16 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
     return change.removesText && hasUnread(room) ? updateUnread(next, viewerOf(before)) : next;
   });
   const whileListed = withoutDeleted(change, thread?.root);
+  const changeHeld = <Holder extends Pick<Call, 'message'>>(one: Holder): Holder => ({
+    ...one,
+    message: one.message && changeList([one.message], withoutDeleted(change))[0],
+  });
   return {
     ...changeOpenThread(model, (same) => (!place || same.key === key ? changeTimeline(same, whileListed) : same)),
     search: search && changeResults(search, withoutDeleted(change)),
     inbox: inbox?.flatMap((item) => changeItem(item, change)),
-    calls: calls.map((call) => ({
-      ...call,
-      message: call.message && changeList([call.message], withoutDeleted(change))[0],
-    })),
+    calls: calls.map(changeHeld),
+    linked: linked.length > 0 ? linked.map(changeHeld) : linked,
   };
 }
 
@@ -178,22 +181,25 @@ export function fetchSingleMessages(model: ChatModel): Updated {
   const quoted = new Map([...room.quoted, ...indexes.map((index) => [index, 'requested'] as const)].slice(-MAX_QUOTED));
   const outdated = new Set([...room.outdated].filter((index) => !indexes.includes(index)));
   const effects = indexes.map((index) =>
-    queryFor(
-      { type: 'message', draftId: room.draftId, index },
-      { type: 'history', room: room.name, before: index + 1, limit: 1 },
-    ),
+    queryFor({ type: 'message', draftId: room.draftId, index }, messageQuery(room.name, index)),
   );
   return { model: replaceRoom(model, room, { ...room, quoted, outdated }), effects };
 }
 
+/** The messages that may be on screen, upward from the bottom of the view. */
+export function messagesInView(room: RoomModel): readonly MessageEvent[] {
+  const messages: MessageEvent[] = [];
+  for (let at = viewEnd(room) - 1; at >= 0 && messages.length < VISIBLE_ENTRIES; at -= 1) {
+    const entry = room.entries.at(at);
+    if (entry?.type === 'message' && !entry.threadOnly) messages.push(entry);
+  }
+  return messages;
+}
+
 function wantedInView(room: RoomModel): readonly number[] {
-  const { entries, quoted, outdated } = room;
+  const { quoted, outdated } = room;
   const wanted = new Set(room.pinned.filter((index) => !quoted.has(index) && !messageAt(room, index)));
-  for (let at = viewEnd(room) - 1, left = VISIBLE_ENTRIES; at >= 0 && left > 0; at -= 1) {
-    const entry = entries.at(at);
-    if (entry?.type !== 'message' || entry.threadOnly) continue;
-    left -= 1;
-    const { index, target } = entry;
+  for (const { index, target } of messagesInView(room)) {
     if (outdated.has(index) && quoted.get(index) !== 'requested') wanted.add(index);
     if (target && !room.root && !quoted.has(target) && !messageAt(room, target)) wanted.add(target);
   }

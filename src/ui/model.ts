@@ -17,6 +17,7 @@ import type {
 } from '../client/session/events';
 import type { ProfileLookup } from '../client/session/profiles';
 import type { Query } from '../client/session/queries';
+import type { Link } from '../client/text/history-location';
 import type { Author } from '../client/text/names';
 import type { PreferenceName, Preferences } from '../config/preferences';
 import type { OpenAlert } from './cards';
@@ -82,6 +83,10 @@ export interface ChatModel {
   /** The message whose thread a command or a jump has asked for. `afterChange` opens it. */
   readonly wantedThread?: { readonly room: string; readonly index: number } | undefined;
   readonly search?: Search | undefined;
+  /** The messages that links in view point to (linked-messages.ts). */
+  readonly linked: readonly LinkedMessage[];
+  /** The URLs of the chat and of its hosts, as far as they are known. */
+  readonly chatUrls: () => readonly string[];
   /** Uploads in progress, in the order in which they are sent. */
   readonly uploads: readonly UploadEvent[];
   /** The time of the last event, milliseconds since the epoch. */
@@ -187,6 +192,15 @@ export interface Call extends RowOf<'urgent-messages'> {
   readonly fetch?: 'wanted' | 'requested' | undefined;
   /** The time of the last step that has rung. */
   readonly rungAt?: number;
+}
+
+export interface LinkedMessage {
+  readonly link: Link;
+  readonly message?: MessageEvent | undefined;
+  /** The purpose of the query in flight. `rooms`: those that may have the message, if the queried one does not. */
+  readonly pending?: { readonly type: 'link'; readonly query: Query; readonly rooms?: readonly string[] };
+  /** When the link was last resolved, milliseconds since the epoch. */
+  readonly checkedAt?: number;
 }
 
 /** Whom a draft would not reach. */

@@ -149,6 +149,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
     }
     case 'jump':
       return onJumpResponse(model, purpose, event);
+    case 'link': // `updateLinked` takes these.
+      return noEffects(model);
     case 'inbox':
       return noEffects(onInboxResponse(model, event));
     case 'due':
@@ -196,6 +198,7 @@ function forgetLogs(model: ChatModel): ChatModel {
     search: undefined,
     inbox: undefined,
     calls: [],
+    linked: [],
     openAlerts: [],
   };
 }

@@ -23,6 +23,7 @@ import { parseFutureTime } from '../client/text/dates';
 import { withEmoji } from '../client/text/emoji';
 import { eventText } from '../client/text/events';
 import { folded } from '../client/text/folding';
+import { withoutChatUrl } from '../client/text/history-location';
 import { linksIn } from '../client/text/links';
 import { copiedOf, linksOf } from '../client/text/markdown';
 import { formatStatus, whoOf } from '../client/text/names';
@@ -487,7 +488,7 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
       return postAboutMessage(model, { type: 'later', room: model.current.name, index, at, on: when !== 'off' });
     }
     case 'goto':
-      return goToPlace(model, command.place);
+      return goToPlace(model, withoutChatUrl(command.place, model.chatUrls));
     case 'found':
       return model.search ? { model, effects: [command] } : noEffects(errorNotice(model, '/search needs TEXT'));
     case 'upload':
@@ -563,9 +564,10 @@ function linksOfMessage({ text, bot, file, cards = [] }: DisplayedMessage): read
   return [...linksOf(text, !bot).filter((link) => !main.includes(link)), ...main];
 }
 
-/** Opens a web link in the browser, or jumps to the message that a `synod://` link points to. */
+/** Opens a web link in the browser, or jumps to the message that a link into this chat points to. */
 export function follow(model: ChatModel, address: string): Updated {
-  return /^synod:/i.test(address) ? goToPlace(model, address) : { model, effects: [{ type: 'open-link', address }] };
+  const place = withoutChatUrl(address, model.chatUrls);
+  return /^synod:/i.test(place) ? goToPlace(model, place) : { model, effects: [{ type: 'open-link', address }] };
 }
 
 /** Clears the timeline except for failed posts: messages can be refetched, but a failed post's text is stored nowhere else. */

@@ -44,6 +44,7 @@ export interface Opening {
   readonly otherRooms?: readonly string[];
   /** A link to the message to jump to at startup. */
   readonly link?: string | undefined;
+  readonly chatUrls?: ChatModel['chatUrls'];
   /** Notices to show first. */
   readonly greeting: readonly string[];
   /** Whether the cluster is being started together with the chat, so that the first connection takes longer. */
@@ -104,6 +105,8 @@ function emptyModel(options: Opening, time: number): ChatModel {
     reminders: [],
     openAlerts: [],
     calls: [],
+    linked: [],
+    chatUrls: options.chatUrls ?? (() => []),
     allowsUrgent: true,
     paused: new Set(),
     reach: [],

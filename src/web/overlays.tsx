@@ -38,7 +38,7 @@ export function Overlays({ chat }: { chat: Chat }) {
         </Modal>
       );
     case 'switcher':
-      return <Switcher chat={chat} />;
+      return <Switcher chat={chat} forwarded={overlay.forwarded} />;
     case 'new-conversation':
       return <NewConversation chat={chat} fallback={<ToastList chat={chat} />} />;
     case 'picture':

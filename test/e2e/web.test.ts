@@ -960,6 +960,9 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await card(/release notes/);
   await sees(page, '@maya', '.highlighted .mention');
   expect(await shown(page, '.mention')).toBe('@maya');
+  await page.press('button.mention', 'Enter');
+  await sees(page, 'Your profile', 'dialog');
+  await page.keyboard.press('Escape');
   await openMenu(message(page, 'release notes'));
   await press(page.locator('.menu'), 'Reply');
   await say(page, 'Yes, today.', '.thread');
@@ -994,7 +997,7 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await say(page, 'At three?');
   await ada.sees(['At three?'], '@maya');
   await card(/the phone on Friday/);
-  await sees(page, '@channel', '.highlighted .mention');
+  await sees(page, '@channel', '.highlighted bdi.mention');
   await say(page, 'I can.');
   await ada.sees(['I can.'], 'support');
   await press(page, 'Mark read');
@@ -1019,6 +1022,15 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await sees(page, 'Remind me', '[aria-label="Saved for later"]');
   await press(page.getByRole('list', { name: 'Saved for later' }), 'Done');
   await sees(page, 'You are all caught up', '.inbox');
+
+  await openMenu(message(page, 'the phone on Friday'));
+  await press(page, 'Forward');
+  await page.getByRole('combobox', { name: 'Forward to' }).fill('launch');
+  await page.keyboard.press('Enter');
+  await sees(page, 'launch', 'h1');
+  await page.keyboard.press('Enter');
+  await page.locator('a.linked', { hasText: /#support.*the phone on Friday/ }).click();
+  await sees(page, 'the phone on Friday', '.highlighted .text');
 });
 
 testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits and collapsed sections', async () => {

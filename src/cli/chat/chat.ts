@@ -12,6 +12,7 @@ import { chatIdOf, type KeyFile, targetOfKey, writeKeyFile } from '../../config/
 import type { Limits } from '../../config/limits';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { changePreference, preferencesFile, readPreferences } from '../../config/preferences-file';
+import { isWebAppUrl } from '../../config/schema';
 import { makeFolder } from '../../lib/directories';
 import { EXIT } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
@@ -110,6 +111,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
         keepRooms: roomsFile?.save,
         ...rooms,
         link: flags.link,
+        chatUrls: () => [flags.url ?? [], target.addresses.all()].flat().filter(isWebAppUrl),
         startsCluster: isDemo,
         demo: demo?.controls,
         // A notice of several lines has no timeout, so warnings stay until they are dismissed.

@@ -20,6 +20,7 @@ import {
 } from './events';
 import type { Invitation } from './invitations';
 import type { Query } from './queries';
+import { messageQuery } from './queries';
 import { type AnswerTo, Requests } from './requests';
 import type { FileToSend } from './transfers';
 
@@ -126,7 +127,7 @@ export class ChatSession {
 
   /** A message as it is now; undefined if the room no longer has it. */
   async messageAt(room: WhichRoom, index: number): Promise<MessageEvent | ErrorEvent | undefined> {
-    const page = await this.sendQuery({ type: 'history', room, before: index + 1, limit: 1 });
+    const page = await this.sendQuery(messageQuery(room, index));
     if (page.type === 'error') return page;
     return page.messages.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
   }

@@ -391,6 +391,11 @@ export class Queries {
   }
 }
 
+/** The query for one message as it is now. */
+export function messageQuery(room: WhichRoom, index: number) {
+  return { type: 'history', room, before: index + 1, limit: 1 } as const;
+}
+
 /** The name of the room that a query is about; '' for none, or if it gives the ID. */
 function roomIn(query: SingleQuery): string {
   return 'room' in query ? nameIn(query.room ?? '') : '';

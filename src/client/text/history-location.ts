@@ -3,7 +3,7 @@
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/values/names';
 import { clipped } from '../../chat/values/text';
 import { attempt } from '../../lib/attempt';
-import { toDate } from '../../lib/format';
+import { baseUrlOf, toDate } from '../../lib/format';
 import { endOfDay, to24Hours } from './dates';
 
 /** `position`: a position in the log. `index`: the index of a message in its room. `time`: milliseconds since the epoch. */
@@ -24,6 +24,23 @@ const MAX_QUOTED_UNITS = 61;
 export function linkTo(room: string, position: number, nick = ''): string {
   const names = isConversation(room) ? [nick, ...nicksIn(room)] : [room];
   return `synod://${names.map(encodeURIComponent).join('+')}/${position}`;
+}
+
+/**
+ * Reduces a link into this chat's web app to its `synod://` part. Other addresses stay as they are.
+ * @param chatUrls empty for a chat without a URL, whose web app is on some port of this machine
+ */
+export function withoutChatUrl(address: string, chatUrls: () => readonly string[]): string {
+  const [, url = '', place] = /^([^#]+)#(synod:\/\/.*)/.exec(address) ?? [];
+  if (!place) return address;
+  const urls = chatUrls().map(baseUrlOf);
+  const isLocal = urls.length === 0 && /^http:\/\/(localhost|127\.0\.0\.1):\d+\/$/.test(url);
+  return isLocal || urls.includes(baseUrlOf(url)) ? place : address;
+}
+
+/** Appends a link to a draft, as a word of its own. */
+export function withLink(draft: string, link: string): string {
+  return `${draft.replace(/\S$/, '$& ')}${link} `;
 }
 
 /** Converts a link's room to this user's name for it; undefined if it is a conversation between other people. */

@@ -216,16 +216,17 @@ function parse(typed: string): readonly Block[] {
 }
 
 /** The addresses that a message's links open, in the order in which they are drawn. @param isVerbatim see `blocksOf` */
-export function linksOf(text: string, isVerbatim: boolean): readonly string[] {
+export function linksOf(text: string, isVerbatim: boolean, mode?: 'without code'): readonly string[] {
   const spansIn = (block: Block): readonly Span[] => {
-    if (block.type === 'code') return [block];
+    if (block.type === 'code') return [{ text: block.text, code: true }];
     if (block.type === 'table') return block.rows.flat(2);
     return block.type === 'text' ? block.spans : block.blocks.flatMap(spansIn);
   };
   const spans = blocksOf(text, [], [], isVerbatim).flatMap(spansIn);
-  return spans.flatMap(({ text, href }, at) =>
-    href === undefined ? linksIn(text) : spans[at + 1]?.href === href ? [] : [addressOf(href)],
-  );
+  return spans.flatMap(({ text, href, code }, at) => {
+    if (href === undefined) return code && mode === 'without code' ? [] : linksIn(text);
+    return spans[at + 1]?.href === href ? [] : [addressOf(href)];
+  });
 }
 
 /** The text that `/copy` copies from a message: its code blocks if it has any, or else the whole text. */

@@ -3,8 +3,9 @@
 import { usualLevel } from '../../chat/values/notification-levels';
 import { type Action, post, sendQuery } from '../../client/commands/actions';
 import { MESSAGE_COMMANDS } from '../../client/commands/table';
-import { linkTo } from '../../client/text/history-location';
+import { linkTo, withLink } from '../../client/text/history-location';
 import { isFiring } from '../../ui/cards';
+import { setDraft } from '../../ui/drafts';
 import { noEffects, type Updated } from '../../ui/effects';
 import { goToFirstUnread } from '../../ui/goto';
 import { messageAt } from '../../ui/messages';
@@ -21,10 +22,12 @@ export interface Choice {
   /** Shown beside the label: a key, an unread count, or what will happen. */
   readonly note: string;
   readonly act: (chat: ChatModel) => Updated;
+  /** The link of a message. If set, the switcher then asks where to forward it. */
+  readonly forwards?: string;
 }
 
 /** What can be done with the selected message; nothing if none is selected. */
-export function messageActions({ thread, current }: ChatModel): readonly Choice[] {
+export function messageActions({ thread, current, nick }: ChatModel): readonly Choice[] {
   const room = thread ?? current;
   if (room.highlighted === undefined) return [];
   const selected = messageAt(room, room.highlighted);
@@ -35,15 +38,23 @@ export function messageActions({ thread, current }: ChatModel): readonly Choice[
       act: (chat) => inThread(chat, (focused) => beginCommand(focused, command)),
     }),
   );
-  return [...commands, { label: 'Copy link', note: '', act: (chat) => inThread(chat, copyLink) }];
+  if (!selected) return commands;
+  const link = linkTo(room.name, selected.position, nick);
+  const deselecting = (act: Choice['act']) => (chat: ChatModel) => inThread(chat, (same) => act(pick(same, undefined)));
+  // The link is printed too, because not every terminal lets a program set the clipboard.
+  const copy: Choice['act'] = (chat) => ({ model: notice(chat, link), effects: [{ type: 'copy', text: link }] });
+  return [
+    ...commands,
+    { label: 'Quote', note: '', act: deselecting((chat) => insertLink(chat, link)) },
+    { label: 'Forward', note: '', act: deselecting(noEffects), forwards: link },
+    { label: 'Copy link', note: '', act: deselecting(copy) },
+  ];
 }
 
-/** Copies the selected message's link. The link is printed too, because not every terminal lets a program set the clipboard. */
-function copyLink(chat: ChatModel): Updated {
-  const message = messageAt(chat.current, chat.current.highlighted);
-  if (!message) return noEffects(chat);
-  const text = linkTo(chat.current.name, message.position, chat.nick);
-  return { model: notice(pick(chat, undefined), text), effects: [{ type: 'copy', text }] };
+/** Quotes or forwards a message, by adding its link to the draft. */
+export function insertLink(chat: ChatModel, link: string): Updated {
+  const draft = withLink(chat.current.draft, link);
+  return noEffects(setDraft(chat, draft, draft.length));
 }
 
 export function generalActions(chat: ChatModel): readonly Choice[] {

@@ -157,6 +157,8 @@ export interface Switcher {
   readonly names: readonly string[];
   /** Set if the switcher offers only the rows of this answer. */
   readonly listing?: { readonly answer: AnswerEvent; readonly title: string; readonly choices: readonly Choice[] };
+  /** Set while the user chooses where to forward a message: its link. */
+  readonly forwarded?: string;
   /** The text that the server's directories were last searched for, and how many of the answers are outstanding. */
   readonly lookup: { readonly text?: string; readonly pending: number };
 }

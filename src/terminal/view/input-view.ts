@@ -85,6 +85,7 @@ function promptTexts(state: WindowState): readonly string[] {
   if (state.isPrefixed)
     return [' Ctrl-X: a key acts as with Alt, 1 to 9 as F1 to F9 | Ctrl-E: editor | Esc', ' Ctrl-X'];
   if (overlay?.type === 'switcher' && overlay.listing) return [' Type to filter the list'];
+  if (overlay?.type === 'switcher' && overlay.forwarded) return [' Type a few letters of a room or a person'];
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
   const edit = editOf(state);
   const when = edit?.message && clockOrDateOf(edit.message.time, chat.time);

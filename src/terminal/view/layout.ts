@@ -73,7 +73,7 @@ export function paneOf(state: WindowState, { conversation, thread, height }: Lay
   const width = ((state.chat.current.root && thread) || conversation) - MARGIN;
   const { preferences, time: now, position, profiles, openAlerts } = state.chat;
   const [{ timestamps, joins }, { isPrivate }] = [preferences, state.chat.current];
-  const facts = { now, isPrivate, position, profiles, openAlerts };
+  const facts = { now, isPrivate, position, profiles, openAlerts, chat: state.chat };
   return { ...viewerOf(state.chat), width, height, timestamps, joins, ...facts, ...UNSTYLED };
 }
 

@@ -7,8 +7,9 @@ import { formatReplyCount, formatUnreadReplies } from '../../chat/values/replies
 import type { MessageEvent } from '../../client/session/events';
 import { clockOrDateOf, formatDay, isSameDay } from '../../client/text/dates';
 import { botMark, eventText, shownText } from '../../client/text/events';
+import { linkTo } from '../../client/text/history-location';
 import { markLinks } from '../../client/text/links';
-import { nameOf, urgencyText, withEventNames } from '../../client/text/names';
+import { namedLabel, nameOf, urgencyText, withEventNames } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { badgesFor, isMention, type Viewer, withoutIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../client/text/sanitize';
@@ -16,6 +17,7 @@ import type { Preferences } from '../../config/preferences';
 import { counted } from '../../lib/format';
 import { formatUnread } from '../../ui/attention';
 import { isTextOnly, type OpenAlert } from '../../ui/cards';
+import { excerptOf, linkedBy, NOTES } from '../../ui/linked-messages';
 import { answeredBy } from '../../ui/message-changes';
 import {
   firstLoggedEntry,
@@ -26,6 +28,7 @@ import {
   messagesBefore,
   viewEnd,
 } from '../../ui/messages';
+import type { ChatModel } from '../../ui/model';
 import { earlierMessages } from '../../ui/room';
 import type { DisplayedMessage, RoomEntry, RoomModel, Scrolled } from '../../ui/room-model';
 import { NO_ROOM } from '../../ui/rooms';
@@ -45,7 +48,7 @@ import {
   type Post,
   timestampOf,
 } from './headings';
-import { withLinks } from './links';
+import { hyperlink, withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
 import { type Glyphs, PALETTES, SGR } from './style';
 
@@ -55,6 +58,7 @@ export interface Pane extends Viewer, HeadingFormat {
   readonly code?: WindowState['code'];
   readonly unreadThreads: readonly { readonly root: number; readonly unread: number }[];
   readonly openAlerts: readonly OpenAlert[];
+  readonly chat: ChatModel;
   /** The ID of the user who views the pane. */
   readonly person: number;
   readonly height: number;
@@ -374,6 +378,7 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
       return [
         ...quoteRows(room, entry, pane),
         ...post,
+        ...linkedBy(pane.chat, entry).flatMap((one) => linkedRows(one, pane, isHighlighted)),
         ...urgencyRows(entry, pane),
         ...badgeRows(entry, pane, isHighlighted),
         ...threadRows(room, entry, pane),
@@ -388,6 +393,19 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
         ...footerRows(entry.reason, pane, SGR.red),
       ];
   }
+}
+
+/** Renders a linked message. Unless it is selected it has two rows, so that its arrival does not move the view. */
+function linkedRows(one: ReturnType<typeof linkedBy>[number], pane: Pane, isSelected: boolean): readonly string[] {
+  const { profiles, now, chat, glyphs } = pane;
+  // The bar is in the gutter, so that a quotation in a text cannot imitate it.
+  const [bar, width] = [SGR.dim + gutter(glyphs.quotation), pane.width - GUTTER_WIDTH];
+  const cut = (text: string) => truncate(printableLine(text), width);
+  if (typeof one === 'string') return [cut(NOTES[one]), ''].map((row) => bar + row + SGR.reset);
+  const source = [nameOf(profiles, one) + botMark(one), namedLabel(profiles, one.room), clockOrDateOf(one.time, now)];
+  const heading = hyperlink(cut(source.join(' · ')), linkTo(one.room, one.position, chat.nick));
+  const rows = isSelected ? wrap(printableLine(excerptOf(chat, one)), width, '') : [cut(excerptOf(chat, one))];
+  return [bar + heading + SGR.reset, ...rows.map((row) => bar + SGR.reset + row)];
 }
 
 /** Renders the row below the first message of a thread: a summary in the room, and a separator in the thread itself. */

@@ -73,7 +73,8 @@ export function openListed(before: WindowState, overlay: Overlay, at: number): W
   const state = { ...before, overlay: undefined };
   if (overlay.type === 'switcher') {
     const choice = switcherChoices(state.chat, overlay)[at];
-    return choice && withChat(state, choice.act(state.chat));
+    const next = choice?.forwards && { overlay: { ...overlay, typed: '', at: 0, top: 0, forwarded: choice.forwards } };
+    return choice && withChat({ ...state, ...next }, choice.act(state.chat));
   }
   const chat = closeThread(state.chat);
   const item = 'at' in overlay ? ITEMS[overlay.type](chat)[at] : undefined;
@@ -148,6 +149,7 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
 
 function titleOf(overlay: Overlay): string {
   if (overlay.type === 'switcher' && overlay.listing) return printableLine(overlay.listing.title);
+  if (overlay.type === 'switcher' && overlay.forwarded) return 'Forward to';
   return overlay.type === 'help' ? HELP_TITLES[overlay.page] : TITLES[overlay.type];
 }
 

@@ -13,14 +13,14 @@ import { searchNames } from '../../client/text/names';
 import { counted, formatDuration } from '../../lib/format';
 import { countsOf } from '../../ui/attention';
 import { joinableNames } from '../../ui/completion';
-import { noEffects, sendQuery } from '../../ui/effects';
+import { andThen, noEffects, sendQuery } from '../../ui/effects';
 import { goToPlace } from '../../ui/goto';
 import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';
 import { findRoom, NO_ROOM, notice, requestedRoom, roomsOf } from '../../ui/rooms';
 import { startSearch } from '../../ui/search';
 import { closeThread } from '../../ui/thread';
-import { type Choice, choiceToRun, generalActions, messageActions, switchTo } from '../state/actions';
+import { type Choice, choiceToRun, generalActions, insertLink, messageActions, switchTo } from '../state/actions';
 import { graphemes } from '../state/cells';
 import { paste } from '../state/editor';
 import { chordOf, type Key, typedBy } from '../state/keys';
@@ -121,14 +121,19 @@ export function setTyped(state: WindowState, switcher: Switcher, typed: string):
 
 /** The choices that match the typed text, best first. The last one searches the messages for it. */
 export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly Choice[] {
-  const typed = switcher.typed.trim();
+  const [typed, { forwarded }] = [switcher.typed.trim(), switcher];
   if (switcher.listing)
     return switcher.listing.choices.filter(({ label, note }) => simplify(`${label} ${note}`).includes(simplify(typed)));
   const names = [...new Set(switcher.names)].filter((name) => name !== NO_ROOM && name !== `@${chat.nick}`);
   const nameFor = searchNames(chat.profiles, typed);
   const places = names
-    .filter((name) => typed !== '' || findRoom(chat, name))
+    .filter((name) => findRoom(chat, name) || (typed !== '' && (!forwarded || isConversation(name))))
     .map((name) => placeChoice(chat, name, isConversation(name) ? nameFor(name.slice(1)) : ''));
+  if (forwarded)
+    return fuzzyFilter(places, typed, ({ label }) => label).map((place) => ({
+      ...place,
+      act: (now) => andThen(place.act(now), (there) => insertLink(there, forwarded)),
+    }));
   // Scattered letters do not match an action: a mistyped name must not run one.
   const isNamed = ({ label }: Choice) => fold(` ${label}`).includes(fold(` ${typed}`));
   const all = [...places, ...messageActions(chat).filter(isNamed), ...generalActions(chat).filter(isNamed)];

@@ -30,6 +30,7 @@ import { systemClock } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../../ui/effects';
 import { goToPlace } from '../../ui/goto';
+import type { updateLinked } from '../../ui/linked-messages';
 import { type Change, changesOf, isRemovedBy } from '../../ui/message-changes';
 import type { ChatModel, Notice } from '../../ui/model';
 import { onEvent } from '../../ui/on-event';
@@ -48,7 +49,7 @@ import { Navigation } from './navigation';
 import { sentence } from './notice-text';
 import { OfflineCopyStore } from './offline-copy-store';
 import { INPUTS, isTouch } from './screen';
-import { clientOptions, type GatewaySockets } from './socket';
+import { chatUrls, clientOptions, type GatewaySockets } from './socket';
 import { load, save, type TabOutbox, takeOutboxes } from './storage';
 import { Toasts } from './toasts';
 import { restoreUnsent, saveUnsent, showIfFailed } from './unsent';
@@ -88,6 +89,8 @@ export class Chat {
   visibleReplies: Chat['visible'];
   /** The message to which its room's list must scroll when it is next drawn. */
   toReveal: { readonly room: string; readonly index: number } | undefined;
+  /** Set once the code for linked messages has loaded. */
+  updateLinked: typeof updateLinked | undefined;
   /** Schedules a render. Call it after changing state that is outside the model. */
   readonly redraw = () => this.options.onChange();
   readonly toasts = new Toasts(this.redraw);
@@ -116,6 +119,7 @@ export class Chat {
       room: (code === '' ? (load<string>(this.roomOfTab) ?? load<string>('room')) : room) ?? DEFAULT_ROOM,
       isDefaultRoom: room === null,
       greeting: [],
+      chatUrls,
       preferences: savedPreferences(),
       preferenceNames: ['joins', 'notify'] as const,
       drafts: this.drafts.stored,
@@ -146,9 +150,10 @@ export class Chat {
   act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent): void {
     const before = this.model;
     const changed = change({ ...this.model, time: systemClock.wallMs(), hidesHints: !this.drafts.hasTypedCommand });
-    const { model, effects } = andThen('effects' in changed ? changed : noEffects(changed), (next) =>
+    const settled = andThen('effects' in changed ? changed : noEffects(changed), (next) =>
       afterChange(this.model, next, this.visibleMessages, cause),
     );
+    const { model, effects } = andThen(settled, (next) => this.updateLinked?.(next, cause) ?? noEffects(next));
     this.model = { ...model, notices: [] };
     const { name, entries, draft, draftId } = model.current;
     if (name !== before.current.name && draftId !== before.current.draftId) this.onRoomSwitch(before, cause);

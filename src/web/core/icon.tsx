@@ -42,6 +42,7 @@ const PATHS = {
   person: `${circle(12, 8, 4)}M5 20.5a7 6 0 0 1 14 0`,
   pin: 'M8 3.5h8M9.5 3.5v6L6 13v2h12v-2l-3.5-3.5v-6M12 15v6',
   plus: 'M12 5v14M5 12h14',
+  quote: 'M5 5v14M10 8h9M10 12h9M10 16h5',
   reply: 'M9 6l-5 5 5 5M4.5 11H14q6 0 6 7',
   search: `${circle(10.5, 10.5, 6.5)}M15.5 15.5l5 5`,
   server: `${box(4, 4, 16, 7)}${box(4, 13, 16, 7)}M8 7.5h.1M8 16.5h.1`,

@@ -18,7 +18,8 @@ export type Panel = {
 
 /** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
-  | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' }
+  | { readonly type: 'sidebar' | 'new-conversation' }
+  | { readonly type: 'switcher'; readonly forwarded?: string }
   | { readonly type: 'dialog'; readonly dialog: Dialog }
   | { readonly type: 'picture' | 'delete' | 'later'; readonly message: MessageEvent }
   | { readonly type: 'message-menu'; readonly message: MessageEvent; readonly near: DOMRect }

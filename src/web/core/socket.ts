@@ -8,7 +8,7 @@ import { type Machine, systemClock, systemTimers } from '../../lib/machine';
 import type { ClientTransport, Dealer, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
 import { saveFileLogin } from './file-login';
 import type { GatewayCheck } from './gateway-check';
-import { GATEWAYS, load, save } from './storage';
+import { GATEWAYS, GREETING, load, save } from './storage';
 
 const OWN_URL = new URL('.', location.href).href;
 
@@ -127,6 +127,12 @@ export function clientOptions(greeting: Greeting, transport: GatewaySockets, sig
     hidesHints: () => true,
     machine,
   };
+}
+
+/** The URLs of this page, of the chat and of its hosts. */
+export function chatUrls(): readonly string[] {
+  const others = [load<Greeting>(GREETING)?.url ?? [], load<string[]>(GATEWAYS) ?? []];
+  return [location.origin + location.pathname, ...others.flat()];
 }
 
 function addressBookOf(signer: DeviceKey): AddressBook {

@@ -21,6 +21,9 @@ import { Blocks } from './markdown';
 import { showThread } from './message-menu';
 import { UrgentState } from './urgent';
 
+export { updateLinked } from '../../ui/linked-messages';
+export { LinkedMessages } from './linked-messages';
+
 addStyles(styles);
 
 const SIGNS: { readonly [Color in CardColor]?: IconName } = { red: 'close', yellow: 'alert', green: 'check' };

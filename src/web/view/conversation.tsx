@@ -116,7 +116,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     const { nick, preferences, settings, destination, time, profiles, openAlerts } = model;
     const { about } = drafts.read(this.props.pane);
     const view = [about, toReveal, hasUnread(model.current) && visible?.range[0], this.lastEntries];
-    const cards = [cardViews, openAlerts, openAlerts.length > 0 && tickOf(time)];
+    const cards = [cardViews, model.linked, openAlerts, openAlerts.length > 0 && tickOf(time)];
     return [
       ...Object.values(room),
       nick,
@@ -359,6 +359,7 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
           isContinued={rows.length > 0 && !(room.root && at === 1) && !isNew && continues(before, entry, entry.time)}
           answered={message ? answeredBy(room, message) : undefined}
           isUnfolded={message && room.unfolded.includes(message.index)}
+          linked={entry.type === 'message' && entry.text.includes('synod://') && model.linked}
           cardViews={cardViews}
           openAlert={openAlert}
           tick={openAlert ? tickOf(model.time) : dateOf(model.time)}

@@ -1,6 +1,6 @@
 /**
- * Loads the code that draws cards when the first one is shown. `lazy` would redraw each card by itself, but a message list can
- * only keep its scroll position if its rows change during its own render.
+ * Loads the code that draws cards and linked messages when the first one is shown. `lazy` would redraw each by itself, but a
+ * message list can only keep its scroll position if its rows change during its own render.
  */
 
 import type { Chat } from '../core/chat';
@@ -15,7 +15,8 @@ export function loadCardViews(chat: Chat): void {
   import('./cards')
     .then((loaded) => {
       cardViews = loaded;
-      chat.redraw();
+      chat.updateLinked = loaded.updateLinked;
+      chat.act((model) => model);
     })
     .catch(() => {});
 }

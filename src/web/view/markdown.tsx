@@ -3,11 +3,12 @@
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
 import { MAX_HIGHLIGHTED } from '../../client/text/code';
-import { parseLink } from '../../client/text/history-location';
+import { parseLink, withoutChatUrl } from '../../client/text/history-location';
 import { hostOf, splitAtLinks, splitAtRooms, withScheme } from '../../client/text/links';
 import type { Block, Span, Table } from '../../client/text/markdown';
 import { mentionText } from '../../client/text/names';
 import { sanitizeLine, sanitizeWithTabs } from '../../client/text/sanitize';
+import { chatUrls } from '../core/socket';
 import { Profiles } from './avatar';
 import { lazy } from './lazy';
 import { CurrentChat, RoomLink } from './room-link';
@@ -104,8 +105,7 @@ function spanOf(
   let drawn = code || isLabel ? sanitizeWithTabs(text) : withLinks(text, withRooms);
   if (href !== undefined && !isMasked) drawn = linkTo(href, sanitizeWithTabs(text));
   if (code) drawn = <code>{drawn}</code>;
-  if (group) drawn = <GroupMention text={text} group={group} />;
-  else if (mention !== undefined) drawn = <Mention text={text} mention={mention} />;
+  if (mention !== undefined) drawn = <Mention text={text} mention={mention} group={group} />;
   if (italic) drawn = <em>{drawn}</em>;
   if (strike) drawn = <s>{drawn}</s>;
   if (bold) drawn = <strong>{drawn}</strong>;
@@ -114,15 +114,15 @@ function spanOf(
   return [drawn, ' (', isMasked || !host ? linkTo(href, host) : <bdi class="muted">{host}</bdi>, ')'];
 }
 
-function Mention(span: Span) {
-  return <bdi class="mention">{sanitizeWithTabs(mentionText(useContext(Profiles), span))}</bdi>;
-}
-
-function GroupMention({ text, group }: { text: string; group: number }) {
-  const chat = useContext(CurrentChat);
+/** Opens the card of a person or a group. `@here` has none, nor has somebody who is erased or hidden from the user. */
+function Mention({ text, mention: person, group }: { text: string; mention: number; group: number | undefined }) {
+  const [chat, profiles] = [useContext(CurrentChat), useContext(Profiles)];
+  const name = sanitizeWithTabs(mentionText(profiles, { text, mention: person }));
+  if (!group && (!person || profiles?.of(person) === null)) return <bdi class="mention">{name}</bdi>;
+  const title = group ? 'Show who is in this group' : 'View profile';
   return (
-    <button type="button" class="mention" title="Show who is in this group" onClick={() => chat?.show({ group })}>
-      <bdi>{sanitizeWithTabs(text)}</bdi>
+    <button type="button" class="mention" title={title} onClick={() => chat?.show(group ? { group } : { person })}>
+      <bdi>{name}</bdi>
     </button>
   );
 }
@@ -136,8 +136,8 @@ export function withRooms(text: string): ComponentChildren {
 }
 
 function linkTo(address: string, label?: string) {
-  const place = address.replace(`${location.origin}${location.pathname}#`, '');
-  const isPlace = /^synod:/i.test(place) && address.endsWith(place);
+  const place = withoutChatUrl(address, chatUrls);
+  const isPlace = /^synod:/i.test(place);
   const where = { href: isPlace ? `#${place}` : withScheme(address), target: isPlace ? '_self' : '_blank' };
   const room = isPlace ? parseLink(place)?.room : undefined;
   const name = room && (room.includes('+') ? 'Direct message' : `Message in #${sanitizeLine(room)}`);

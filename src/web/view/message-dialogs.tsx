@@ -11,7 +11,7 @@ import type { Chat } from '../core/chat';
 import type { Choice } from '../core/choice';
 import type { IconName } from '../core/icon';
 import { Menu } from './menu';
-import { beginEdit, beginReply, messageAt, type Props, QUICK, Reactions, showThread } from './message-menu';
+import { beginEdit, beginReply, insertLink, messageAt, type Props, QUICK, Reactions, showThread } from './message-menu';
 import { Modal } from './modal';
 
 export function MessageMenu({ chat, message: opened, near }: Props & { near: DOMRect }) {
@@ -37,21 +37,23 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const [exists, isOwn] = [!message.deleted, message.author === person];
   const mayDelete = isOwn || moderates(chat);
   const mayPin = !current.row?.repliesOnly && !current.preview;
+  const pane = chat.drafts.paneOf(message.index);
   const post = (type: 'pin' | 'unpin' | 'mark-unread') => chat.post({ type, room: current.name, index: message.index });
-  const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
+  const link = linkTo(current.name, message.position, nick);
   const copied = copiedOf(message.text);
   const choices: Choice[] = [];
   const add = (icon: IconName, label: string, act: () => void) => choices.push({ icon, label, act });
   if (exists) add('reply', 'Reply', () => beginReply(chat, message));
-  else if (chat.drafts.paneOf(message.index) === 'room')
-    add('thread', 'Open the thread', () => showThread(chat, message));
+  else if (pane === 'room') add('thread', 'Open the thread', () => showThread(chat, message));
+  if (exists && !chat.drafts.isBlocked(pane)) add('quote', 'Quote', () => insertLink(chat, pane, link));
+  if (exists) add('next', 'Forward', () => chat.navigation.open({ type: 'switcher', forwarded: link }));
   if (exists && isOwn && !message.cards && !current.preview) add('edit', 'Edit', () => beginEdit(chat, message));
   if (exists && mayPin) add('pin', message.pinnedBy ? 'Unpin' : 'Pin', () => post(message.pinnedBy ? 'unpin' : 'pin'));
   if (exists) add('clock', 'Save for later', () => chat.navigation.open({ type: 'later', message }));
   if (exists && !current.preview) add('unread', 'Mark unread', () => post('mark-unread'));
   if (exists) add('copy', 'Copy text', () => chat.copy(message.text));
   if (copied !== message.text) add('code', 'Copy code', () => chat.copy(copied));
-  add('link', 'Copy link', () => chat.copy(link));
+  add('link', 'Copy link', () => chat.copy(`${location.origin}${location.pathname}#${link}`));
   if (!isOwn) add('person', 'View profile', () => chat.show({ person: message.author ?? 0 }));
   const confirmDelete = () => chat.navigation.open({ type: 'delete', message });
   if (exists && mayDelete) choices.push({ icon: 'trash', label: 'Delete', act: confirmDelete, isDangerous: true });

@@ -1,10 +1,12 @@
 /** The actions on a message: what they do, and the hover toolbar with the common ones. */
 
 import type { MessageEvent } from '../../client/session/events';
+import { withLink } from '../../client/text/history-location';
 import { badgesFor } from '../../client/text/relevance';
 import { answeredBy } from '../../ui/message-changes';
 import { openThread } from '../../ui/thread';
 import type { Chat } from '../core/chat';
+import type { Pane } from '../core/drafts';
 import { focusInput, focusSoon } from '../core/focus';
 import { IconButton } from '../core/icon';
 import { isTouch } from '../core/screen';
@@ -37,6 +39,13 @@ export function beginReply(chat: Chat, message: MessageEvent): void {
   if (chat.drafts.paneOf(message.index) === 'room') showThread(chat, message);
   chat.drafts.beginReply(message);
   focusInput('thread');
+}
+
+/** Quotes or forwards a message, by adding its link to the draft. */
+export function insertLink({ drafts }: Chat, pane: Pane, link: string): void {
+  const text = withLink(drafts.read(pane).text, link);
+  drafts.write(pane, { text, cursor: text.length });
+  focusInput(pane);
 }
 
 /** Toggles the user's reaction with this emoji. */

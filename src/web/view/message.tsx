@@ -47,6 +47,8 @@ interface Props {
   readonly ignored: Ignored;
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
+  /** The model's linked messages, if this message may have links. */
+  readonly linked: Chat['model']['linked'] | false;
   readonly pane: Pane;
   readonly cardViews: typeof cardViews;
   readonly openAlert: OpenAlert | undefined;
@@ -59,12 +61,12 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
     this.setState({ isHovered: type === 'pointerenter' && pointerType !== 'touch' });
 
-  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, pane, cardViews, openAlert }: Props) {
+  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, pane, cardViews, openAlert, linked }: Props) {
     if (entry.type === 'failed') return <Failed chat={chat} pane={pane} entry={entry} />;
     if (entry.type !== 'message' && entry.type !== 'past') return <EventRow entry={entry} />;
     const message = entry.type === 'message' ? entry : undefined;
     const hasCards = entry.alert || entry.cards?.some((card) => !isTextOnly(card));
-    if (hasCards) loadCardViews(chat);
+    if (hasCards || linked) loadCardViews(chat);
     const Cards = hasCards && cardViews?.CardsView;
     const when = timeOf(entry.time);
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
@@ -95,6 +97,7 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
         )}
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
         {message && !Cards && <MessageButton chat={chat} pane={pane} message={message} isUnfolded={isUnfolded} />}
+        {message && linked && cardViews && <cardViews.LinkedMessages chat={chat} message={message} />}
         {!(Cards && entry.alert) && (
           <UrgentState
             chat={chat}

@@ -16,6 +16,7 @@ import type { Chat } from '../core/chat';
 import type { Choice } from '../core/choice';
 import { focusSoon } from '../core/focus';
 import { Icon } from '../core/icon';
+import { insertLink } from './message-menu';
 import { Modal } from './modal';
 import { showPanel } from './panel';
 import { type Person, usePeople } from './people';
@@ -34,14 +35,19 @@ interface Target {
   readonly act: () => void;
 }
 
-export function Switcher({ chat }: { chat: Chat }) {
+/** @param props.forwarded the link of a message, which goes into the input of the room that is chosen */
+export function Switcher({ chat, forwarded }: { chat: Chat; forwarded: string | undefined }) {
   const [{ typed, selected, isEntered }, setState] = useState({ typed: '', selected: 0, isEntered: false });
   const { rooms, isLoading } = useRooms(chat, typed);
-  const targets = matchingTargets(chat, typed.trim(), allTargets(chat, usePeople(chat, typed), rooms));
+  const isOffered = ({ name, isOpen }: Target) => !forwarded || isOpen || isConversation(name);
+  const all = allTargets(chat, usePeople(chat, typed), rooms).filter(isOffered);
+  const targets = matchingTargets(chat, typed.trim(), all).filter(isOffered);
+  const title = forwarded ? 'Forward to' : 'Go to';
 
   const choose = (target: Target | undefined) => {
     chat.navigation.close();
     target?.act();
+    if (target && forwarded) insertLink(chat, 'room', forwarded);
   };
   // Enter waits for the servers' answer. Otherwise a fast typist would open a room whose name is only similar.
   const mustWait = isLoading && selected === 0 && !targets[0]?.isOpen;
@@ -59,14 +65,14 @@ export function Switcher({ chat }: { chat: Chat }) {
   };
 
   return (
-    <Modal chat={chat} class="switcher" title="Go to" isBare>
+    <Modal chat={chat} class="switcher" title={title} isBare>
       <input
         role="combobox"
-        aria-label="Go to"
+        aria-label={title}
         aria-expanded="true"
         aria-controls="targets"
         aria-activedescendant={`target-${selected}`}
-        placeholder="Search rooms, people, settings and messages"
+        placeholder={forwarded ? 'Forward to a room or a person' : 'Search rooms, people, settings and messages'}
         autocapitalize="none"
         autocomplete="off"
         onInput={({ currentTarget }) => setState({ typed: currentTarget.value, selected: 0, isEntered: false })}

@@ -81,6 +81,17 @@ describe('a renamed room', () => {
     ]);
   });
 
+  test('is found by old links after an older room has taken its name, as the second of both', () => {
+    const world = World.withTwo();
+    world.does(ALICE, { type: 'join', room: 'dev', create: true });
+    world.join(BOB, 'dev');
+    const query = queryOf('rooms', { room: 'dev', position: world.state.position });
+    world.does(ALICE, rename('dev', 'attic'), rename('lobby', 'dev'));
+    expect(answerQuery(query, { state: world.state, ...sender(keyFor(BOB)) }).answer).toMatchObject({
+      rows: [{ name: 'dev' }, { name: 'attic' }],
+    });
+  });
+
   test('does not tell its new name to those who may not join', () => {
     const world = World.withTwo();
     world.does(ALICE, join('staff'), option('staff', 'invite-only'), rename('staff', 'layoffs'));

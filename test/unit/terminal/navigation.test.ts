@@ -59,6 +59,28 @@ test.each([
   expect(text(story, 'input')).toContain(link);
 });
 
+test('Quote adds the link of the selected message to the draft of its thread', () => {
+  const story = inThread().press('C-up', 'C-k').type('quote').press('return');
+  expect([story.chat.thread?.draft, story.chat.current.draft]).toEqual(['synod://lobby/3 ', '']);
+});
+
+test('Forward asks for a room, and adds the link to its draft without posting', () => {
+  const story = Story.online().hear(message({ room: '@bob', index: 1, position: 7 }), { ...ROOT, position: 42 });
+  story.press('C-up', 'C-k').type('forward').press('return').type('bob').press('return');
+  expect([story.current, story.room.draft]).toEqual(['@bob', 'synod://lobby/42 ']);
+  expect(posted(story).filter(({ type }) => type === 'say')).toEqual([]);
+});
+
+test('a linked message has two rows below its link, before and after it arrives', () => {
+  const story = Story.online().hear(message({ index: 2, position: 50, text: 'synod://alice+bob/7' }));
+  expect(text(story)).toMatch(/bob\/7\n +▎ Loading the linked message…\n +▎ $/);
+  const linked = message({ room: '@bob', position: 7, text: `**a**\u001b[2J\n${'long '.repeat(30)}` });
+  story.answer('link', { type: 'place', room: '@bob', time: 0, index: 1, position: 7 });
+  story.answer('link', { type: 'history', room: '@bob', messages: [linked], more: false });
+  expect(text(story)).toMatch(/bob\/7\n +▎ bob · @bob · 09:10\n +▎ a long .*…$/);
+  expect(needsTick(story.state)).toBe(true);
+});
+
 describe('a thread', () => {
   test('shows new replies, and is drawn beside its room in a wide window but replaces it in a narrow one', () => {
     const story = inThread(129).hear(reply(4), message({ index: 5, text: 'lunch' }));

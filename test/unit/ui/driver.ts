@@ -6,6 +6,7 @@ import type { ClientEvent, RoomEvent } from '../../../src/client/session/events'
 import { setDraft } from '../../../src/ui/drafts';
 import { andThen, type Effect, noEffects, type Purpose, type Updated } from '../../../src/ui/effects';
 import { scrollTo } from '../../../src/ui/fetch-messages';
+import { updateLinked } from '../../../src/ui/linked-messages';
 import { messagesIn } from '../../../src/ui/messages';
 import type { ChatModel } from '../../../src/ui/model';
 import { onEvent } from '../../../src/ui/on-event';
@@ -147,9 +148,10 @@ export class TestClient extends Driver<Effect> {
 
   act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent, time = TIME): this {
     const changed = change({ ...this.chat, time });
-    const { model, effects } = andThen('effects' in changed ? changed : noEffects(changed), (next) =>
+    const settled = andThen('effects' in changed ? changed : noEffects(changed), (next) =>
       afterChange(this.chat, next, visible, cause),
     );
+    const { model, effects } = andThen(settled, (next) => updateLinked(next, cause));
     this.chat = model;
     this.record(effects);
     return this;

@@ -195,16 +195,18 @@ const archived = query('archived', {
   format: (rows) => listed('archived rooms', rows, formatRoom),
 });
 
-/** The room that had a name at a position, even if a room that was created later has the name now. */
-function roomNamedAt(state: ChatState, name: string, position: number): Room | undefined {
+/** The room that had a name at a position, even if another has it now. If that one is as old, a link may mean either. */
+function roomsNamedAt(state: ChatState, name: string, position: number | undefined): readonly Room[] {
   const holder = state.roomNamed(name);
-  if (holder && holder.since < position) return holder;
+  const holders = holder ? [holder] : [];
+  if (position === undefined) return holders;
   const wanted = fold(name.slice(0, MAX_NAME_UNITS));
   for (const room of state.roomsByKey.values()) {
     const former = room.formerNames.find(({ until }) => position <= until);
-    if (former && room.since < position && fold(former.name) === wanted) return room;
+    if (room !== holder && former && room.since < position && fold(former.name) === wanted)
+      return holder && holder.since < position ? [holder, room] : [room];
   }
-  return holder;
+  return holders;
 }
 
 const rooms = query('rooms', {
@@ -213,8 +215,7 @@ const rooms = query('rooms', {
   ...ROOM_LIST,
   answer: (context, { room: name = '', position }) => {
     const { state } = context;
-    const named = position === undefined ? state.roomNamed(name) : roomNamedAt(state, name, position);
-    if (name !== '') return roomRows(context, named ? [named] : []);
+    if (name !== '') return roomRows(context, roomsNamedAt(state, name, position));
     const active = [...state.roomsByKey.values()].filter((room) => !isArchived(room));
     return roomRows(context, active);
   },
