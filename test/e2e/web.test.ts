@@ -487,7 +487,7 @@ testPage('Markdown and long messages are rendered; notification levels, the inbo
   await press(page, /^Inbox/);
   await sees(page, 'bold, soft, code and a plan for @bob', '.inbox');
   await say(page, '```js\nif (a <b> c) return "<i>&amp;";\n```');
-  await sees(page, '"<i>&amp;"', '.hljs-string');
+  await sees(page, '"<i>&amp;"', '.message .hljs-string');
   expect(await shown(page, '.message pre:has(.language) code')).toBe('if (a <b> c) return "<i>&amp;";');
   await say(page, '## Plan\n| Step | Log |\n|---|---|\n| one | [a.org](https://a.org@b.org/1) |\n- [x] tell');
   await page.getByRole('heading', { name: 'Plan', level: 3 }).waitFor();
@@ -1023,6 +1023,7 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await press(page.getByRole('list', { name: 'Saved for later' }), 'Done');
   await sees(page, 'You are all caught up', '.inbox');
 
+  await card(/the phone on Friday/);
   await openMenu(message(page, 'the phone on Friday'));
   await press(page, 'Forward');
   await page.getByRole('combobox', { name: 'Forward to' }).fill('launch');
