@@ -62,7 +62,7 @@ export function mergeDrafts(drafts: Drafts): Drafts {
   for (const draft of drafts) {
     const key = keyOf(draft);
     const before = merged.get(key);
-    merged.set(key, before ? { ...draft, text: `${before.text}\n${draft.text}` } : draft);
+    merged.set(key, before ? { ...before, ...draft, text: `${before.text}\n${draft.text}` } : draft);
   }
   return [...merged.values()];
 }
@@ -84,11 +84,13 @@ export function reconcileDrafts(before: ChatModel, base: Drafts, stored: Drafts)
   for (const key of new Set([...theirs.keys(), ...ours.keys()])) {
     const [our, their] = [ours.get(key), theirs.get(key)];
     const text = mergeTexts(old.get(key)?.text, our?.text, their?.text);
-    const draft = { ...their, ...our, text } as RoomDraft;
+    const isSwitchedHere = our && (!their || our.isUrgent !== old.get(key)?.isUrgent);
+    const isUrgent = text === '' ? undefined : (isSwitchedHere ? our : their)?.isUrgent;
+    const draft = { ...their, ...our, text, isUrgent } as RoomDraft;
     if (text !== '') drafts.push(draft);
     // A draft can arrive under a room's new name before this tab learns of that name.
     const isUnplaced = !draft.thread && findRoom(model, draft.name) && before.drafts.some((one) => keyOf(one) === key);
-    if (text !== (our?.text ?? '') || isUnplaced) model = placeDraft(model, draft);
+    if (text !== (our?.text ?? '') || isUrgent !== our?.isUrgent || isUnplaced) model = placeDraft(model, draft);
   }
   return { model, drafts };
 }
@@ -101,9 +103,9 @@ function mergeTexts(base = '', ours = '', theirs = ''): string {
 }
 
 function placeDraft(before: ChatModel, saved: RoomDraft): ChatModel {
-  const { text, recipients } = saved;
+  const { text, recipients, isUrgent } = saved;
   const isTarget = (room: RoomModel) => keyOf(draftOf(room, '')) === keyOf(saved);
-  const fields = { draft: text, cursor: text.length, ...(recipients && { recipients }) };
+  const fields = { draft: text, cursor: text.length, isUrgent, ...(recipients && { recipients }) };
   const model = { ...before, drafts: before.drafts.filter((one) => keyOf(one) !== keyOf(saved)) };
   if (model.thread && isTarget(model.thread)) return { ...model, thread: { ...model.thread, ...fields } };
   const [room, ...namesakes] = roomsOf(model).filter(isTarget);
@@ -117,20 +119,26 @@ export function replyDraft(text: string, target: number | undefined): string {
   return target ? `/reply #${target} ${text}` : text;
 }
 
-/** Puts a text that was not sent back into its room or thread, below whatever the user has typed there since. */
+/**
+ * Puts a text that was not sent back into its room or thread, below whatever the user has typed there since.
+ * A draft can reply to only one message, so a second target stays in the text, where the user sees it.
+ */
 export function returnToDraft(model: ChatModel, unsent: RoomDraft): ChatModel {
   if (unsent.text === '') return model;
   const present = draftsOf(model).find((one) => keyOf(one) === keyOf(unsent));
-  const text = present ? `${present.text}\n${unsent.text.replace(REPLY_PREFIX, '')}` : unsent.text;
-  return placeDraft(model, { ...unsent, text });
+  if (!present) return placeDraft(model, unsent);
+  const [prefix = ''] = REPLY_PREFIX.exec(present.text) ?? REPLY_PREFIX.exec(unsent.text) ?? [];
+  const lines = [present, unsent].map(({ text }) => (text.startsWith(prefix) ? text.slice(prefix.length) : text));
+  return placeDraft(model, { ...present, ...unsent, text: prefix + lines.join('\n') });
 }
 
 /** The saved form of a room's or thread's draft. */
-export function draftOf({ id, name, lostName, root, recipients }: RoomModel, text: string): RoomDraft {
+export function draftOf({ id, name, lostName, root, recipients, isUrgent }: RoomModel, text: string): RoomDraft {
   return {
     name: lostName ?? name,
     text,
     ...(recipients && { recipients }),
+    ...(isUrgent && { isUrgent }),
     ...(root && { thread: { roomId: id, root } }),
   };
 }

@@ -234,6 +234,7 @@ export interface RoomDraft {
   readonly name: string;
   readonly text: string;
   readonly recipients?: RoomModel['recipients'];
+  readonly isUrgent?: true | undefined;
   /** Set for the draft of a thread. `roomId` is 0 if the room's ID was not known. */
   readonly thread?: { readonly roomId: number; readonly root: number } | undefined;
 }

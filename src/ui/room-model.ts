@@ -25,7 +25,7 @@ export interface RoomModel {
   /** In a thread: whether the next reply is also sent to the room. */
   readonly inRoom?: boolean;
   /** Whether the next message is urgent, in a view with a button for that. */
-  readonly isUrgent?: boolean;
+  readonly isUrgent?: boolean | undefined;
   /** Whether most entries are hidden replies, so that more entries than usual must be kept to fill the screen. */
   readonly isSparse?: true;
   readonly entries: List<RoomEntry>;

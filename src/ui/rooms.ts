@@ -50,9 +50,10 @@ export function recipientsOf(model: ChatModel, which: WhichRoom): { readonly rec
 export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, name: string, id = 0): RoomModel {
   if (name === current.name) return current;
   const room = newRoom(name, draftIds);
-  const { text = '', recipients } = drafts.find((each) => !each.thread && fold(each.name) === fold(name)) ?? {};
-  const draft = sanitizeWithTabs(text);
-  return { ...room, id, recipients, draft, cursor: draft.length, level: levels.get(fold(name)) ?? room.level };
+  const saved = drafts.find((each) => !each.thread && fold(each.name) === fold(name));
+  const { text = '', recipients, isUrgent } = saved ?? {};
+  const [draft, level] = [sanitizeWithTabs(text), levels.get(fold(name)) ?? room.level];
+  return { ...room, id, recipients, isUrgent, draft, cursor: draft.length, level };
 }
 
 /** Stores an updated room in the model, and opens it if necessary. */

@@ -84,6 +84,7 @@ function openAt(model: ChatModel, root: number, index: number): Updated {
     people: room.people,
     draft: saved?.text ?? '',
     cursor: saved?.text.length ?? 0,
+    isUrgent: saved?.isUrgent,
     highlighted: index === root ? undefined : index,
     earlier: 'requested',
     later: 'requested',

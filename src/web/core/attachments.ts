@@ -44,7 +44,8 @@ export class Attachments {
   }
 
   private captionOf({ place, caption = '' }: AttachedFile) {
-    return draftOf({ ...place, name: findRoom(this.chat.model, place.key)?.name ?? place.name }, caption);
+    const name = findRoom(this.chat.model, place.key)?.name ?? place.name;
+    return draftOf({ ...place, name, isUrgent: false }, caption);
   }
 
   waitingIn(draft: string): readonly AttachedFile[] {

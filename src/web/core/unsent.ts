@@ -16,7 +16,6 @@ export interface Unsent {
   readonly draft: RoomDraft;
   readonly fileName?: string;
   readonly fileId?: string;
-  readonly urgent?: boolean | undefined;
 }
 
 /** What each tab has saved last. Only changes are saved, so that what a sign-out in another tab has deleted stays deleted. */
@@ -25,8 +24,7 @@ const lastSaved = new WeakMap<TabOutbox, string>();
 export function saveUnsent({ model, attachments }: Chat, outbox: TabOutbox): void {
   const failed = [...roomsOf(model), model.thread ?? []].flat().flatMap((room) =>
     room.failed.map(({ text, target, urgent }) => ({
-      draft: draftOf({ ...room, ...(target && { root: room.root ?? target }) }, text),
-      urgent,
+      draft: draftOf({ ...room, isUrgent: urgent, ...(target && { root: room.root ?? target }) }, text),
     })),
   );
   const all = [...attachments.unsent, ...failed];
@@ -44,10 +42,10 @@ export function restoreUnsent(chat: Chat, { unsentKey, saved }: TabOutbox): void
   if (lost.length === 0) return;
   chat.act((model) => lost.reduce((next, { draft }) => returnToDraft(next, draft), model));
   chat.drafts.save();
-  const lines = lost.map(({ draft: { name, thread, text }, fileName, urgent }) => {
+  const lines = lost.map(({ draft: { name, thread, text, isUrgent }, fileName }) => {
     const where = `${thread ? 'a thread in ' : ''}${roomLabel(name)}`;
     // The outcome of a failed post may be unknown.
-    const what = fileName ? `${fileName} was not` : `${urgent ? 'An urgent' : 'A'} message may not have been`;
+    const what = fileName ? `${fileName} was not` : `${isUrgent ? 'An urgent' : 'A'} message may not have been`;
     return `${what} sent to ${where} before its tab closed.${text && ' Your text is back in that input.'}`;
   });
   chat.toasts.add(lines.join('\n'), true, 'until dismissed');

@@ -1,7 +1,9 @@
 /** Drafts that several tabs share. */
 
 import { draftsOf, reconcileDrafts, returnToDraft } from '../../../src/ui/drafts';
-import { openThread } from '../../../src/ui/thread';
+import { setUrgent } from '../../../src/ui/reach';
+import { closeThread, openThread } from '../../../src/ui/thread';
+import { opening } from '../../../src/ui/update';
 import { message } from '../client/events';
 import { TestClient } from '../ui/driver';
 
@@ -32,7 +34,10 @@ test('drafts for an open thread and a closed conversation are taken over, with t
 
 test.each([
   ['an empty input gets it as it was typed', '', '/reply #2 caption', '/reply #2 caption'],
-  ['newer text stays above it', 'newer', '/reply #2 caption', 'newer\ncaption'],
+  ['newer text stays above it', 'newer', 'caption', 'newer\ncaption'],
+  ['it still replies to its message below newer text', 'newer', '/reply #2 caption', '/reply #2 newer\ncaption'],
+  ['a target that both share is named once', '/reply #2 newer', '/reply #2 caption', '/reply #2 newer\ncaption'],
+  ['a second target stays readable', '/reply #3 newer', '/reply #2 caption', '/reply #3 newer\n/reply #2 caption'],
   ['a file without a caption changes nothing', 'newer', '', 'newer'],
 ])('when an unsent text returns, %s', (_, typed, text, draft) => {
   expect(returnToDraft(TestClient.online().type(typed).chat, { name: 'lobby', text }).current.draft).toBe(draft);
@@ -43,4 +48,26 @@ test('an unsent text of a closed thread returns to that thread, and not to its r
   const unsent = { name: 'lobby', text: 'caption', thread: { roomId: client.room.id, root: 2 } };
   const model = returnToDraft(client.chat, unsent);
   expect([draftsOf(model), openThread(model, 'lobby', 2).model.thread?.draft]).toEqual([[unsent], 'caption']);
+});
+
+test('an urgent draft is still urgent after a reload, and after its thread was closed', () => {
+  const drafts = draftsOf(setUrgent(TestClient.online().type('help').chat, true));
+  expect(opening({ nick: '', room: 'lobby', greeting: [], drafts }, 0).model.current.isUrgent).toBe(true);
+
+  const { model } = openThread(TestClient.online().hear(message({ index: 2, position: 5 })).chat, 'lobby', 2);
+  const closed = closeThread({ ...model, thread: model.thread && { ...model.thread, draft: 'help', isUrgent: true } });
+  expect(openThread(closed, 'lobby', 2).model.thread?.isUrgent).toBe(true);
+});
+
+const [PLAIN, URGENT] = [inLobby('help'), [{ name: 'lobby', text: 'help', isUrgent: true as const }]];
+
+test.each([
+  ['the other tab has turned it on', PLAIN, false, URGENT, URGENT],
+  ['the other tab has turned it off', URGENT, true, PLAIN, PLAIN],
+  ['this tab has turned it on', PLAIN, true, PLAIN, URGENT],
+  ['this tab has turned it off', URGENT, false, URGENT, PLAIN],
+  ['the other tab has sent the draft', URGENT, true, [], []],
+])('input and storage get the same Urgent switch if %s', (_, base, isOn, theirs, merged) => {
+  const { model, drafts } = reconcileDrafts(setUrgent(TestClient.online().type('help').chat, isOn), base, theirs);
+  expect([model.current.isUrgent === true, drafts]).toEqual([merged === URGENT, merged]);
 });

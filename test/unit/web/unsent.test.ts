@@ -36,7 +36,7 @@ test('a failed urgent reply returns to its thread, and the notice does not claim
   saveUnsent(tab([{ text: 'help', target: 2, urgent: true }]), outbox);
   const next = tab();
   restoreUnsent(next, outbox);
-  expect(draftsOf(next.model)).toMatchObject([{ text: 'help', thread: { root: 2 } }]);
+  expect(draftsOf(next.model)).toMatchObject([{ text: 'help', isUrgent: true, thread: { root: 2 } }]);
   expect(next.toasts.add.mock.calls[0]?.[0]).toContain('An urgent message may not have been sent');
 });
 
