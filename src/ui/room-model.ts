@@ -159,6 +159,8 @@ export interface FailedEntry extends DisplayedMessage {
 export interface PastEntry extends DisplayedMessage {
   readonly type: 'past';
   readonly time: number;
+  /** When retention ends a message of the offline copy, in milliseconds since the epoch. */
+  readonly expiresAt?: number;
 }
 
 /** `queued`: not sent yet. `sent`: in flight. `committed`: in the log. */

@@ -1,12 +1,20 @@
 /** Stores the offline copy of recent messages (offline-copy.ts) in the browser, and shows it until the room's history has arrived. */
+import { queryOf } from '../../chat/api/queries';
+import { isConversation } from '../../chat/values/names';
 import { type ClientEvent, isAccessRevoked } from '../../client/session/events';
+import { systemClock } from '../../lib/machine';
+import type { RoomEntry, RoomModel } from '../../ui/room-model';
+import { findRoom, roomsOf } from '../../ui/rooms';
 import type { Chat } from './chat';
-import { type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from './offline-copy';
+import { isExpired, type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from './offline-copy';
 import { load, save } from './storage';
 
 /** The storage key. Increment its number when `OfflineCopy` changes, because a new version may find data saved by an old one. */
 const NAME = 'last seen 3';
 const SAVE_AFTER_MS = 5000;
+/** How often expired messages are looked for. */
+const SWEEP_MS = 60_000;
+const CHAT_RETENTION = queryOf('chat-retention');
 /** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
 const CHANGES = ['welcome', 'message', 'history', 'sidebar-rows'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
@@ -14,17 +22,52 @@ const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
 export class OfflineCopyStore {
   private isShown = false;
   private saving: ReturnType<typeof setTimeout> | undefined;
+  /** The retention of rooms, by their key: 0 for no limit, and undefined until the answer has arrived. */
+  private readonly retentions = new Map<number, number | undefined>();
 
-  constructor(private readonly chat: Pick<Chat, 'model' | 'act'>) {
+  constructor(private readonly chat: Pick<Chat, 'model' | 'act' | 'client' | 'requests'>) {
+    setInterval(() => this.dropExpired(), SWEEP_MS);
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }
 
   show(): void {
-    const seen = load<OfflineCopy>(NAME);
+    const seen = this.dropExpired();
     if (!seen) return;
     this.isShown = true;
     this.chat.act((model) => withOfflineCopy(model, seen));
   }
+
+  /** Applies retention to the copy, in storage and on the screen, without the servers. @returns what is left */
+  private dropExpired(): OfflineCopy | undefined {
+    const seen = load<OfflineCopy>(NAME);
+    const isOver = (entry: RoomEntry) => isExpired(entry, systemClock.wallMs());
+    if (this.isShown && roomsOf(this.chat.model).some(({ entries }) => [...entries].some(isOver)))
+      this.chat.act((model) => withoutOfflineCopy(model, isOver));
+    if (!seen?.rooms.some(({ entries }) => entries.some(isOver))) return seen;
+    const rooms = seen.rooms.map((room) => ({ ...room, entries: room.entries.filter((entry) => !isOver(entry)) }));
+    this.store({ ...seen, rooms });
+    return { ...seen, rooms };
+  }
+
+  /** @param isAgain whether to ask even if the room's retention was requested before */
+  private async fetchRetention(name: string, isAgain: boolean): Promise<void> {
+    const { model, requests } = this.chat;
+    const room = findRoom(model, name);
+    if (!room || isConversation(name) || (this.retentions.has(room.key) && !isAgain)) return;
+    this.retentions.set(room.key, this.retentions.get(room.key));
+    const answer = await requests.sendQuery({ type: 'query', what: 'settings', args: { room: name } });
+    if (answer.type !== 'answer' || answer.what !== 'settings') return;
+    this.retentions.set(room.key, answer.rows[0]?.retentionMs);
+    this.saveSoon();
+  }
+
+  /** Nothing is kept of a room whose retention is unknown. Servers of 0.4.0 have none for the whole chat. */
+  private readonly keptMs = ({ key, name }: RoomModel): number => {
+    const answer = this.chat.client.state.rows.get(CHAT_RETENTION);
+    const chatMs = answer?.what === 'chat-retention' ? answer.rows[0]?.ageMs : 0;
+    const roomMs = isConversation(name) ? 0 : this.retentions.get(key);
+    return roomMs === undefined ? 0 : Math.min(roomMs || Number.POSITIVE_INFINITY, chatMs || Number.POSITIVE_INFINITY);
+  };
 
   /** Call this after each event. The copy stays while the history is on its way, or the room would be empty for a moment. */
   hideUnlessLoading(): void {
@@ -36,6 +79,14 @@ export class OfflineCopyStore {
   onEvent(event: ClientEvent): void {
     if (event.type === 'history' || event.type === 'message') this.hide();
     if (isAccessRevoked(event)) return this.forget();
+    if (event.type === 'welcome') this.chat.client.subscribe(this, [CHAT_RETENTION]);
+    if (event.type === 'answer' && event.what === 'chat-retention') this.saveSoon();
+    if (
+      event.type === 'message' ||
+      event.type === 'history' ||
+      (event.type === 'room-event' && event.event === 'retain')
+    )
+      void this.fetchRetention(event.room, event.type !== 'message');
     // Save at once after a deletion or an edit, so that the old text does not stay in storage if the tab is killed.
     if (event.type === 'room-event' && ERASING.includes(event.event)) return this.saveAfter(0);
     const isChange = CHANGES.includes(event.type) || (event.type === 'room-event' && event.room !== '');
@@ -58,8 +109,12 @@ export class OfflineCopyStore {
 
   private save(): void {
     this.stopSaving();
+    this.store(offlineCopyOf(this.chat.model, this.keptMs));
+  }
+
+  private store(copy: OfflineCopy): void {
     // If saving fails, drop the older copy too: it may contain a message that has been deleted since.
-    if (save(NAME, offlineCopyOf(this.chat.model)) !== '') this.forget();
+    if (save(NAME, copy) !== '') this.forget();
   }
 
   private forget(): void {

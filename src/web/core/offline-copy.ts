@@ -5,7 +5,7 @@
 
 import type { Profile } from '../../chat/features/profiles/profiles';
 import { fold, isConversation, nicksIn } from '../../chat/values/names';
-import { type Ignored, isIgnored } from '../../client/text/relevance';
+import { isIgnored } from '../../client/text/relevance';
 import { List } from '../../ui/list';
 import type { ChatModel } from '../../ui/model';
 import { asPast, isJoined } from '../../ui/room';
@@ -30,16 +30,17 @@ export interface OfflineCopy {
   readonly people?: readonly Profile[];
 }
 
-export function offlineCopyOf(model: ChatModel): OfflineCopy {
+/** @param keptMs how long a room's messages may be kept; infinite for no limit */
+export function offlineCopyOf(model: ChatModel, keptMs: (room: RoomModel) => number): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
   const loaded = joined.filter(({ entries }) => entries.length > 0).length;
-  const rooms = joined.map(({ name, id, topic, isPrivate, level, entries }) => ({
-    name,
-    rememberedId: id,
-    topic,
-    isPrivate,
-    level,
-    entries: lastMessages(entries, MAX_UNITS / loaded, model.settings.ignored),
+  const rooms = joined.map((room) => ({
+    name: room.name,
+    rememberedId: room.id,
+    topic: room.topic,
+    isPrivate: room.isPrivate,
+    level: room.level,
+    entries: lastMessages(model, room, MAX_UNITS / loaded, keptMs(room)),
   }));
   const nicks = new Set([model.nick, ...rooms.flatMap(({ name }) => (isConversation(name) ? nicksIn(name) : []))]);
   return {
@@ -49,16 +50,21 @@ export function offlineCopyOf(model: ChatModel): OfflineCopy {
   };
 }
 
-function lastMessages(entries: List<RoomEntry>, units: number, ignored: Ignored): readonly RoomEntry[] {
+function lastMessages({ settings, time }: ChatModel, { entries }: RoomModel, units: number, keptMs: number) {
+  if (keptMs === 0) return [];
   const last: RoomEntry[] = [];
   for (let [at, left] = [entries.length - 1, units]; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
     const entry = entries.at(at);
-    if (entry?.type !== 'message' || entry.deleted || entry.threadOnly || isIgnored(ignored, entry)) continue;
+    if (entry?.type !== 'message' || entry.deleted || entry.threadOnly || isIgnored(settings.ignored, entry)) continue;
     left -= MESSAGE_UNITS + entry.text.length + JSON.stringify(entry.cards ?? []).length;
     if (left < 0) break;
-    last.unshift(asPast(entry));
+    last.unshift({ ...asPast(entry), ...(Number.isFinite(keptMs) && { expiresAt: entry.time + keptMs }) });
   }
-  return last;
+  return last.filter((entry) => !isExpired(entry, time));
+}
+
+export function isExpired(entry: RoomEntry, now: number): boolean {
+  return entry.type === 'past' && entry.expiresAt !== undefined && entry.expiresAt <= now;
 }
 
 /** Adds the offline copy to a model that has not received anything from the servers yet. */
@@ -86,10 +92,11 @@ export function withOfflineCopy(model: ChatModel, { nick, rooms, people = [] }: 
   return inOrder(filled, [...new Set([...listed, ...roomsOf(filled)])]);
 }
 
-export function withoutOfflineCopy(model: ChatModel): ChatModel {
+/** @param isDropped selects the messages to remove; by default all of the copy */
+export function withoutOfflineCopy(model: ChatModel, isDropped = ({ type }: RoomEntry) => type === 'past'): ChatModel {
   return changeRooms(model, (room) => ({
     ...room,
-    entries: List.of([...room.entries].filter(({ type }) => type !== 'past')),
+    entries: List.of([...room.entries].filter((entry) => !isDropped(entry))),
     scrolled: undefined,
   }));
 }

@@ -166,7 +166,7 @@ describe('a window that remembers its rooms', () => {
 });
 
 test("a line that is written in the web app's offline copy goes to the room's ID", () => {
-  const copy = offlineCopyOf(Story.online().chat);
+  const copy = offlineCopyOf(Story.online().chat, () => Number.POSITIVE_INFINITY);
   const story = offline();
   story.change({ ...withOfflineCopy(story.chat, copy), time: TIME });
   expect(sent(story, 'hello')).toEqual([`say ${LOBBY}`]);

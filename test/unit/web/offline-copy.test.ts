@@ -20,7 +20,8 @@ const shown = (model: ChatModel) =>
     name,
     ...[...entries].flatMap((entry) => (entry.type === 'past' ? entry.text : [])),
   ]);
-const kept = (model: ChatModel) => JSON.parse(JSON.stringify(offlineCopyOf(model)));
+const kept = (model: ChatModel, keptMs = Number.POSITIVE_INFINITY) =>
+  JSON.parse(JSON.stringify(offlineCopyOf(model, () => keptMs)));
 
 test('cached rooms and messages are restored in order, and the messages are dropped once online', () => {
   const before = hear(fresh(), [
@@ -64,4 +65,17 @@ test("the offline cache keeps a room's last 30 messages, and stays small even if
     ...Array.from({ length: 30 }, (_, at) => `${at + 11}`),
   ]);
   expect(JSON.stringify(seen).length).toBeLessThan(400_000);
+});
+
+test.each([
+  [Number.POSITIVE_INFINITY, ['old', 'new', 'ahead']],
+  [5000, ['new', 'ahead']],
+  [0, []],
+])('a room whose messages may be kept for %d ms is saved with %j', (keptMs, texts) => {
+  const ages = { old: 9000, new: 1000, ahead: -1000 };
+  const messages = Object.entries(ages).map(([text, ageMs], at) =>
+    message({ room: 'dev', index: at + 1, position: at + 1, text, time: TIME - ageMs }),
+  );
+  const seen = kept(hear(fresh(), [welcome(['dev']), ...messages]), keptMs);
+  expect(shown(withOfflineCopy(fresh(), seen))).toEqual([['dev', ...texts]]);
 });
