@@ -57,6 +57,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
     addEventListener('keydown', leaveToInputMethod, { capture: true });
     addEventListener('keydown', (event) => onShortcut(chat, event));
     focusRoom();
+    import('./core/lost-focus').then(({ watchFocus }) => watchFocus()).catch(() => {});
   }, []);
   useLayoutEffect(() => {
     applyPendingFocus();

@@ -3,7 +3,6 @@
 import { useState } from 'preact/hooks';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../core/chat';
-import { focusRoom } from '../core/focus';
 import { IconButton } from '../core/icon';
 import { sentence } from '../core/notice-text';
 import { load, save } from '../core/storage';
@@ -17,7 +16,6 @@ export function PasskeyOffer({ chat }: { chat: Chat }) {
   const [isBusy, setBusy] = useState(false);
   const close = () => {
     chat.mayBeLockedOut = false;
-    focusRoom();
     chat.redraw();
   };
   const choose = (create: () => Promise<AckEvent | InvitedEvent | ErrorEvent>) => async () => {

@@ -5,7 +5,6 @@ import type { ChatModel } from '../../ui/model';
 import { formatPauseEnd, isFavourite } from '../../ui/settings';
 import type { Chat } from '../core/chat';
 import type { Choice } from '../core/choice';
-import { focusRoom } from '../core/focus';
 import { IconButton, type IconName } from '../core/icon';
 import { sentence } from '../core/notice-text';
 import { load, save } from '../core/storage';
@@ -78,7 +77,6 @@ export function NotificationOffer({ chat }: { chat: Chat }) {
   const answer = (isWanted: boolean) => () => {
     save(OFFERED, true);
     if (isWanted) void turnOn(chat);
-    focusRoom();
     chat.redraw();
   };
   return (

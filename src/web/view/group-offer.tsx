@@ -3,7 +3,6 @@
 import { queryOf } from '../../chat/api/queries';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../core/chat';
-import { focusRoom } from '../core/focus';
 import { pushState } from '../core/push';
 import { load, save } from '../core/storage';
 import { canNotify, turnOn } from './bell';
@@ -24,7 +23,6 @@ export function GroupOffer({ chat }: { chat: Chat }) {
       DISMISSED,
       own.map(({ id }) => id),
     );
-    focusRoom();
     chat.redraw();
   };
   return (
