@@ -212,6 +212,7 @@ async function buildWebApp(outdir) {
   if (missing.length > 0) throw new Error(`the web app uses ${missing.join(', ')}, which it does not have`);
   const [, main] = outputs.find(([file]) => path.basename(file) === 'main.js');
   preload(outdir, main.imports);
+  await esbuild.build({ ...COMMON, entryPoints: [path.join(page, 'theme.ts')], outdir });
   await buildWorker(outdir);
   await Promise.all(
     filesIn(outdir)

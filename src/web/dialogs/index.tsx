@@ -21,7 +21,7 @@ import { AddPeople, Members } from './members';
 import { Accounts, People } from './people';
 import { Account, Person } from './person';
 import { Branding } from './pictures';
-import { Notifications, Profile, Status } from './profile';
+import { Appearance, Notifications, Profile, Status } from './profile';
 import { DialogContext } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
@@ -35,6 +35,7 @@ const VIEWS = {
   status: Status,
   profile: Profile,
   notifications: Notifications,
+  appearance: Appearance,
   devices: Devices,
   invite: Invite,
   'join-links': JoinLinks,
@@ -70,19 +71,12 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
   const answer = useSubscription(chat, { what: 'whois', args: { nick: chat.model.person } });
   const me = answer?.what === 'whois' ? answer.rows[0] : undefined;
   useLayoutEffect(() => root.current?.parentElement?.scrollTo(0, 0), [secret]);
-  // If the focused button is removed with its row, keep the focus inside the dialog.
-  useLayoutEffect(() => {
-    const keepFocus = () => document.activeElement === document.body && root.current?.focus({ preventScroll: true });
-    const observer = new MutationObserver(keepFocus);
-    observer.observe(root.current as Element, { childList: true, subtree: true });
-    return () => observer.disconnect();
-  }, []);
 
   // Remount the dialog if the current room changes, so that a half-filled form or open prompt cannot act on the wrong room.
   const key = dialog === 'rooms' || dialog === 'new-room' ? 0 : chat.model.current.draftId;
   return (
     <DialogContext.Provider value={{ chat, me, onActionDone: setSecret }}>
-      <div class="manage" tabIndex={-1} ref={root}>
+      <div class="manage" ref={root}>
         {secret ? (
           <Secret secret={secret} onDone={() => setSecret(undefined)} />
         ) : (

@@ -1,4 +1,4 @@
-/** The dialogs for the user's own profile and notification settings. */
+/** The dialogs for the user's own profile, notifications and theme. */
 
 import type { RowOf } from '../../chat/api/queries';
 import { MAX_PROFILE_UNITS } from '../../chat/values/display-names';
@@ -9,9 +9,10 @@ import { formatPauseEnd } from '../../ui/settings';
 import { isGuest } from '../core/catalog';
 import type { Chat } from '../core/chat';
 import { type PushState, pushState } from '../core/push';
+import { load, save } from '../core/storage';
 import { canNotify } from '../view/bell';
 import { Channels } from './channels';
-import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
+import { Button, Field, Form, type Outcome, SaveForm, Select, Switch } from './controls';
 import { ExportEntry } from './export';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Summary } from './layout';
@@ -96,14 +97,14 @@ export function ProfileForm({ profile }: { profile: RowOf<'profile'> }) {
   const { requests, model } = useDialogContext().chat;
   const who = profile.person;
   const zone = profile.timeZone || (who === model.person ? localTimeZone() : '');
-  const save = (value: (name: string) => string) => {
+  const submit = (value: (name: string) => string) => {
     const names = { name: value('name'), realName: value('realName') };
     return requests.post({ type: 'set-profile', who, ...names, title: value('title'), timeZone: value('zone') });
   };
   const input = { maxLength: MAX_PROFILE_UNITS, autocapitalize: 'words' } as const;
   return (
     <Group>
-      <SaveForm of="Profile" action={save}>
+      <SaveForm of="Profile" action={submit}>
         <Field label="Full name" name="realName" defaultValue={profile.realName ?? profile.name} {...input} />
         <Field
           label="Display name (optional)"
@@ -126,6 +127,22 @@ export function ProfileForm({ profile }: { profile: RowOf<'profile'> }) {
 async function prefer(chat: Chat, key: string, text: string): Promise<Outcome> {
   const message = await chat.prefer(key, text, true);
   return message === '' ? undefined : { type: 'error', code: 'not-set', message };
+}
+
+const THEMES = { system: 'Same as the system', light: 'Light', dark: 'Dark' };
+
+export function Appearance() {
+  const set = async (theme: keyof typeof THEMES): Promise<Outcome> => {
+    if (save('theme', theme) !== '')
+      return { type: 'error', code: 'not-set', message: 'cannot save the theme: browser storage is full or disabled' };
+    // theme.ts applies the theme on this event, which the browser sends only to the other tabs.
+    dispatchEvent(new StorageEvent('storage', { key: 'theme' }));
+  };
+  return (
+    <Group title="In this browser">
+      <Select title="Theme" value={load<keyof typeof THEMES>('theme') ?? 'system'} options={THEMES} set={set} />
+    </Group>
+  );
 }
 
 const REACH: Readonly<Record<PushState, string>> = {

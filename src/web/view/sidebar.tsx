@@ -33,6 +33,7 @@ const SETTINGS = [
   'profile',
   'status',
   'notifications',
+  'appearance',
   'devices',
   'invite',
   'people',
@@ -181,7 +182,7 @@ function Scroller({ children }: { children: ComponentChildren }) {
     const list = ref.current;
     if (!list) return;
     const current = list.querySelector('[aria-current=true]');
-    // The buttons take their space from the list, so its own height changes while the user scrolls.
+    // Detect a resize by the parent's height. The list itself also shrinks when a "More unread" button appears during a scroll.
     const height = list.parentElement?.clientHeight;
     if (current !== followed.current[0] || height !== followed.current[1])
       current?.scrollIntoView({ block: 'nearest' });
