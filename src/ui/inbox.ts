@@ -1,12 +1,12 @@
 /** The inbox: keeps its list current, announces what becomes due, and opens or finishes an item. Pure. */
 
+import { clockOf, formatDay } from '#local-times';
 import { queryOf } from '../chat/api/queries';
 import { isPaused } from '../chat/features/settings/quiet-hours';
 import { isConversation } from '../chat/values/names';
 import type { WhichMessage } from '../chat/values/room-address';
 import type { AnswerEvent, ClientEvent, InboxEvent, InboxItem } from '../client/session/events';
 import { expiredMessage } from '../client/session/inbox';
-import { clockOf, formatDay } from '../client/text/dates';
 import { withMentionNames } from '../client/text/names';
 import { noteOf } from '../client/text/notifications';
 import { concerns, isIgnored } from '../client/text/relevance';

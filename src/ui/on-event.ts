@@ -1,5 +1,6 @@
 /** Dispatches each session event to the part of the model that handles it. Pure. */
 
+import { clockOf, dateOf } from '#local-times';
 import { needsConfirmation } from '../chat/api/commands';
 import { DEFAULT_SETTINGS } from '../chat/features/settings/settings';
 import { AUDIT_ROOM, isConversation, nicksIn, roomLabel } from '../chat/values/names';
@@ -13,7 +14,6 @@ import {
   UNCONFIRMED,
 } from '../client/session/events';
 import { clusterLines } from '../client/text/cluster';
-import { clockOf, dateOf } from '../client/text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../client/text/events';
 import { whoOf } from '../client/text/names';
 import { sanitizeLine } from '../client/text/sanitize';

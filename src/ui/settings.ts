@@ -1,11 +1,13 @@
 /** The settings that follow the person to all their devices. The servers hold them, and send them after each change. Pure. */
 
+import { clockOf, dateTimeOf } from '#local-times';
 import { isPaused } from '../chat/features/settings/quiet-hours';
 import { DEFAULT_SETTINGS } from '../chat/features/settings/settings';
 import { fold, isConversation } from '../chat/values/names';
 import type { AnswerEvent } from '../client/session/events';
-import { clockOf, dateTimeOf, isSameDay, localTimeZone } from '../client/text/dates';
+import { isSameDay, localTimeZone } from '../client/text/dates';
 import { settingsLines } from '../client/text/events';
+import { toDate } from '../lib/format';
 import { memoizeLast } from '../lib/memoize';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room-model';
@@ -41,5 +43,7 @@ export function formatPauseEnd({ settings, time }: ChatModel): string {
   if (time < pausedUntil) return isSameDay(time, pausedUntil) ? clockOf(pausedUntil) : dateTimeOf(pausedUntil);
   if (!quietHours || !isPaused(settings, time)) return '';
   const { to, timeZone = settings.timeZone } = quietHours;
-  return timeZone === localTimeZone() ? to : `${to} ${timeZone}`;
+  // Any day without a change of the clocks will do.
+  const end = clockOf(toDate(`2001-01-10T${to}`).getTime());
+  return timeZone === localTimeZone() ? end : `${end} ${timeZone}`;
 }

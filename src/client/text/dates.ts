@@ -1,4 +1,7 @@
-/** Dates and times in the reader's time zone. */
+/**
+ * Dates and times in the reader's time zone, in formats that no locale changes. Text that the web app shows too imports its
+ * formats from `#local-times`: that is this file in Node, and web/view/local-times.ts in a browser.
+ */
 import { toDate } from '../../lib/format';
 
 const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];

@@ -1,5 +1,6 @@
 /** Formats events as text, for the terminal UI and `--plain`. Untrusted text is sanitized for the terminal. */
 
+import { clockOf, dateOf, dateTimeOf } from '#local-times';
 import { formatEvent } from '../../chat/api/event-kinds';
 import { formatQueryResult } from '../../chat/api/queries';
 import type { OwnSettings } from '../../chat/features/settings/settings';
@@ -27,7 +28,6 @@ import type {
   ThreadEvent,
 } from '../session/events';
 import { hasCodeBlock } from './code';
-import { clockOf, dateOf, dateTimeOf } from './dates';
 import { folded } from './folding';
 import { badgesFor, type Ignored, ignoresAllIn, isIgnored, withoutIgnored } from './relevance';
 import { sanitizeLine, sanitizeWithTabs } from './sanitize';

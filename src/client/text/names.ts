@@ -1,5 +1,6 @@
 /** How the terminal and the web app name people. */
 
+import { clockOf, clockOrDateOf, formatDay } from '#local-times';
 import type { Profile } from '../../chat/features/profiles/profiles';
 import { simplify } from '../../chat/values/display-names';
 import { fold, isConversation, nicksIn, roomLabel } from '../../chat/values/names';
@@ -7,7 +8,7 @@ import { formatUrgency } from '../../chat/values/urgency';
 import type { ListedMessage, MessageEvent, RoomEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
 import { mergeRanges } from '../session/searches';
-import { clockOf, clockOrDateOf, dateOf, endOfDay, formatDay, isSameDay } from './dates';
+import { dateOf, endOfDay, isSameDay } from './dates';
 import type { Span } from './markdown';
 import { subjectOf } from './relevance';
 

@@ -1,10 +1,10 @@
 /** The dialogs about the cluster: the status of its servers and backups, and the audit log of admin actions. */
 
 import { useState } from 'preact/hooks';
+import { dateTimeOf } from '#local-times';
 import { INCIDENT_PREFIX } from '../../chat/values/incidents';
 import { AUDIT_ROOM } from '../../chat/values/names';
 import { healthFacts, votes } from '../../client/text/cluster';
-import { dateTimeOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { useAnswer } from '../view/use-answer';

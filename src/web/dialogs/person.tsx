@@ -7,6 +7,7 @@ import { MAX_INVITATIONS } from '../../chat/values/limits';
 import { fold } from '../../chat/values/names';
 import { whoOf } from '../../client/text/names';
 import { isIgnored } from '../../client/text/relevance';
+import { toDate } from '../../lib/format';
 import { DialogButton, isGuest } from '../core/catalog';
 import { AffectedBots } from './bots';
 import { Button, Field, SaveForm, Switch } from './controls';
@@ -30,7 +31,8 @@ export function Person({ who }: { who: number }) {
   if (nick === undefined) return <Placeholder refusal={refusal} />;
   const isSelf = who === chat.model.person;
   const zone = person?.profile.timeZone ?? '';
-  const localTime = clockIn(zone)?.format(chat.model.time);
+  const localTime =
+    clockIn(zone) && toDate(chat.model.time).toLocaleTimeString(undefined, { timeStyle: 'short', timeZone: zone });
   const shown = person
     ? personSummary({ ...person, ...(account && { state: account.state }) })
     : { person: who, title: nick, detail: 'Removed' };

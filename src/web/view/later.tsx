@@ -4,13 +4,15 @@ import type { MessageEvent } from '../../client/session/events';
 import { dateTimeOf, parseFutureTime } from '../../client/text/dates';
 import type { Chat } from '../core/chat';
 import { canNotify } from './bell';
+import { timeOf } from './day';
 import { Modal } from './modal';
 
+const MORNING = timeOf(parseFutureTime('tomorrow', 0) ?? 0);
 const PRESETS = {
   'Save to my inbox, without a reminder': '',
   'Remind me in an hour': '1h',
-  'Remind me tomorrow at 09:00': 'tomorrow',
-  'Remind me on Monday at 09:00': 'monday',
+  [`Remind me tomorrow at ${MORNING}`]: 'tomorrow',
+  [`Remind me on Monday at ${MORNING}`]: 'monday',
 };
 
 export function Later({ chat, message: { room, index } }: { chat: Chat; message: MessageEvent }) {

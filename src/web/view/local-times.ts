@@ -1,0 +1,11 @@
+/** The browser implementation of `#local-times`: the formats of client/text/dates.ts, but in the browser's locale. */
+
+import { isSameDay } from '../../client/text/dates';
+import { toDate } from '../../lib/format';
+import { timeOf } from './day';
+
+export const clockOf = timeOf;
+export const formatDay = (time: number) => toDate(time).toLocaleDateString(undefined, { dateStyle: 'full' });
+export const dateOf = (time: number) => toDate(time).toLocaleDateString(undefined, { dateStyle: 'medium' });
+export const dateTimeOf = (time: number) => `${dateOf(time)}, ${timeOf(time)}`;
+export const clockOrDateOf = (time: number, now: number) => (isSameDay(time, now) ? timeOf(time) : dateOf(time));
