@@ -9,7 +9,8 @@ import { botMark } from '../../client/text/events';
 import { type Author, guestMark, nameOf, profileOf, shownNick } from '../../client/text/names';
 import type { Preferences, ThemeName } from '../../config/preferences';
 import { isLoggedEntry } from '../../ui/messages';
-import type { DisplayedMessage, Echo, RoomEntry } from '../../ui/room-model';
+import type { DisplayedMessage } from '../../ui/room-model';
+import { continuesRun, type Item, isPost } from '../../ui/runs';
 import { cellsOf, printableLine, truncate } from '../state/cells';
 import { colourOf, SGR } from './style';
 
@@ -28,10 +29,6 @@ export interface HeadingFormat {
   readonly position: number;
 }
 
-/** An entry of the timeline, or an unconfirmed post below it. */
-export type Item = RoomEntry | Echo;
-export type Post = Exclude<Item, { readonly type: 'notice' | 'room-event' }>;
-
 /** The fewest cells that a row of text gets. The column of names and the side lists give way to keep them. */
 export const MIN_TEXT_WIDTH = 60;
 /** The cells before each row of text: a mark between two spaces. */
@@ -39,19 +36,11 @@ export const GUTTER_WIDTH = 3;
 const NAME_WIDTH = { min: 12, max: 18 };
 /** The minimum width of a log position, in cells. */
 const POSITION_WIDTH = 4;
-/** A pause of this length ends a run, as in the web app. */
-const RUN_PAUSE_MS = 5 * 60_000;
-
-export function isPost(item: Item): item is Post {
-  return !('type' in item) || (item.type !== 'notice' && item.type !== 'room-event');
-}
 
 /** Whether `item` shares the heading of the one before it. An action needs its name as a subject, and a position is unique. */
-export function continuesRun(before: Item, item: Item, { now, timestamps, profiles }: HeadingFormat): boolean {
-  if (!isPost(before) || !isPost(item) || before.action || item.action || timestamps === 'position') return false;
-  const timeOf = (one: Item) => ('time' in one ? one.time : now);
-  const signature = (one: DisplayedMessage) => [one.author, !one.bot, !one.notice, nameOf(profiles, one)].join();
-  return timeOf(item) - timeOf(before) < RUN_PAUSE_MS && signature(before) === signature(item);
+export function sharesHeading(before: Item, item: Item, { now, timestamps, profiles }: HeadingFormat): boolean {
+  const isAction = (one: Item) => isPost(one) && one.action;
+  return timestamps !== 'position' && !isAction(before) && !isAction(item) && continuesRun(before, item, now, profiles);
 }
 
 /** The width of the column of times and names, with the pane's margin; 0 if the pane is too narrow for it. */

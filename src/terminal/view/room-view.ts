@@ -29,6 +29,7 @@ import {
 import { earlierMessages } from '../../ui/room';
 import type { DisplayedMessage, RoomEntry, RoomModel, Scrolled } from '../../ui/room-model';
 import { NO_ROOM } from '../../ui/rooms';
+import { type Item, isPost, type Post } from '../../ui/runs';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
 import { cellsOf, printable, printableLine, RIGHT_TO_LEFT, truncate, wrap } from '../state/cells';
 import type { WindowState } from '../state/state';
@@ -36,13 +37,10 @@ import { alertRows, cardRows, urgencyStyle } from './card-rows';
 import {
   aroundNick,
   columnWidth,
-  continuesRun,
   GUTTER_WIDTH,
   type HeadingFormat,
   headingOf,
-  type Item,
-  isPost,
-  type Post,
+  sharesHeading,
   timestampOf,
 } from './headings';
 import { withLinks } from './links';
@@ -281,7 +279,7 @@ function isContinued(room: RoomModel, index: number, pane: Pane): boolean {
   for (let at = index; at > 0 && separators(room, at, pane).length === 0; at -= 1) {
     const before = itemAt(room, at - 1);
     if ('type' in before && isHidden(before, pane)) continue;
-    return !('index' in before && before.index === room.root) && continuesRun(before, itemAt(room, index), pane);
+    return !('index' in before && before.index === room.root) && sharesHeading(before, itemAt(room, index), pane);
   }
   return false;
 }

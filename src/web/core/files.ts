@@ -4,7 +4,6 @@ import { safeName } from '../../chat/values/attachments';
 import { MAX_STRING_BYTES } from '../../chat/values/limits';
 import { withoutLocation } from '../../client/session/photo-location';
 import type { FileToSend } from '../../client/session/transfers';
-import { inBlocks } from './blocks';
 
 /** Preview settings as [longer side in pixels, quality]. They are tried in order until the result is small enough. */
 const PREVIEWS = [
@@ -14,6 +13,7 @@ const PREVIEWS = [
   [240, 0.5],
 ] as const;
 const MAX_PIXELS = 65_535;
+const BLOCK_BYTES = 1024 * 1024;
 
 export interface PreparedFile {
   readonly original: Omit<FileToSend, 'room'>;
@@ -27,6 +27,20 @@ export async function prepare(file: File): Promise<PreparedFile> {
   const picture = file.type.startsWith('image/') && (await describePicture(file).catch(() => undefined));
   const original = { name: safeName(file.name), bytes: file.size, read: inBlocks(read), ...picture };
   return { original, withoutLocation: await withoutLocation({ bytes: file.size, read }) };
+}
+
+/**
+ * Reads a file in large blocks, because each read of a browser is a round trip to another of its processes.
+ * @param read must accept a range that ends beyond the file @returns a function that keeps the last block for the next chunks
+ */
+export function inBlocks(read: FileToSend['read']): FileToSend['read'] {
+  let from = 0;
+  let block: Uint8Array = new Uint8Array(0);
+  return async (offset, length) => {
+    if (offset < from || offset + length > from + block.length)
+      [from, block] = [offset, await read(offset, Math.max(length, BLOCK_BYTES))];
+    return block.slice(offset - from, offset - from + length);
+  };
 }
 
 async function describePicture(file: File): Promise<Pick<FileToSend, 'width' | 'height' | 'preview'>> {

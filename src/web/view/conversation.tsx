@@ -23,7 +23,7 @@ import type { Pane } from '../core/drafts';
 import { Icon } from '../core/icon';
 import { dayOf } from './day';
 import { cardViews } from './lazy-cards';
-import { continues, EchoView, EntryView } from './message';
+import { EchoView, EntryView, sharesHeading } from './message';
 import { MessagePane } from './message-pane';
 import { RoomIntro } from './room-intro';
 import { UnreadBar } from './unread-bar';
@@ -55,6 +55,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   private readonly resizing = new ResizeObserver(
     () => this.model.current.scrolled === this.room.scrolled && this.restoreScroll(),
   );
+  private observed: readonly Element[] = [];
   /** The room as last rendered. */
   private room!: RoomModel;
   /** The index in `room.entries` of each rendered row. */
@@ -68,7 +69,6 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   /** Whether a thread has been scrolled to the reply at which it opens. */
   private hasOpened = false;
   private shown: readonly unknown[] = [];
-  private hadFocus = false;
   /** The first render has only enough rows to fill a typical screen, for a fast first paint. The rest follow in the next frame. */
   private filling: 'not yet' | 'soon' | 'done' = 'not yet';
 
@@ -94,17 +94,16 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     if (this.inputs.every((input, at) => input === this.shown[at])) return false;
     const row = this.model.current.scrolled && this.visibleRows().at(-1);
     this.anchor = row && [row, row.offsetTop - this.element.scrollTop];
-    this.hadFocus = this.element.contains(document.activeElement);
     return true;
   }
 
   override componentDidUpdate(): void {
-    // If the focused row was removed from the DOM, move the focus to the list.
-    if (this.hadFocus && document.activeElement === document.body) this.element.focus();
     this.restoreScroll();
     // Rows can change their height without a render, as when a picture of unknown size loads.
-    this.resizing.disconnect();
-    for (const one of [this.element, ...this.element.children]) this.resizing.observe(one);
+    const all = [this.element, ...this.element.children];
+    for (const one of this.observed) if (!one.isConnected) this.resizing.unobserve(one);
+    for (const one of all) if (!this.observed.includes(one)) this.resizing.observe(one);
+    this.observed = all;
     if (this.filling === 'not yet' && this.drawn.length > 1) this.fillSoon();
   }
 
@@ -356,7 +355,7 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
           ignored={viewer.ignored}
           ownNick={model.nick}
           entry={entry}
-          isContinued={rows.length > 0 && !(room.root && at === 1) && !isNew && continues(before, entry, entry.time)}
+          isContinued={rows.length > 0 && !(room.root && at === 1) && !isNew && sharesHeading(model, before, entry)}
           answered={message ? answeredBy(room, message) : undefined}
           isUnfolded={message && room.unfolded.includes(message.index)}
           cardViews={cardViews}

@@ -16,8 +16,10 @@ import { isTextOnly, type OpenAlert } from '../../ui/cards';
 import { withoutFailed } from '../../ui/echoes';
 import { noEffects } from '../../ui/effects';
 import { answeredBy } from '../../ui/message-changes';
-import type { DisplayedMessage, Echo, FailedEntry, PastEntry, RoomEntry } from '../../ui/room-model';
+import type { ChatModel } from '../../ui/model';
+import type { DisplayedMessage, Echo, FailedEntry, RoomEntry } from '../../ui/room-model';
 import { changeCurrent } from '../../ui/rooms';
+import { continuesRun, type Item, isPost, type Post } from '../../ui/runs';
 import type { Chat } from '../core/chat';
 import type { Pane } from '../core/drafts';
 import { Icon } from '../core/icon';
@@ -32,8 +34,6 @@ import { showThread, Toolbar } from './message-menu';
 import { Pure } from './pure';
 import { UrgentState } from './urgent';
 
-/** Consecutive messages of one author share a heading, unless they are at least this far apart. */
-const GROUP_MS = 5 * 60_000;
 const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}|\p{Emoji_Modifier}|\u200d|\ufe0f){1,8}$/u;
 
 interface Props {
@@ -109,25 +109,21 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
   }
 }
 
-/** Whether a message shares the heading of the previous one. @param time the message's time */
-export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry | Echo, time: number): boolean {
-  const isMessage = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
-    !('type' in one) || one.type === 'message' || one.type === 'past';
-  if (!before || !isMessage(before) || !isMessage(entry)) return false;
-  // An urgent message always gets a heading. Alert cards need none, because each shows its own time.
-  const areAlerts = before.alert !== undefined && entry.alert !== undefined;
-  if (!areAlerts && [before, entry].some((one: DisplayedMessage) => one.urgent || one.urgency)) return false;
-  const isSoon = areAlerts || !('time' in before) || time - before.time < GROUP_MS;
-  const isSameAuthor = (before.author ?? before.nick) === (entry.author ?? entry.nick);
-  return isSoon && isSameAuthor && before.bot === entry.bot && before.target === entry.target;
+/** Whether a message shares the heading of the previous one. Failed posts and urgent messages always have their own. */
+export function sharesHeading({ time, profiles }: ChatModel, before: Item | undefined, item: Item): boolean {
+  if (!before || !isPost(before) || !isPost(item) || before.target !== item.target) return false;
+  // Each alert card shows its own time and urgency.
+  if (before.alert && item.alert) return continuesRun(before, item, time, profiles, Number.POSITIVE_INFINITY);
+  const standsAlone = (one: Post) => one.urgent || one.urgency || 'reason' in one;
+  return !standsAlone(before) && !standsAlone(item) && continuesRun(before, item, time, profiles);
 }
 
 /** The local echo of the user's own message, with a clock icon until it is committed. Other messages have no status icon. */
 export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Echo | undefined; pane: Pane }) {
   const { chat, echo, before, pane } = props;
   const { id, state, target } = echo;
-  const { current, time } = chat.modelOf(pane);
-  const isContinued = continues(before, echo, time);
+  const { current } = chat.modelOf(pane);
+  const isContinued = sharesHeading(chat.model, before, echo);
   const cancel = () => chat.execute({ type: 'cancel', id });
   return (
     <div class={`room-entry echo${isContinued ? '' : ' first'}`}>
