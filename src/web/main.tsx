@@ -34,7 +34,7 @@ async function start(getKey = deviceKey): Promise<void> {
   }, gateway);
   try {
     const signer = await getKey();
-    convertOldState();
+    await convertOldState();
     const outboxes = await takeOutboxes(signer, true);
     await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.

@@ -185,7 +185,7 @@ testPage('times follow the locale, and labels such as Today change overnight wit
   await press(page, /^Remind me on Monday at 9:00\sAM$/);
   await sees(page, /with a reminder on Monday, \w+ \d+, \d+ at 9:00\sAM/, '.toasts');
   await say(page, '/pause 1d');
-  await sees(page, /Paused until \w+ \d+, \d+, \d+:\d\d\s[AP]M/, '.sidebar');
+  await sees(page, /Paused until \w+ \d+, (\d+, )?\d+:\d\d\s[AP]M/, '.sidebar');
   await page.locator('.room .message').press('Enter');
   await press(page, 'Reply');
   await say(page, 'an answer', '.thread');

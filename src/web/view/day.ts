@@ -13,6 +13,11 @@ export function dayOf(time: number, now: number, month: 'long' | 'short' = 'long
   const date = toDate(now);
   if (isSameDay(time, now)) return 'Today';
   if (isSameDay(time, date.setDate(date.getDate() - 1))) return 'Yesterday';
+  return calendarDateOf(time, now, month);
+}
+
+/** The date, with its year unless that is the present one. */
+export function calendarDateOf(time: number, now: number, month: 'long' | 'short'): string {
   const year = toDate(time).getFullYear() === toDate(now).getFullYear() ? undefined : 'numeric';
   return toDate(time).toLocaleDateString(undefined, {
     weekday: month === 'long' ? month : undefined,

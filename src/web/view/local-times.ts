@@ -2,10 +2,11 @@
 
 import { isSameDay } from '../../client/text/dates';
 import { toDate } from '../../lib/format';
-import { timeOf } from './day';
+import { systemClock } from '../../lib/machine';
+import { calendarDateOf, timeOf } from './day';
 
 export const clockOf = timeOf;
 export const formatDay = (time: number) => toDate(time).toLocaleDateString(undefined, { dateStyle: 'full' });
-export const dateOf = (time: number) => toDate(time).toLocaleDateString(undefined, { dateStyle: 'medium' });
+export const dateOf = (time: number) => calendarDateOf(time, systemClock.wallMs(), 'short');
 export const dateTimeOf = (time: number) => `${dateOf(time)}, ${timeOf(time)}`;
 export const clockOrDateOf = (time: number, now: number) => (isSameDay(time, now) ? timeOf(time) : dateOf(time));
