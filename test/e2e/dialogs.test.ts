@@ -288,17 +288,17 @@ testPage('a changed status keeps its end, and an admin deletes a message without
   const olga = await enter(await invite('olga'));
   for (const [time, end] of [
     ['', '2099)'],
-    ['14:30', '2099, 14:30)'],
+    ['14:30', '2099, 2:30 PM)'],
   ] as const) {
     await openSettings(olga, 'Set a status');
     await olga.getByLabel('Last day').fill('2099-03-01');
     await olga.getByLabel('Time (optional)').fill(time);
     await submit(olga, 'Your status', 'Away');
-    await says(olga, `Away (until Sunday, 1 March ${end}`);
+    await says(olga, `Away (until Sunday, March 1, ${end}`);
     await close(olga);
     await openSettings(olga, 'Set a status');
     await submit(olga, 'Your status', 'Sailing');
-    await says(olga, `Sailing (until Sunday, 1 March ${end}`);
+    await says(olga, `Sailing (until Sunday, March 1, ${end}`);
     await close(olga);
   }
 
