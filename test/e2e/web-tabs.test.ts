@@ -175,7 +175,8 @@ testPage('times follow the locale, and labels such as Today change overnight wit
   // In this zone it is about noon, so that the test never runs across midnight.
   const east = 12 - new Date().getUTCHours();
   const timezoneId = `Etc/GMT${east > 0 ? '-' : '+'}${Math.abs(east)}`;
-  const page = await enter(await invite('fay'), { ...LAPTOP, locale: 'en-US', timezoneId });
+  const net = await network();
+  const page = await enter(await invite('fay', '--url', net.url), { ...LAPTOP, locale: 'en-US', timezoneId });
   await say(page, '/join days');
   await press(page, /^Create the public room/);
   await page.locator('textarea[aria-label$=days]').waitFor();
@@ -196,6 +197,8 @@ testPage('times follow the locale, and labels such as Today change overnight wit
   await press(other, /^Inbox/);
   await sees(other, /Today, /, '.inbox .where');
 
+  // A jump of the clock makes the web app reconnect, and the servers' answers would redraw everything.
+  net.set('down');
   await page.clock.setFixedTime(Date.now() + DAY_MS - 3_600_000);
   for (const where of ['.room .day > h2', '.thread .day > h2', '.room .message']) await sees(page, /^Yesterday/, where);
   await sees(other, /Yesterday, /, '.inbox .where');
