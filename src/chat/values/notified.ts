@@ -63,6 +63,8 @@ export interface StoredDetails extends MentionDetails, CardDetails {
   readonly notified?: Notified | undefined;
   readonly knownTo?: readonly string[];
   readonly urgent?: boolean;
+  /** Only in a search result: the inflections of the searched words that the text has (ADR 93). */
+  readonly forms?: readonly string[];
 }
 
 type Stored = { readonly details?: string | undefined };

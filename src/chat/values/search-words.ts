@@ -26,6 +26,8 @@ export const MAX_MATCHES = 32;
 export interface Term {
   readonly words: readonly string[];
   readonly isPrefix: boolean;
+  /** For a term of one word: other whole words that match it too. */
+  readonly forms?: readonly string[];
 }
 
 /** A half-open range of offsets in a text, in UTF-16 units. */
@@ -74,14 +76,14 @@ export function termsOf(typed: string): readonly Term[] {
 /** For each term, the ranges of its first matches in the text. */
 export function placesOf(terms: readonly Term[], text: string): readonly (readonly Range[])[] {
   const all = terms.length === 0 ? [] : wordsWithOffsets(text);
-  return terms.map(({ words, isPrefix }) => {
+  return terms.map(({ words, isPrefix, forms }) => {
     const isAt = (word: string, offset: number, at: number) =>
       isPrefix && offset === words.length - 1
         ? all[at + offset]?.word.startsWith(word)
         : all[at + offset]?.word === word;
     const ranges: Range[] = [];
     for (let at = 0; at < all.length && ranges.length < MAX_MATCHES; at += 1) {
-      if (words.every((word, offset) => isAt(word, offset, at)))
+      if (words.every((word, offset) => isAt(word, offset, at)) || forms?.includes(all[at]?.word ?? ''))
         ranges.push([all[at]?.from ?? 0, all[at + words.length - 1]?.to ?? 0]);
     }
     return ranges;

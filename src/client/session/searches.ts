@@ -1,6 +1,7 @@
 /** Runs a search. A server may return partial results so as not to delay other clients; further requests then fetch the rest. */
 
 import { eventsOf } from '../../chat/values/events';
+import { storedDetails } from '../../chat/values/notified';
 import { ANYTHING, parseQuery } from '../../chat/values/search-query';
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/values/search-words';
 import type { EffectQueue } from './effects';
@@ -18,9 +19,11 @@ export function search(queries: Queries, out: EffectQueue, request: SearchQuery,
   const found = { type: 'found', room: query.room, text } as const;
   let indexed = 100;
   const onAnswer = (answer: ReplyTo<'search'>) => {
-    for (const message of eventsOf(answer.runs).map(eventOf)) {
-      if (message?.type === 'message')
-        messages.push({ ...message, matches: mergeRanges(placesOf(terms, message.text).flat()) });
+    for (const event of eventsOf(answer.runs)) {
+      const message = eventOf(event);
+      if (message?.type !== 'message') continue;
+      const forms = (storedDetails(event).forms ?? []).map((form) => ({ words: [form], isPrefix: false }));
+      messages.push({ ...message, matches: mergeRanges(placesOf([...terms, ...forms], message.text).flat()) });
     }
     const { before } = answer;
     indexed = Math.min(indexed, answer.indexed);

@@ -40,7 +40,7 @@ import { type Find, type IndexResult, NO_PROGRESS } from '../../store/search/tas
 import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
-import { authorsNamed, readFound, searchedRooms } from '../search/results';
+import { authorsNamed, readFound, searchedRooms, withForms } from '../search/results';
 import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
 import { messagesOf, presentViewOf, viewOf } from '../state/delivery';
@@ -443,7 +443,7 @@ export class ClientRequests {
       if (room !== '' && this.readable(client, id, room) === undefined) return MATCHING_COST * found.bytes;
       const { chat } = this.context;
       const isShown = (run: EventRun) => run.kind !== 'deleted' && chat.keeps(run) && mayRead(chat, client, run.room);
-      const runs = this.seenBy(client.person, this.shown(found.runs).filter(isShown));
+      const runs = withForms(this.seenBy(client.person, this.shown(found.runs).filter(isShown)), text);
       this.context.sendTo(client, { type: 'found', id, runs, before: found.before || before, indexed });
       return MATCHING_COST * found.bytes;
     });

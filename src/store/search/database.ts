@@ -17,6 +17,7 @@ import { getOrInsert } from '../../lib/multimap';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
+import { inflectedTermsOf } from './word-forms';
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;
@@ -456,7 +457,10 @@ function isRebuildCheaper(part: Part, stale: Stale): boolean {
 
 /** Builds the FTS5 MATCH expression. Words need no escaping, because they never contain quotation marks. */
 function matchOf({ text, from, author, named = [], hasFile, hasLink }: Find, rooms: readonly number[]): string {
-  const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join('" AND "')}"${isPrefix ? '*' : ''}`);
+  const all = inflectedTermsOf(text).map(({ words, isPrefix, forms = [] }) => {
+    const typed = `"${words.join('" AND "')}"${isPrefix ? '*' : ''}`;
+    return `(${[typed, ...forms.map((form) => `"${form}"`)].join(' OR ')})`;
+  });
   const byNick = `"@${hashOfNick(from)}"`;
   // Imported messages may have a nick but no person (author 0), so match those by nick.
   const byAuthor = author === 0 ? byNick : `"=${author}" OR (${byNick} AND "=0")`;

@@ -1,9 +1,10 @@
 /** What a search finds in a text, and what it marks. */
 import fc from 'fast-check';
 import { placesOf, spacedWordsOf, termsOf, wordsOf } from '../../../src/chat/values/search-words';
+import { inflectedTermsOf } from '../../../src/store/search/word-forms';
 
 const marked = (typed: string, text: string) => {
-  const places = placesOf(termsOf(typed), text);
+  const places = placesOf(inflectedTermsOf(typed), text);
   return places.every(({ length }) => length > 0) ? places.flat().map(([from, to]) => text.slice(from, to)) : undefined;
 };
 
@@ -39,8 +40,28 @@ test.each([
   ['議会', '明日の会議は十時です'],
   ['かき', 'がき'],
   ['कम', 'काम'],
+  ['"invoices"', 'an invoice'],
+  ['hosts.example', 'host.example'],
+  ['user_ids', 'user_id'],
+  ['news', 'new'],
+  ['notes', 'not'],
+  ['thing', 'the'],
+  ['hoping', 'hopping'],
+  ['university', 'universe'],
 ])('the search query %s does not match the message %s', (typed, text) => {
   expect(marked(typed, text)).toBeUndefined();
+});
+
+test.each([
+  'invoice invoices invoiced invoicing',
+  'deploy deploys deployed deploying',
+  'query queries queried querying',
+  'stop stops stopped stopping',
+  'use uses used using',
+  'fix fixes fixed fixing',
+  'install installs installed installing',
+])('each of the words "%s" finds all of them', (text) => {
+  for (const word of text.split(' ')) expect(marked(word, text)).toEqual(text.split(' '));
 });
 
 test('an indexed word contains no character that SQLite treats as a separator or as syntax', () => {

@@ -3,15 +3,16 @@
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
 import { eventsOf } from '../../../src/chat/values/events';
-import { placesOf, termsOf } from '../../../src/chat/values/search-words';
+import { placesOf } from '../../../src/chat/values/search-words';
 import { NO_PROGRESS } from '../../../src/store/search/tasks';
+import { inflectedTermsOf } from '../../../src/store/search/word-forms';
 import { searchRequest } from '../store/search/in-memory';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 import { VirtualCluster } from './virtual';
 
 const NICKS = ['ann', 'bob'];
 const ROOMS = ['lobby', 'dev'];
-const word = fc.constantFrom('tea', 'Téa', 'team', 'milk', '会議', '議', 'https://a.example');
+const word = fc.constantFrom('tea', 'Téa', 'team', 'teams', 'milk', 'milked', '会議', '議', 'https://a.example');
 const text = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join(' '));
 const step = fc.record({
   act: fc.constantFrom('say', 'say', 'edit', 'delete', 'wait', 'search'),
@@ -82,7 +83,7 @@ test('an indexed search returns the same messages as a linear scan, newest first
           const wanted = all
             .filter((one) => [one.room, ''].includes(requested.room) && [NICKS[one.who], ''].includes(requested.from))
             .filter((one) => !requested.hasLink || one.text.includes('https'))
-            .filter((one) => placesOf(termsOf(requested.text), one.text).every(({ length }) => length > 0));
+            .filter((one) => placesOf(inflectedTermsOf(requested.text), one.text).every(({ length }) => length > 0));
           expect(found).toEqual(wanted.reverse().map((one) => `${one.room} ${one.index} ${one.text}`));
         }
       }
@@ -199,4 +200,16 @@ describe('in a cluster', () => {
       runs: [{ index: 301 }],
     });
   });
+});
+
+test('a search finds other forms of an English word in the index, and names them for highlighting', () => {
+  const server = new ServerHarness();
+  server.enter(1, 1, 'ann');
+  server.submit(1, 1, 2, [say('the Invoice is paid'), say('invoices to pay'), say('an invoker')]);
+  server.request(1, searchRequest('invoices'));
+  server.pass(100);
+  expect(eventsOf(server.toldTo(1, 'found')[0]?.runs ?? []).map(({ text, details }) => [text, details])).toEqual([
+    ['invoices to pay', undefined],
+    ['the Invoice is paid', '{"forms":["invoice"]}'],
+  ]);
 });

@@ -106,3 +106,9 @@ describe('in a new session, whose commands are numbered from 1 again', () => {
     expect(requestsIn(script.look(), 'search')).toMatchObject([{ before: 70 }]);
   });
 });
+
+test('the forms of a word that the server names are highlighted', () => {
+  const runs = [runOf({ ...message(9, 8), text: 'no teeing', details: '{"forms":["teeing"]}' })];
+  const told = searching().says({ type: 'found', id: 1, runs, before: 0, indexed: 100 }).look();
+  expect(eventsIn(told, 'found')).toMatchObject([{ messages: [{ matches: [[3, 9]] }] }]);
+});
