@@ -1,6 +1,6 @@
 /** Alarms about new ways into an account (ADR 70). Read markers are shared by all devices, so an alarm overrides them on some. */
 
-import { count, listOf, type Of, optional, record } from '../../lib/schema';
+import { count, listOf, type Of, oneOf, optional, record } from '../../lib/schema';
 import { type Credential, Credentials, MAX_DEVICES, MAX_DEVICES_EVER } from '../state/credentials';
 import { conversationKey } from '../state/rooms';
 import type { ChatState } from '../state/state';
@@ -10,16 +10,19 @@ import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import type { Request } from './application';
 
+/** What raises an alarm besides a new credential: a change of the e-mail address, and an export of a person. */
+const Action = record({ kind: oneOf(['mail', 'export']), credential: count });
+export type Action = Of<typeof Action>;
+
 const Alarm = record({
-  /** The ID of the new credential. A change of the e-mail address takes one from the same sequence. */
+  /** The ID of the new credential. An action takes one from the same sequence. */
   id: count,
   owner: PersonKey,
   /** The notice in the owner's conversation with themselves. */
   index: count,
   /** The IDs of the credentials that have read it, but may not dismiss it. */
   seenBy: listOf(count, MAX_DEVICES),
-  /** The ID of the credential that has changed the e-mail address, if the alarm is about that. */
-  changedBy: optional(count),
+  action: optional(Action),
 });
 type Alarm = Of<typeof Alarm>;
 
@@ -28,7 +31,7 @@ export const Alarms = table('alarms', {
   row: Alarm,
   key: ({ id }) => String(id),
   indexes: { owner: ({ owner }) => owner },
-  bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 1) }),
+  bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 2) }),
   deleteOn: { personRemoved: ['owner'], personForgotten: ['owner'] },
   since: VERSION_0_5,
 });
@@ -65,7 +68,7 @@ export function acknowledgeAlarms({ state, actor, application }: Request, marker
   }
 }
 
-function makerOf(state: ChatState, { id, changedBy }: Alarm): Credential {
+function makerOf(state: ChatState, { id, action }: Alarm): Credential {
   const credentials = state.table(Credentials);
-  return credentials.of(String(changedBy ?? credentials.of(String(id)).parent));
+  return credentials.of(String(action?.credential ?? credentials.of(String(id)).parent));
 }

@@ -222,6 +222,8 @@ export const REFUSAL_TEXTS = {
     'too-many-deleted-files': () => 'too many deleted files are still being erased; try again in a minute',
     'too-many-deletions': () => 'too many deleted messages are still being erased; try again in a minute',
     'too-many-edits': () => 'too many messages were just edited; try again in a minute',
+    'too-many-exports': (max: number, hours: number) =>
+      `you have started ${max} exports in ${hours} hours; try again later`,
     'too-many-join-links': (max: number) => `${max} join links are open, the most allowed; revoke one first`,
     'too-many-levels': (max: number) =>
       `you have changed the notification level of ${max} rooms, the most allowed; reset one first`,

@@ -47,7 +47,7 @@ import { messagesOf, presentViewOf, viewOf } from '../state/delivery';
 import { MATCHING_COST, STEP_BYTES } from '../state/query-queue';
 import type { Balancers } from './balancers';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
-import { coversFile, exportedView, grantOf, profileOf, readExport } from './exports';
+import { coversFile, exportedView, grantOf, profileOf, readExport, type Scan, scanFor } from './exports';
 import type { Gateways } from './gateways';
 import { MessageChecks } from './message-checks';
 import { readAfterCursor } from './replay';
@@ -93,6 +93,7 @@ export const MAX_SUBMITTED = 128;
 
 export class ClientRequests {
   private readonly checks: MessageChecks;
+  private readonly scans = new WeakMap<AssignedClient, Scan>();
 
   constructor(
     private readonly context: ServerContext,
@@ -449,24 +450,38 @@ export class ClientRequests {
     });
   }
 
-  private onExport(client: AssignedClient, { id, grant: position, from }: RequestOf<'export'>, done: Done): void {
+  private onExport(client: AssignedClient, request: RequestOf<'export'>, done: Done): void {
+    const { id, grant: position, from } = request;
     /** The grant, if the client may use it now. Otherwise this sends the error. */
     const validGrant = () => {
       const grant = grantOf(this.context, client);
       return grant?.position === position ? grant : void this.sendError(client, id, 'not-allowed', NO_GRANT);
     };
     const grant = validGrant();
-    if (!grant) return done(0);
-    const reading = () => readExport(this.context, grant, from);
-    this.read(client, id, done, reading, ({ runs, next, hasLoss }) => {
+    const previous = this.scans.get(client);
+    // A late duplicate of an earlier request must not displace the present scan.
+    if (!grant || (previous?.request.grant === position && previous.request.id > id)) return done(0);
+    const scan = scanFor(request, previous, this.context.nowMs());
+    this.scans.set(client, scan);
+    const reading = () => readExport(this.context, grant, scan.unscanned);
+    this.read(client, id, done, reading, ({ runs, next, unscanned, hasLoss }) => {
       if (!validGrant()) return 0;
+      scan.hasLoss ||= hasLoss;
+      if (unscanned) {
+        scan.unscanned = unscanned;
+        // Each read waits for its turn like a new query, so a long scan stays within the sender's budget.
+        if (this.context.nowMs() < scan.answerAtMs) this.onOpened(client, request);
+        else this.context.sendTo(client, { type: 'export', id, runs: [], next: from, hasLoss: false });
+        return 0;
+      }
+      this.scans.delete(client);
       const { chat } = this.context;
       const kept = this.shown(runs).filter((run) => run.kind !== 'deleted' && chat.keeps(run));
       const views = kept.map((run) => exportedView(run, grant.person, chat));
       const { length } = this.fitting(kept);
       const cut = views[length];
       this.context.sendTo(client, {
-        ...{ type: 'export', id, runs: views.slice(0, length), hasLoss },
+        ...{ type: 'export', id, runs: views.slice(0, length), hasLoss: scan.hasLoss },
         next: cut ? { room: cut.roomId as number, index: cut.index } : next,
         ...(from.room === 0 && profileOf(chat, grant.person)),
       });

@@ -12,17 +12,37 @@ import type { ChatState } from '../../chat/state/state';
 import type { Actor } from '../../chat/values/actor';
 import { type EventRun, eventsOf, IMPORT_ROUND, runOf } from '../../chat/values/events';
 import { firstOf } from '../../lib/first-of';
-import type { ExportCursor, WireRun } from '../../protocol/wire/client';
+import type { ClientRequest, ExportCursor, WireRun } from '../../protocol/wire/client';
 import { runsOf } from '../../store/history/block';
 import { blockWith, readIndex } from '../../store/history/reading';
 import { ALL_TARGETS, indexKey, withEdits } from '../../store/history/target-index';
 import type { ServerContext } from '../state/context';
 import { viewOf } from '../state/delivery';
 
-/** One page scans at most this many blocks of the history. */
+/** One read scans at most this many blocks of the history for the person's next message, and as many from there on. */
 const PAGE_BLOCKS = 64;
 const ONLY_EDITS = { ...ALL_TARGETS, others: 0n };
 
+/** While a scan finds nothing, its client gets an empty page this often, so that it does not give up. */
+const PROGRESS_MS = 10_000;
+
+/** How far the server has got with a request, which takes many reads if the person's next message is far away. */
+export interface Scan {
+  readonly request: ExportRequest;
+  readonly answerAtMs: number;
+  unscanned: ExportCursor;
+  hasLoss: boolean;
+}
+
+/** Goes on with the client's previous scan if the request asks for the same page. */
+export function scanFor(request: ExportRequest, previous: Scan | undefined, nowMs: number): Scan {
+  const pageOf = ({ grant, from }: ExportRequest) => `${grant} ${from.room} ${from.index}`;
+  const same = previous && pageOf(previous.request) === pageOf(request) ? previous : undefined;
+  if (same?.request.id === request.id) return same;
+  return { unscanned: request.from, hasLoss: false, ...same, request, answerAtMs: nowMs + PROGRESS_MS };
+}
+
+type ExportRequest = Extract<ClientRequest, { readonly type: 'export' }>;
 type Grant = NonNullable<ReturnType<typeof grantOf>>;
 
 /** The grant that a session may use now. An admin who has lost the role since the command may read only their own messages. */
@@ -65,7 +85,9 @@ export function exportedView(run: EventRun, person: Person, chat: ChatState): Wi
 
 /**
  * Scans rooms in the order of their IDs. Nothing records all the rooms in which a person wrote, so it takes every named room.
- * @returns one run for each message, which may have been deleted since. `hasLoss`: a damaged disk has lost messages or edits of anybody
+ * A page begins at one of the person's messages and stays in its room, so that its bounds tell nothing about other rooms.
+ * @returns `runs`: one for each message, which may have been deleted since. `unscanned`: if there are none, where to go on; no
+ * client may learn that. `hasLoss`: a damaged disk has lost messages or edits of anybody
  */
 export function* readExport(context: ServerContext, { person, position }: Grant, from: ExportCursor) {
   const { chat, history, options } = context;
@@ -78,7 +100,8 @@ export function* readExport(context: ServerContext, { person, position }: Grant,
   for (const { id, key, floor, messages } of rooms) {
     let index = Math.max(floor.index + 1, id === from.room ? from.index : 0);
     do {
-      if (isFull()) return { runs, next: { room: id, index }, hasLoss };
+      if (isFull() && runs.length > 0) break;
+      if (isFull()) return { runs, unscanned: { room: id, index }, hasLoss };
       blocks += 1;
       if (index > messages) break;
       const block = yield* blockWith(history, key, index);
@@ -91,11 +114,14 @@ export function* readExport(context: ServerContext, { person, position }: Grant,
       for (const range of new Set(own.map((one) => indexKey(key, one.index))))
         edits.push(...(yield* readIndex(history, range, block?.position ?? 0, history.position, ONLY_EDITS)));
       hasLoss ||= !block || [...all, ...edits].some(({ kind }) => kind === 'lost' || kind === 'incomplete');
+      if (runs.length === 0 && own.length > 0) blocks = 1;
       runs.push(...withEdits(own, edits));
       index = 1 + (block?.messages ?? index);
     } while (index <= messages);
+    const last = runs.at(-1);
+    if (last) return { runs, next: { room: id, index: last.index + 1 }, hasLoss };
   }
-  return { runs, next: undefined, hasLoss };
+  return { runs, hasLoss };
 }
 
 /** Leaves out what servers write in a person's name, without a command. That may be in rooms that the person does not know. */

@@ -1,6 +1,6 @@
 /** Grants to read all messages and files of one person, so that they get a copy (ADR 91). server/clients/exports.ts serves them. */
 
-import { count, nameOrId, record } from '../../../lib/schema';
+import { count, listOf, nameOrId, record } from '../../../lib/schema';
 import { command, feature, type Result } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
 import { tell } from '../../rules/notices';
@@ -8,11 +8,14 @@ import { requireAdmin } from '../../rules/preconditions';
 import { table } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
 import { HOST_ADMIN, PersonKey } from '../../values/ids';
-import { NOTICE_SENDER_NICK } from '../../values/names';
+import { HOUR_MS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
+import { raiseActionAlarm } from '../credentials/sign-in';
 import { refuseNonMember } from './people';
 
-const GRANT_MS = 4 * 3_600_000;
+const GRANT_MS = 4 * HOUR_MS;
+/** How many exports one account may start within that time. */
+export const MAX_EXPORTS = { member: 5, admin: 50 } as const;
 
 /** Each account has at most one grant, which its next export replaces. */
 export const ExportGrants = table('export-grants', {
@@ -26,6 +29,8 @@ export const ExportGrants = table('export-grants', {
     position: count,
     /** When the grant expires, on the log's monotonic clock. */
     until: count,
+    /** When the holder has started their latest exports, on the same clock. */
+    sentAt: listOf(count, MAX_EXPORTS.admin),
   }),
   key: ({ holder }) => holder,
   bounds: (limits) => ({ rows: limits.people }),
@@ -34,20 +39,26 @@ export const ExportGrants = table('export-grants', {
 });
 
 const exportPerson = command('export-person', { who: nameOrId }, (request, { who }): Result => {
-  const { application, state, person, actor, author } = request;
+  const { application, state, person, actor, author, credential } = request;
   const found = findPerson(state, who);
   const isOwn = found?.key === person.key;
   const denied = (isOwn ? undefined : requireAdmin(state, actor, 'other')) ?? (found && refuseNonMember(found));
   if (denied || !found) return denied ?? refuse('no-such-person', who);
-  const [position, until] = [state.position + 1, application.monotonicTime + GRANT_MS];
-  state.table(ExportGrants).put({ holder: person.key, device: actor.device, person: found.number, position, until });
+  const [grants, now] = [state.table(ExportGrants), application.monotonicTime];
+  const recent = grants.get(person.key)?.sentAt.filter((at) => at > now - GRANT_MS) ?? [];
+  const allowance = MAX_EXPORTS[state.actsAsAdmin(actor) ? 'admin' : 'member'];
+  if (recent.length >= allowance) return refuse('too-many-exports', allowance, GRANT_MS / HOUR_MS);
+  const grant = { holder: person.key, device: actor.device, person: found.number, position: state.position + 1 };
+  grants.put({ ...grant, until: now + GRANT_MS, sentAt: [...recent, now] });
   application.audit(author, `exported the messages and files of ${found.nick}`);
+  const what = isOwn ? 'your messages and files' : `the messages and files of ${found.nick}`;
+  const warning = `You have exported ${what}. If that was not you, report a stolen device under Devices (/devices).`;
+  const isAlarmed = raiseActionAlarm(application, credential, 'export', warning);
   const by = person.key === HOST_ADMIN ? 'Somebody with the key of a server' : `The admin ${person.nick}`;
-  const text = isOwn
-    ? 'You have exported your messages and files. If that was not you, report a stolen device under Devices (/devices).'
-    : `${by} has exported your messages and files, including what you wrote in direct messages.`;
+  const text = `${by} has exported your messages and files, including what you wrote in direct messages.`;
   // The notice has no author, so the admin cannot edit or delete it.
-  tell(application, found.key, text, NOTICE_SENDER_NICK);
+  if (!isOwn) tell(application, found.key, text);
+  else if (!isAlarmed) tell(application, found.key, warning);
 });
 
 export const personExports = feature({

@@ -1,6 +1,6 @@
 /** Makes credentials within their limits. Signing in is one case of that: it adds a device (ADR 55). */
 
-import { Alarms, isUnreadOn } from '../../rules/alarms';
+import { type Action, Alarms, isUnreadOn } from '../../rules/alarms';
 import { leaksToInviter } from '../../rules/allowances';
 import type { Application } from '../../rules/application';
 import { Identities, issuerOfLinks } from '../../rules/identity-state';
@@ -51,30 +51,46 @@ function formatAddition(state: ChatState, added: Credential, source: Credential)
   return `New ${what}, added with your ${how}. If that was not you, check Devices in your settings (/devices).`;
 }
 
-/** Whoever sets the e-mail address can read messages, and whoever removes it can silence calls. The alarm replaces an earlier one. */
+/** Whoever sets the e-mail address can read messages, and whoever removes it can silence calls. */
 export function raiseMailAlarm(application: Application, maker: Credential, how: 'set' | 'removed'): void {
-  const [{ state }, { owner }] = [application, maker];
-  const alarms = state.table(Alarms);
-  alarms.deleteAll(alarms.find('owner', owner).filter(({ changedBy }) => changedBy));
-  const text = `The e-mail address for your notifications was ${how} with your ${labelOf(state, maker)}. If that was not you, check Notifications and Devices in your settings (/mail, /devices).`;
-  raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, maker.id);
+  const text = `The e-mail address for your notifications was ${how} with your ${labelOf(application.state, maker)}. If that was not you, check Notifications and Devices in your settings (/mail, /devices).`;
+  raiseActionAlarm(application, maker, 'mail', text);
 }
 
-/** Posts a notice about a new credential. It is unread only on the older credentials that did not make it. */
+/** The alarm replaces an earlier one of its kind. @returns as `raiseAlarm` */
+export function raiseActionAlarm(
+  application: Application,
+  maker: Credential,
+  kind: Action['kind'],
+  text: string,
+): boolean {
+  const [{ state }, { owner }] = [application, maker];
+  const alarms = state.table(Alarms);
+  alarms.deleteAll(alarms.find('owner', owner).filter(({ action }) => action?.kind === kind));
+  return raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, {
+    kind,
+    credential: maker.id,
+  });
+}
+
+/**
+ * Posts a notice about a new credential. It is unread only on the older credentials that did not make it.
+ * @returns false if there are none, and so nothing was posted
+ */
 function raiseAlarm(
   application: Application,
   maker: Credential,
   added: Pick<Credential, 'id' | 'owner' | 'key'>,
   text: string,
-  changedBy?: number,
-): void {
+  action?: Action,
+): boolean {
   const [{ state }, { id, owner }] = [application, added];
   const others = state.credentialsOf(owner).filter((row) => row.id !== id && row !== maker && opensSessions(row));
-  if (others.length === 0 || owner === HOST_ADMIN) return;
+  if (others.length === 0 || owner === HOST_ADMIN) return false;
   const knownTo = [maker.key, added.key].filter(Boolean);
   const { room, index } = tellQuietly(application, owner, text, knownTo);
   const alarms = state.table(Alarms);
-  alarms.put({ id, owner, index, seenBy: [], changedBy });
+  alarms.put({ id, owner, index, seenBy: [], action });
   const all = alarms.find('owner', owner);
   application.work.chargeScan(owner, all.length);
   // An alarm is over once each credential that had it has read it or ended.
@@ -82,6 +98,7 @@ function raiseAlarm(
   // 0.4.0 allowed muting this conversation.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);
+  return true;
 }
 
 /** Such as "invitation for bob". A name is formatted as code, so that a thief cannot put a link or a mention into a notice. */

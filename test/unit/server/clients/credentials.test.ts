@@ -97,6 +97,13 @@ describe('the alarm about a new way into an account', () => {
     expect(ann.row(LAPTOP)).toMatchObject({ unread: 1, read: 1, closed: false, level: 'all' });
   });
 
+  test('is also raised by an export, and outlasts what the thief reads', () => {
+    const ann = new Ann().readsAll(LAPTOP);
+    ann.does(PHONE, { type: 'export-person', who: 'ann' });
+    expect(ann.readsAll(PHONE).alarmed(LAPTOP, TABLET, PHONE)).toEqual([LAPTOP, TABLET]);
+    expect(ann.readsAll(LAPTOP).alarmed(LAPTOP, TABLET, PHONE)).toEqual([]);
+  });
+
   test('is in the markers and the welcome of such a device, which would otherwise dismiss it unseen', () => {
     const { server } = robbed().readsAll(PHONE);
     server.request(TABLET, { type: 'query', id: 1, what: 'markers', args: {} });

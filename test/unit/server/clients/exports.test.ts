@@ -1,6 +1,7 @@
 /** What an export of one person contains, and who may read it. */
 
 import type { Command } from '../../../../src/chat/api/commands';
+import { MAX_EXPORTS } from '../../../../src/chat/features/accounts/exports';
 import type { Person } from '../../../../src/chat/state/people';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
 import { idOfSecret } from '../../../../src/chat/values/attachments';
@@ -10,6 +11,7 @@ import { exportEntries } from '../../../../src/client/text/person-export';
 import type { ServerLimits } from '../../../../src/config/server-limits';
 import type { ClientRequest } from '../../../../src/protocol/wire/client';
 import { exportedView } from '../../../../src/server/clients/exports';
+import { FileWork } from '../../../../src/server/state/file-work';
 import { History } from '../../../../src/store/history/history';
 import { personKey } from '../../../support/people';
 import { code, id, World } from '../../chat/world';
@@ -174,6 +176,59 @@ test('small pages over many rooms give each message once, and none that is later
   const grant = scene.grant(ANN, 'bob');
   scene.does(BOB, say('later'), say('later', '@cat'));
   expect(textsIn(await scene.copy(ANN, grant))).toEqual([...written, 'last']);
+});
+
+test('the pages of an export are the same, however many and large the rooms of others are', async () => {
+  const pagesWith = async (rooms: number, messages: number) => {
+    const scene = new Scene();
+    scene.does(BOB, say('first'), { type: 'join', room: 'early' });
+    scene.does(CAT, { type: 'join', room: 'hidden' }, { type: 'join', room: 'late' });
+    for (let room = 0; room < rooms; room += 1) scene.does(CAT, { type: 'join', room: `hidden${room}` });
+    for (let at = 0; at < messages; at += 1) scene.does(CAT, say('x'.repeat(16_000), 'hidden'));
+    scene.does(BOB, { type: 'join', room: 'late' }, say('last', 'late'));
+    expect(textsIn(await scene.copy(BOB, scene.grant(BOB, 'bob')))).toEqual(['first', 'last']);
+    return scene.server.toldTo(BOB, 'export').map(({ runs, next }) => [runs.length, next]);
+  };
+  expect(await pagesWith(70, 250)).toEqual(await pagesWith(0, 0));
+});
+
+test('a slow scan answers with empty pages that keep the cursor, and goes on where it was when requests are repeated', () => {
+  const scene = new Scene();
+  for (let room = 0; room < 4; room += 1)
+    for (let at = 0; at < 70; at += 1)
+      scene.does([ANN, CAT][room % 2] as number, { type: 'join', room: `r${room}-${at}` });
+  scene.does(BOB, say('last', '@cat'));
+  const request = { type: 'export', grant: scene.grant(BOB, 'bob'), from: { room: 0, index: 0 } } as const;
+  const { server } = scene;
+  const read = FileWork.prototype.read;
+  jest.spyOn(FileWork.prototype, 'read').mockImplementation(function (this: FileWork, ...given) {
+    server.nowMs += 6000;
+    return read.apply(this, given);
+  });
+  for (const id of [1, 2, 1, 3]) server.request(BOB, { ...request, id });
+  expect(server.toldTo(BOB, 'export').map(({ id, runs, next }) => [id, runs.length, next?.index])).toEqual([
+    [1, 0, 0],
+    [2, 0, 0],
+    [3, 1, 2],
+  ]);
+});
+
+test.each([
+  [BOB, MAX_EXPORTS.member],
+  [ANN, MAX_EXPORTS.admin],
+])('account %i can start %i exports in four hours', (who, max) => {
+  const scene = new Scene();
+  for (let at = 0; at < max; at += 1) scene.grant(who, 'bob');
+  expect(scene.tries(who, { type: 'export-person', who: 'bob' })).toBeDefined();
+  scene.server.nowMs += 4 * HOUR_MS;
+  scene.server.pass(10);
+  expect(scene.tries(who, { type: 'export-person', who: 'bob' })).toBeUndefined();
+});
+
+test('a person with one device is told of their own export', () => {
+  const scene = new Scene();
+  scene.grant(BOB, 'bob');
+  expect(scene.history(BOB, '@bob')).toEqual([expect.stringMatching(/^_synod: You have exported your/)]);
 });
 
 test('an export is audited, and tells the person with a notice that the admin has not authored', () => {
