@@ -39,7 +39,7 @@ import { pushOutcome } from './state/outcomes';
 import { isBot } from './state/people';
 import { type EditableSession, type Session, serverOf } from './state/sessions';
 import type { ChatState } from './state/state';
-import { applySweep } from './sweep';
+import { applyExpireMessages, applySweep } from './sweep';
 import { withChange, withVersion } from './values/cluster';
 import type { Outcome } from './values/events';
 import { HOST_ADMIN } from './values/ids';
@@ -125,6 +125,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return applyUnassign(application, entry);
     case 'sweep':
       return applySweep(application);
+    case 'expire-messages':
+      return applyExpireMessages(application, entry.room, entry.to);
     default:
       return unreachable(entry);
   }

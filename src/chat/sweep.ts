@@ -8,8 +8,8 @@ import { FEATURES } from './api/features';
 import { expireHistory } from './features/alerts/open-work';
 import type { Application } from './rules/application';
 import type { Now } from './rules/feature';
-import { dueFloor, retentionOf } from './state/retention';
-import { isAbandoned, listenersOf } from './state/rooms';
+import { dueFloor, isExpired, type Mark, retentionOf } from './state/retention';
+import { isAbandoned } from './state/rooms';
 import type { ChatState } from './state/state';
 import { VERSION_0_5 } from './values/cluster';
 
@@ -57,6 +57,14 @@ export function applySweep(application: Application): void {
     }
     expiring += 1;
     expireHistory(application, room.key, floor);
-    for (const member of listenersOf(room)) application.onAttentionChanged(member, room.key);
   }
+}
+
+/** The entry may be late, so the floor may have passed its mark, or the retention may be longer by now. */
+export function applyExpireMessages(application: Application, key: string, to: Mark): void {
+  const { state, monotonicTime } = application;
+  const room = state.roomsByKey.get(key);
+  if (!room || to.position < room.floor.position || to.position > room.lastPosition) return;
+  if (to.position === room.floor.position) state.editRoom(key).floor = { ...room.floor, nextTime: to.nextTime };
+  else if (isExpired(retentionOf(state, room), to.time, monotonicTime)) expireHistory(application, key, to);
 }

@@ -3,6 +3,7 @@
 import { queryOf } from '../chat/api/queries';
 import { isPaused } from '../chat/features/settings/quiet-hours';
 import { isConversation } from '../chat/values/names';
+import { DELETED_TEXT } from '../chat/values/retention';
 import type { WhichMessage } from '../chat/values/room-address';
 import type { AnswerEvent, ClientEvent, InboxEvent, InboxItem } from '../client/session/events';
 import { expiredMessage } from '../client/session/inbox';
@@ -156,7 +157,8 @@ export function onDueRows(model: ChatModel, event: AnswerEvent): Updated | undef
 export function onDueMessage(model: ChatModel, { at, index }: PurposeOf<'due'>, event: ClientEvent): Updated {
   if (event.type !== 'history') return noEffects(model);
   const message = event.messages.findLast((one) => one.type === 'message') ?? expiredMessage(event.room, index);
-  const note = noteOf({ ...withMentionNames(model.profiles, message), time: at }, model.nick, true);
+  const shown = message.deleted ? { ...message, text: DELETED_TEXT } : withMentionNames(model.profiles, message);
+  const note = noteOf({ ...shown, time: at }, model.nick, true);
   const how = model.preferences.notify;
   const effect: Effect = { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note };
   const isSilent = how === 'off' || isPaused(model.settings, model.time);

@@ -10,7 +10,7 @@ import { rootOf } from '../chat/values/replies';
 import type { RoomRef } from '../chat/values/room-address';
 import type { SidebarRow } from '../chat/values/sidebar-row';
 import type { ClientEvent, InboxItem, ListedMessage, MessageEvent, SearchResults } from '../client/session/events';
-import { expiredMessage, outlivesRetention } from '../client/session/inbox';
+import { expiredMessage, outlivesMessage } from '../client/session/inbox';
 import { afterLater, changesText } from '../client/session/log-events';
 import { withoutIgnored } from '../client/text/relevance';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
@@ -100,12 +100,12 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
   };
 }
 
-/** A conversation stays in the inbox without its message, and a thread with a deleted first one. */
+/** A conversation stays in the inbox without its message, and a thread or a saved message with a deleted one. */
 function changeItem(item: InboxItem, change: Change): readonly InboxItem[] {
   if (!item.message || item.message.expired) return [item];
-  if (outlivesRetention(item.reason) && changeList([item.message], change).length === 0)
+  if (outlivesMessage(item.reason) && changeList([item.message], change).length === 0)
     return [{ ...item, message: expiredMessage(item.room, item.message.index) }];
-  const [message] = changeList([item.message], item.reason === 'thread' ? change : withoutDeleted(change));
+  const [message] = changeList([item.message], outlivesMessage(item.reason) ? change : withoutDeleted(change));
   if (message) return [message === item.message ? item : { ...item, message }];
   return item.reason === 'conversation' ? [{ ...item, message }] : [];
 }

@@ -271,10 +271,11 @@ export function onReply(model: ChatModel, event: MessageEvent): Updated {
  * Keeps the threads of the current room visible whose first message has expired or is by an ignored person. The oldest loaded reply
  * takes its place, and counts the others (ADR 90).
  */
-export function showHeadlessThreads(before: ChatModel, model: ChatModel): ChatModel {
+export function showHeadlessThreads(before: ChatModel, model: ChatModel, cause?: ClientEvent): ChatModel {
   const { current: room, settings } = model;
   const { entries, deletedThrough } = room;
-  const isSame = entries === before.current.entries && deletedThrough === before.current.deletedThrough;
+  const isUnaffected = entries === before.current.entries || isOrdinaryAppend(before.current, model, cause);
+  const isSame = isUnaffected && deletedThrough === before.current.deletedThrough;
   const hasNone = !room.hasReplies || deletedThrough + settings.ignored.length === 0;
   if (settings === before.settings && (isSame || hasNone)) return model;
   const ignored = new Set<number>();
@@ -297,6 +298,14 @@ export function showHeadlessThreads(before: ChatModel, model: ChatModel): ChatMo
     return isCurrent ? entry : { ...entry, headsThread, thread };
   });
   return next === room ? model : replaceRoom(model, room, next);
+}
+
+/** Whether a live message was appended that belongs to no such thread, and has evicted no reply that shows one. */
+function isOrdinaryAppend({ entries }: RoomModel, { current, settings }: ChatModel, cause?: ClientEvent): boolean {
+  if (cause?.type !== 'message' || messageAt(current, cause.index) !== current.entries.at(-1)) return false;
+  const [root, first, oldest] = [rootOf(cause), messageAt(current, rootOf(cause)), current.entries.at(0)];
+  if (root && (root <= current.deletedThrough || (first && isIgnored(settings.ignored, first)))) return false;
+  return entries.at(entries.seek((one) => one === oldest || (one.type === 'message' && !!one.headsThread))) === oldest;
 }
 
 /** Runs after every change: opens or closes the thread, fetches replies ahead of scrolling, and marks visible ones as read. */

@@ -136,7 +136,7 @@ export function afterChange(
   const readable = cause?.type === 'message' ? changed : closeLeftPreview(before, dropLostResults(before, changed));
   // Opening a thread may show another room, so it comes first.
   const threaded = andThen(updateThread(before, readable, visible), (model) => subscribe(before, model, cause));
-  const headed = andThen(threaded, (model) => noEffects(showHeadlessThreads(before, model)));
+  const headed = andThen(threaded, (model) => noEffects(showHeadlessThreads(before, model, cause)));
   const { current, connection } = headed.model;
   const mayLackMessages =
     connection.state === 'online' &&

@@ -305,7 +305,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['protocol/transport/'],
   uqr: ['cli/chat/invite.ts', 'web/dialogs/secret.tsx'],
   'node-sqlite3-wasm': ['store/search/database.ts'],
-  porter2: ['store/search/word-forms.ts'],
+  porter2: ['chat/values/word-forms.ts'],
   msgpackr: ['protocol/wire/'],
   'fs-native-extensions': ['store/journal/'],
   'client-zip': ['cli/maintain/people.ts', 'web/dialogs/export.tsx'],

@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Command, Option } from 'commander';
+import { MAX_EXPORTS } from '../../src/chat/features/accounts/exports';
 import { MAX_HEARTBEATS } from '../../src/chat/features/alerts/heartbeats';
 import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/state/alerts';
 import { JOIN_LINKS, URGENT_PER_HOUR } from '../../src/chat/values/limits';
@@ -158,6 +159,7 @@ export function limits(present: string): string {
     MAX_ALERTS,
     MAX_ALERT_CARDS,
     MAX_HEARTBEATS,
+    MAX_EXPORTS,
   };
 
   /** Evaluates `NAME`, or `file/NAME` if several files have that constant. It must be a product of numbers and constants. */

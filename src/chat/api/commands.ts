@@ -29,6 +29,7 @@ import { Active } from '../features/notifications/push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
 import { Expire } from '../features/programs/locks';
 import { numbered } from '../rules/feature';
+import { Mark } from '../state/retention';
 import { AccessRules, SignInRules } from '../values/access-rules';
 import { MAX_MEMBERS, MemberChange, VERSION_0_5 } from '../values/cluster';
 import { seen } from '../values/epochs';
@@ -307,6 +308,8 @@ export const Entry = union(
   typed('checkpoint', {}),
   ReportBackup,
   AnnounceAlerts,
+  /** Deletes a conversation's history up to a mark that the leader has found in it, if that has expired (ADR 90). */
+  typed('expire-messages', { room: text, to: Mark }),
 );
 export type Entry = Of<typeof Entry>;
 

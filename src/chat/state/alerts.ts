@@ -76,6 +76,8 @@ const AlertCard = record({
   index: count,
   position: count,
   content: Card,
+  /** Whether retention has replaced the monitor's `content`. */
+  isExpired: flag,
   /** When the present outage began. */
   since: count,
   postedAt: count,

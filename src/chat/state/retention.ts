@@ -174,7 +174,7 @@ export function endOf({ lastPosition, messages, lastTime }: RetainedRoom, nextTi
   return { position: lastPosition, index: messages, time: lastTime, nextTime };
 }
 
-function isExpired(retentionMs: number, eventTime: number, now: number): boolean {
+export function isExpired(retentionMs: number, eventTime: number, now: number): boolean {
   return retentionMs > 0 && eventTime < now - retentionMs;
 }
 

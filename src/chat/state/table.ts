@@ -69,8 +69,8 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
   readonly deleteOn?: { readonly [Kind in Removal]?: readonly NoInfer<Index | 'key'>[] };
   /** The message with which the row is deleted, also by retention or with its room. `ofMessage` and `ofRoom` find such rows. */
   message?(row: Row): MessageId | undefined;
-  /** Whether the row stays when retention deletes its `message`. It must then hold none of the message's text. */
-  readonly outlivesRetention?: true;
+  /** Whether the row stays when its `message` expires or is deleted. It must then hold none of the message's text. */
+  readonly outlivesMessage?: true;
   onDelete?(row: Row, state: Tables): void;
 
   /** Further validation of a row from a snapshot. @throws SchemaError */

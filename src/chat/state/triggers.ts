@@ -42,7 +42,7 @@ export type Triggers<State> = {
 
 /** The triggers that carry out a table's `deleteOn` and `message`. */
 export function cascadeOf(declaration: TableDeclaration): Triggers<Tables & { isEnabled(version: number): boolean }> {
-  const { deleteOn = {}, message, outlivesRetention } = declaration;
+  const { deleteOn = {}, message, outlivesMessage } = declaration;
   const cascade = (state: Tables, removal: Removal, ...values: readonly IndexValue[]) => {
     for (const index of deleteOn[removal] ?? []) {
       const table = state.table(declaration);
@@ -50,6 +50,7 @@ export function cascadeOf(declaration: TableDeclaration): Triggers<Tables & { is
       else table.deleteAll(values.flatMap((value) => table.find(index, value)));
     }
   };
+  const isKept = (state: { isEnabled(version: number): boolean }) => outlivesMessage && state.isEnabled(VERSION_0_5);
   const historyDeleted = (state: Tables, { room, index }: MessageId) => {
     const table = state.table(declaration);
     if (message) table.deleteAll(table.ofRoom(room).filter((row) => (message(row) as MessageId).index <= index));
@@ -64,13 +65,13 @@ export function cascadeOf(declaration: TableDeclaration): Triggers<Tables & { is
     },
     messageDeleted(state, deleted) {
       const table = state.table(declaration);
-      if (message) table.deleteAll(table.ofMessage(deleted));
+      if (message && !isKept(state)) table.deleteAll(table.ofMessage(deleted));
     },
     roomDeleted(state, room) {
-      if (outlivesRetention) historyDeleted(state, { room, index: Number.POSITIVE_INFINITY });
+      if (outlivesMessage) historyDeleted(state, { room, index: Number.POSITIVE_INFINITY });
     },
     historyDeleted(state, last) {
-      if (!outlivesRetention || !state.isEnabled(VERSION_0_5)) historyDeleted(state, last);
+      if (!isKept(state)) historyDeleted(state, last);
     },
   };
 }

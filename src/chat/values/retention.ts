@@ -4,8 +4,9 @@ import { counted } from '../../lib/format';
 import { NO_SESSION } from './ids';
 import { NOTICE_SENDER_NICK } from './names';
 
-/** Stands in for a message that retention has deleted, where a reminder or a thread still refers to it (ADR 90). */
+/** Stand-ins for a message that is gone, where a reminder or a thread still refers to it (ADR 90). */
 export const EXPIRED_TEXT = 'This message has expired.';
+export const DELETED_TEXT = 'This message was deleted.';
 export const EXPIRED_FIELDS = { nick: NOTICE_SENDER_NICK, session: NO_SESSION, author: 0, seq: 0, round: 0, time: 0 };
 
 const AGES = [

@@ -83,6 +83,7 @@ function entryOf(entry: Entry): string {
     case 'backup-report':
     case 'sign-in-rules':
     case 'sweep':
+    case 'expire-messages':
     case 'erase':
       return entry.type;
     case 'access': {

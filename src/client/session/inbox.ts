@@ -48,10 +48,9 @@ export function fetchInbox(queries: Queries, sidebar: Sidebar, out: EffectQueue,
       const items = all.flatMap(({ index, reason, ...entry }): InboxItem[] => {
         const message = find({ room: entry.room, index });
         if (reason === 'conversation') return [{ ...entry, reason, message }];
-        if (!message && outlivesRetention(reason))
+        if (!message && outlivesMessage(reason))
           return [{ ...entry, reason, message: expiredMessage(entry.room, index) }];
-        // A thread goes on after its first message is deleted.
-        return message && (reason === 'thread' || !message.deleted) ? [{ ...entry, reason, message }] : [];
+        return message && (outlivesMessage(reason) || !message.deleted) ? [{ ...entry, reason, message }] : [];
       });
       out.emit({ type: 'inbox', items, ...idOf(origin) });
     });
@@ -68,8 +67,8 @@ export function fetchInbox(queries: Queries, sidebar: Sidebar, out: EffectQueue,
   );
 }
 
-/** Whether an item stays in the inbox when its message expires. */
-export function outlivesRetention(reason: InboxItem['reason']): boolean {
+/** Whether an item stays in the inbox when its message expires or is deleted. */
+export function outlivesMessage(reason: InboxItem['reason']): boolean {
   return reason === 'thread' || reason === 'saved';
 }
 

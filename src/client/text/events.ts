@@ -197,6 +197,7 @@ export function formatFound({ room, text, messages, before, indexed }: SearchRes
 
 /** A sanitized one-line excerpt of a search result around its first match, in parts. Those at odd indexes are the matches. */
 export function foundParts(message: ListedMessage, unitsBefore = EXCERPT_BEFORE): readonly string[] {
+  if (message.deleted) return [shownText(message)];
   const { text, matches = [], file } = message;
   const first = Math.max(0, (matches[0]?.[0] ?? 0) - unitsBefore);
   const start = first === 0 ? 0 : first + text.slice(first, first + unitsBefore).indexOf(' ') + 1;

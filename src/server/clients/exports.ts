@@ -22,7 +22,6 @@ import { viewOf } from '../state/delivery';
 /** One read scans at most this many blocks of the history for the person's next message, and as many from there on. */
 const PAGE_BLOCKS = 64;
 const ONLY_EDITS = { ...ALL_TARGETS, others: 0n };
-
 /** While a scan finds nothing, its client gets an empty page this often, so that it does not give up. */
 const PROGRESS_MS = 10_000;
 

@@ -18,6 +18,7 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { Assignment } from '../../protocol/wire/frames';
 import { Preload } from '../disk/preload';
 import type { ServerContext } from '../state/context';
+import { expireOverdueMessages } from './overdue-messages';
 
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
@@ -147,6 +148,7 @@ export class Housekeeping {
     this.unassignMissed(now, leads);
     if (leads) this.proposeConfigured();
     if (leads && isSweepDue(chat, logClock.now)) propose([encodeEntry({ type: 'sweep' })]);
+    if (leads) expireOverdueMessages(this.context);
   }
 
   /**

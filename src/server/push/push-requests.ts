@@ -22,7 +22,7 @@ import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
 import type { PersonKey } from '../../chat/values/ids';
 import { MAX_SUBSCRIPTIONS_OF_ONE, MINUTE_MS } from '../../chat/values/limits';
 import { storedDetails } from '../../chat/values/notified';
-import { EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/retention';
+import { DELETED_TEXT, EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/retention';
 import { clipped, Texts } from '../../chat/values/text';
 import { addCount } from '../../lib/multimap';
 import { TokenBucket } from '../../lib/rate';
@@ -324,7 +324,7 @@ export class PushRequests {
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
     if (due.type === 'ended') return { ...push, message: [], ended: due.notifications };
-    const run = expiredReminder(chat, due.notification) ?? messageOf(due.notification, messages, shown);
+    const run = messageOf(due.notification, messages, shown) ?? reminderStandIn(chat, due.notification);
     const ended = [endedNotification(chat, subscriber, due.notification, 'quietly')];
     if (!run) return { ...push, message: [], ended };
     const { isReminder, time } = due.notification;
@@ -353,10 +353,10 @@ function messageOf(
   return { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
 }
 
-function expiredReminder(chat: ServerContext['chat'], notification: PushNotification): EventRun | undefined {
+function reminderStandIn(chat: ServerContext['chat'], notification: PushNotification): EventRun | undefined {
   const { room, index, position, isReminder } = notification;
-  if (!isReminder || chat.keeps(notification)) return undefined;
-  return { ...EXPIRED_FIELDS, kind: 'message', room, index, position, texts: Texts.of([EXPIRED_TEXT]) };
+  const texts = Texts.of([chat.keeps(notification) ? DELETED_TEXT : EXPIRED_TEXT]);
+  return isReminder ? { ...EXPIRED_FIELDS, kind: 'message', room, index, position, texts } : undefined;
 }
 
 /** A device rings only for a message that has called its person. An alert may do that long after it was posted. */

@@ -9,12 +9,12 @@ import type { EventRun } from '../../chat/values/events';
 import { AUDIT_ROOM } from '../../chat/values/names';
 import { storedDetails } from '../../chat/values/notified';
 import { placesOf, searchedText, wordsOf } from '../../chat/values/search-words';
+import { inflectedTermsOf } from '../../chat/values/word-forms';
 import type { WireRun } from '../../protocol/wire/client';
 import type { History } from '../../store/history/history';
 import { editedMessage } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { SearchHit } from '../../store/search/tasks';
-import { inflectedTermsOf } from '../../store/search/word-forms';
 
 /** The keys of the rooms and conversations that a person may read. The audit room is left out: it is searched only when named. */
 export function searchedRooms(chat: ChatState, actor: Actor): readonly string[] {
@@ -55,7 +55,6 @@ export function* readFound(
 /** Adds to each found message the forms of the searched words that it has, so that clients can highlight them without a stemmer. */
 export function withForms(runs: readonly WireRun[], text: string): readonly WireRun[] {
   const all = new Set(inflectedTermsOf(text).flatMap(({ forms = [] }) => forms));
-  if (all.size === 0) return runs;
   return runs.map((run) => {
     const forms = [...new Set(wordsOf(run.texts.at(0)))].filter((word) => all.has(word));
     return forms.length > 0 ? { ...run, details: JSON.stringify({ ...storedDetails(run), forms }) } : run;

@@ -12,12 +12,12 @@ import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
 import type { StoredErasure } from '../../chat/state/erasure';
 import type { ChatEvent } from '../../chat/values/events';
 import { termsOf } from '../../chat/values/search-words';
+import { inflectedTermsOf } from '../../chat/values/word-forms';
 import { attempt } from '../../lib/attempt';
 import { getOrInsert } from '../../lib/multimap';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
-import { inflectedTermsOf } from './word-forms';
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;

@@ -147,7 +147,7 @@ export class ModelRoom {
       mentions: red.length + (this.isDirect ? unread : 0),
       inbox: inbox.map(({ index }) => index),
       threads,
-      later: existing.filter(({ isSaved }) => isSaved).map(({ index }) => index),
+      later: this.messages.filter(({ isSaved }) => isSaved).map(({ index }) => index),
     };
   }
 

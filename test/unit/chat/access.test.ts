@@ -358,7 +358,7 @@ const WHOLE = {
 
 const ALERT_CARD = {
   ...{ author: 0, cardKey: 'key', index: 1, position: 1, content: { title: 'title' } },
-  ...{ since: 0, postedAt: 0, shownAt: 0, isBehind: false, isFull: false },
+  ...{ since: 0, postedAt: 0, shownAt: 0, isExpired: false, isBehind: false, isFull: false },
 };
 const HEARTBEAT = {
   ...{ seconds: 60, lastAt: 0, dueAt: 0, lookedAt: { time: 0, monotonicTime: 0 } },

@@ -8,6 +8,7 @@ import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { MAX_EXPIRING_ROOMS } from '../../../src/chat/sweep';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import type { ChatEvent } from '../../../src/chat/values/events';
 import { withoutCommand } from '../../../src/chat/values/ids';
 import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { AUDIT_ROOM } from '../../../src/chat/values/names';
@@ -16,8 +17,9 @@ import { fullDigest } from './full-digest';
 import { monitored, openAlerts, pass, report, urgencies } from './monitor';
 import { post, team } from './on-call';
 import { runQuery } from './queries';
-import { ALICE, audited, BOB, restored, say, sweepDue, told, verdicts, World } from './world';
+import { ALICE, audited, BOB, id, restored, say, sweepDue, told, verdicts, World } from './world';
 
+const CAROL = id(0xc);
 const DIRECT = conversationKey(keyFor(ALICE), keyFor(BOB));
 const forChat = (ageMs: number, confirmed = true): Command => ({ type: 'set-chat-retention', ageMs, confirmed });
 const forRoom = (ageMs: number): Command => ({ type: 'retain', room: 'lobby', ageMs, confirmed: true });
@@ -30,7 +32,31 @@ const chat = (version?: number) => {
   return world.governedBy(ALICE);
 };
 
+const texts = ({ events }: { readonly events: readonly { text: string }[] }) => events.map(({ text }) => text);
+/** Applies a command about the lobby's first message, as after a lookup. */
+function aboutFirst(world: World, command: Command, who = BOB) {
+  const { position, author } = world.history.find(
+    ({ room, kind }) => room === 'lobby' && kind === 'message',
+  ) as ChatEvent;
+  const messages = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted: false }];
+  return world.apply({ type: 'resolved', group: world.group(who, command), messages, erasedAt: 0, resolved: [] });
+}
+
 describe('the retention of the whole chat', () => {
+  test('ignores a mark from the leader that comes late, or that a longer retention has not reached', () => {
+    const world = chat();
+    world.does(ALICE, forChat(DAY_MS), say('@bob', 'one'), say('@bob', 'two'));
+    const { position, monotonicTime: time } = world.state;
+    const expire = (back: number) => {
+      const to = { position: position - back, index: 2 - back, time, nextTime: time };
+      world.apply({ type: 'expire-messages', room: DIRECT, to });
+      return floorIn(world, DIRECT);
+    };
+    expect(expire(1)).toBe(0);
+    world.timeMs += 2 * DAY_MS;
+    expect([expire(-1), expire(0), expire(1)]).toEqual([0, 2, 2]);
+  });
+
   test('counts what it would delete, then deletes that in rooms and direct messages, but not in the audit room', () => {
     const world = chat();
     world.does(ALICE, forChat(100 * DAY_MS), say('lobby', 'old'), say('@bob', 'old'), say('@bob', 'old too'));
@@ -181,7 +207,55 @@ describe('when its message expires', () => {
     const world = monitored();
     report(world, { key: 'k' });
     world.does(ALICE, forChat(HOUR_MS), { type: 'set-room-option', room: 'lobby', option: 'archived', on: true });
-    expect(pass(world, 2 * HOUR_MS).events).toEqual([]);
+    expect(texts(pass(world, 4 * HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);
+  });
+
+  test('under a retention below an hour, a summary card and an unanswered urgent message end with one note', () => {
+    const [alerting, calling] = [monitored(), team()];
+    for (const world of [alerting, calling]) world.does(ALICE, forChat(10 * MINUTE_MS));
+    report(alerting, { key: 'k' }, { card: undefined });
+    expect(texts(pass(alerting, HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);
+    post(calling, ALICE, { type: 'say', room: 'lobby', text: '@bob the secret', kind: 'urgent' });
+    expect(texts(pass(calling, 2 * HOUR_MS)).filter((one) => one.startsWith('The retention'))).toEqual([
+      'The retention limit has deleted 1 unanswered urgent message.',
+    ]);
+  });
+
+  test.each([
+    [VERSION_0_5, ['The retention limit has deleted 1 pinned message.']],
+    [VERSION_0_5 - 1, []],
+  ])('a pin goes with it, and under version %i the room is told: %j', (version, expected) => {
+    const world = chat(version);
+    world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'the door code'));
+    aboutFirst(world, { type: 'pin', room: 'lobby', index: 1 });
+    expect(texts(pass(world, 3 * HOUR_MS))).toEqual(expected);
+  });
+
+  test.each([
+    [VERSION_0_5, 'delete', 1],
+    [VERSION_0_5, 'erase', 1],
+    [VERSION_0_5 - 1, 'delete', 0],
+    [VERSION_0_5 - 1, 'erase', 0],
+  ])('under version %i, an earlier %s leaves %i reminders of it', (version, how, left) => {
+    const world = chat(version);
+    world.open(CAROL, 'carol');
+    world.join(CAROL, 'lobby');
+    world.does(CAROL, say('lobby', 'call the bank'));
+    const later = { type: 'later', room: 'lobby', index: 1, at: DAY_MS, on: true } as const;
+    aboutFirst(world, later);
+    expect(world.state.table(Reminders).size).toBe(1);
+    if (how === 'delete') aboutFirst(world, { type: 'delete', room: 'lobby', index: 1 }, CAROL);
+    else world.does(ALICE, { type: 'erase-person', who: 'carol', confirmed: true });
+    expect(world.state.table(Reminders).size).toBe(left);
+    expect(verdicts(aboutFirst(world, { ...later, at: 2 * DAY_MS })).includes('ok')).toBe(left > 0);
+  });
+
+  test('a card whose monitor has chosen the title of an expired one still counts as its text', () => {
+    const world = monitored();
+    world.does(ALICE, forChat(MINUTE_MS));
+    report(world, { key: 'k' }, { card: { title: 'An alert whose card has expired' } });
+    pass(world, 90_000);
+    expect(openAlerts(world)).toMatchObject([{ key: 'k', index: 2 }]);
   });
 
   test("an announcement's thread can be answered, but members cannot start one, which the room would show", () => {

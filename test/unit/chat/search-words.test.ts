@@ -1,7 +1,7 @@
 /** What a search finds in a text, and what it marks. */
 import fc from 'fast-check';
 import { placesOf, spacedWordsOf, termsOf, wordsOf } from '../../../src/chat/values/search-words';
-import { inflectedTermsOf } from '../../../src/store/search/word-forms';
+import { inflectedTermsOf } from '../../../src/chat/values/word-forms';
 
 const marked = (typed: string, text: string) => {
   const places = placesOf(inflectedTermsOf(typed), text);

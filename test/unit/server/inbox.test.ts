@@ -181,12 +181,12 @@ test('somebody who is added to a room is told, and gets the messages that still 
   expect(story.does(BOB, { ...leave, room: 'ops' }, { type: 'join', room: 'ops' }).unread(BOB)).toEqual([]);
 });
 
-test('a person saves a limited number of messages, also outside their rooms, and a deletion frees a place', () => {
+test('a person saves a limited number of messages, also outside their rooms, and a deleted one keeps its place', () => {
   const story = new Story().does(BOB, leave);
   for (let index = 1; index <= MAX_REMINDERS + 1; index += 1) story.does(ANN, say('to do')).does(BOB, later(index));
   expect(story.server.toldTo(BOB, 'failed')).toMatchObject([{ message: expect.stringContaining('the most allowed') }]);
   story.does(ANN, { type: 'delete', room, index: 1 });
-  expect([story.rows(BOB, 'reminders').length, story.rows(ANN, 'reminders')]).toEqual([MAX_REMINDERS - 1, []]);
+  expect([story.rows(BOB, 'reminders').length, story.rows(ANN, 'reminders')]).toEqual([MAX_REMINDERS, []]);
 });
 
 test.each([1, 9e15])('a reminder at the time %d is refused', (at) => {

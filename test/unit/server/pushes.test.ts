@@ -283,3 +283,12 @@ test('a reminder whose message has expired is pushed, and says so', () => {
   story.does(ANN, { type: 'set-chat-retention', ageMs: 1000, confirmed: true });
   expect(story.pass(110_000).pushes()).toEqual(['lobby: This message has expired.']);
 });
+
+test('a reminder whose message was deleted is pushed, and says so', () => {
+  const story = new Story().does(ANN, say('secret'));
+  const at = 1_700_000_000_000 + story.server.nowMs + 90_000;
+  story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true });
+  story.does(ANN, { type: 'delete', room: 'lobby', index: 1 });
+  story.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: story.server.core.status().position });
+  expect(story.pass(110_000).pushes()).toEqual(['lobby: This message was deleted.']);
+});

@@ -1,7 +1,10 @@
 /** What the model shows of a thread or a reminder whose message cannot be shown (ADR 90). */
 
+import { foundParts } from '../../../src/client/text/events';
 import { inboxItems } from '../../../src/ui/inbox';
-import { isThreadOnly, messagesIn } from '../../../src/ui/messages';
+import { List } from '../../../src/ui/list';
+import { appendEntry, isThreadOnly, messagesIn } from '../../../src/ui/messages';
+import { showHeadlessThreads } from '../../../src/ui/thread';
 import { ignoring, inboxEvent, message, sidebar } from '../client/events';
 import { TestClient } from './driver';
 
@@ -40,6 +43,28 @@ test('a thread and a saved message stay in the open inbox, and say that their me
     'saved: This message has expired.',
     'thread: This message has expired.',
   ]);
+});
+
+test('a saved message stays in the open inbox when it is erased', () => {
+  const client = withThread().change({ list: 'inbox' });
+  client.hear(inboxEvent({ later: [ROOT] }));
+  const rows = [{ person: ROOT.author as number, position: 9000 }];
+  client.hear({ type: 'answer', what: 'erasures', args: {}, rows, isNews: true });
+  expect(inboxItems(client.chat).map((item) => item.message && foundParts(item.message))).toEqual([['(deleted)']]);
+});
+
+test('an ordinary message in a room with expired messages is added without a scan, unless it evicts the head of a thread', () => {
+  const client = withThread().hear(sidebar({ floor: 2, read: 5 }));
+  const scans = jest.spyOn(List.prototype, Symbol.iterator);
+  const before = client.chat;
+  const cause = message({ index: 6 });
+  const appended = { ...before, current: appendEntry(before.current, cause) };
+  expect(showHeadlessThreads(before, appended, cause)).toBe(appended);
+  expect(scans).not.toHaveBeenCalled();
+  scans.mockRestore();
+  const current = { ...appended.current, entries: appended.current.entries.last(3) };
+  const { entries } = showHeadlessThreads(before, { ...appended, current }, cause).current;
+  expect(entries.at(0)).toMatchObject({ index: 4, headsThread: true });
 });
 
 test('a reminder that comes due notifies although its message has expired', () => {

@@ -53,12 +53,11 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   application.audit(author, `exported the messages and files of ${found.nick}`);
   const what = isOwn ? 'your messages and files' : `the messages and files of ${found.nick}`;
   const warning = `You have exported ${what}. If that was not you, report a stolen device under Devices (/devices).`;
-  const isAlarmed = raiseActionAlarm(application, credential, 'export', warning);
+  raiseActionAlarm(application, credential, 'export', warning);
   const by = person.key === HOST_ADMIN ? 'Somebody with the key of a server' : `The admin ${person.nick}`;
   const text = `${by} has exported your messages and files, including what you wrote in direct messages.`;
   // The notice has no author, so the admin cannot edit or delete it.
   if (!isOwn) tell(application, found.key, text);
-  else if (!isAlarmed) tell(application, found.key, warning);
 });
 
 export const personExports = feature({

@@ -29,7 +29,7 @@ import { clipped } from '../../values/text';
 import type { Callees } from '../../values/urgency';
 import { acknowledgeFor, markUrgent } from '../notifications/urgent';
 import { callOrHold, groupToCall, hasJustCalled, isCalling, onCardResolved, whyHeld } from './alert-calls';
-import { EXPIRED_CONTENT, highestSeverity, postCard, SUMMARY_CONTENT, updateCard } from './card-messages';
+import { highestSeverity, postCard, SUMMARY_CONTENT, updateCard } from './card-messages';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
 const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
@@ -183,15 +183,15 @@ class ReportReader {
     alerts.put({ ...row, state: 'firing', severity: event.severity, reports: reports + 1, lastAt: time });
     touched.raised.push(event);
     if (known?.state === 'firing') touched.continuing -= 1;
-    if (content && cardKey !== SUMMARY) touched.card = { ...touched.card, content };
+    if (content && cardKey !== SUMMARY) touched.card = { ...touched.card, content, isExpired: false };
   }
 
   /** A repetition shows nothing, unless it brings back the text that retention has taken from its card. */
   private repeat(known: Alert, event: AlertEvent): void {
     const { card: content } = this.report;
     const [card] = this.state.table(AlertCards).ofMessage(known);
-    const isRestored = card?.content.title === EXPIRED_CONTENT.title && content && content.title !== card.content.title;
-    if (isRestored) this.touch(card).card = { ...card, content };
+    const isRestored = card?.isExpired && content;
+    if (isRestored) this.touch(card).card = { ...card, content, isExpired: false };
     const label = isRestored ? labelOf(event.label) : known.label;
     this.state.table(Alerts).put({ ...known, label, reports: known.reports + 1, lastAt: this.application.time });
   }
@@ -281,6 +281,7 @@ class ReportReader {
       index,
       position: 0,
       content,
+      isExpired: false,
       ...times,
       isBehind: false,
       isFull: false,

@@ -57,36 +57,25 @@ export function raiseMailAlarm(application: Application, maker: Credential, how:
   raiseActionAlarm(application, maker, 'mail', text);
 }
 
-/** The alarm replaces an earlier one of its kind. @returns as `raiseAlarm` */
-export function raiseActionAlarm(
-  application: Application,
-  maker: Credential,
-  kind: Action['kind'],
-  text: string,
-): boolean {
-  const [{ state }, { owner }] = [application, maker];
+/** The alarm replaces an earlier one of its kind. */
+export function raiseActionAlarm(application: Application, maker: Credential, kind: Action['kind'], text: string) {
+  const [{ state }, { id, owner }] = [application, maker];
   const alarms = state.table(Alarms);
   alarms.deleteAll(alarms.find('owner', owner).filter(({ action }) => action?.kind === kind));
-  return raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, {
-    kind,
-    credential: maker.id,
-  });
+  raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, { kind, credential: id });
 }
 
-/**
- * Posts a notice about a new credential. It is unread only on the older credentials that did not make it.
- * @returns false if there are none, and so nothing was posted
- */
+/** Posts a notice that is unread only on the older credentials besides `maker`. Without any, only an export gets one. */
 function raiseAlarm(
   application: Application,
   maker: Credential,
   added: Pick<Credential, 'id' | 'owner' | 'key'>,
   text: string,
   action?: Action,
-): boolean {
+): void {
   const [{ state }, { id, owner }] = [application, added];
   const others = state.credentialsOf(owner).filter((row) => row.id !== id && row !== maker && opensSessions(row));
-  if (others.length === 0 || owner === HOST_ADMIN) return false;
+  if ((others.length === 0 && action?.kind !== 'export') || owner === HOST_ADMIN) return;
   const knownTo = [maker.key, added.key].filter(Boolean);
   const { room, index } = tellQuietly(application, owner, text, knownTo);
   const alarms = state.table(Alarms);
@@ -98,7 +87,6 @@ function raiseAlarm(
   // 0.4.0 allowed muting this conversation.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);
-  return true;
 }
 
 /** Such as "invitation for bob". A name is formatted as code, so that a thief cannot put a link or a mention into a notice. */

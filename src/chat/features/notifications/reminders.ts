@@ -12,6 +12,7 @@ import { isBot } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { personalKey, table } from '../../state/table';
 import { asPerson } from '../../values/actor';
+import { VERSION_0_5 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { DAY_MS } from '../../values/limits';
 import { roomLabel } from '../../values/names';
@@ -45,8 +46,8 @@ export const Reminders = table('reminders', {
   },
   bounds: (limits) => ({ rows: MAX_REMINDERS * limits.people }),
   message: (reminder) => reminder,
-  outlivesRetention: true,
-  deleteOn: { personRemoved: ['person'], personForgotten: ['person'], personErased: ['person', 'author'] },
+  outlivesMessage: true,
+  deleteOn: { personRemoved: ['person'], personForgotten: ['person'], personErased: ['person'] },
 });
 
 const later = command(
@@ -60,8 +61,9 @@ const later = command(
     const reminders = state.table(Reminders);
     const key = personalKey(person.key, { room: room.key, index });
     if (!on) return reminders.has(key) ? reminders.delete(key) : refuse('not-kept-for-later');
-    const expired = index <= room.floor.index ? reminders.get(key) : undefined;
-    const message = refuseEndDate(application, at) ?? expired ?? checkedMessage(request, room, index);
+    const checked = checkedMessage(request, room, index);
+    const outlived = 'code' in checked && state.isEnabled(VERSION_0_5) ? reminders.get(key) : undefined;
+    const message = refuseEndDate(application, at) ?? outlived ?? checked;
     if ('code' in message) return message;
     const own = reminders.find('person', person.key);
     application.work.chargeScan(person.key, own.length);
@@ -118,6 +120,13 @@ export const reminders = feature({
   commands: [aboutMessage(later)],
   queries: [list],
   tables: [Reminders],
+  triggers: {
+    personErased(state, { number }) {
+      const table = state.table(Reminders);
+      // Servers of 0.4.0 delete the reminders of the person's messages.
+      if (!state.isEnabled(VERSION_0_5)) table.deleteAll(table.find('author', number));
+    },
+  },
   access: { guests: ['later', 'reminders'] },
   timedWork: { order: 4, isDue: (state, { time }) => remindersToFire(state, time).length > 0, run: fireReminders },
 });

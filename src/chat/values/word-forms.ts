@@ -1,7 +1,7 @@
 /** The English inflections of a searched word (ADR 93). The index has words as they were written, so a search looks up each form. */
 
 import { stem } from 'porter2';
-import { type Term, termsOf } from '../../chat/values/search-words';
+import { type Term, termsOf } from './search-words';
 
 const ENDINGS = ['', 'e', 'y', 's', 'es', 'ies', 'ed', 'ied', 'ing', 'ying'];
 const PLAIN_WORD = /^[a-z]{3,}$/;

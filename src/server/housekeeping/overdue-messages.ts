@@ -1,0 +1,52 @@
+/** The leader's search for expired direct messages that no retention mark covers, such as those from before 0.5.0 (ADR 90). */
+
+import { ChatRetention, dueFloor, type Mark } from '../../chat/state/retention';
+import type { Room } from '../../chat/state/rooms';
+import { lastPositionOf } from '../../chat/values/events';
+import { isConversation } from '../../chat/values/names';
+import { encodeEntry } from '../../protocol/wire/batch';
+import { runsOf } from '../../store/history/block';
+import type { History } from '../../store/history/history';
+import { blockWith, isMessage } from '../../store/history/reading';
+import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../state/context';
+
+/** One pass reads at most this many conversations, and this many blocks of each. The next pass goes on from there. */
+const MAX_CONVERSATIONS = 128;
+const MAX_BLOCKS = 8;
+
+export function expireOverdueMessages(context: ServerContext): void {
+  const { chat, logClock, files, propose } = context;
+  const { ageMs } = chat.table(ChatRetention).of();
+  if (ageMs === 0) return;
+  // Messages have only wall-clock times. The earlier clock counts, so that clocks which jump ahead delete nothing early.
+  const cutoff = Math.min(logClock.now.time, logClock.now.monotonicTime) - ageMs;
+  // Ordinary marks are closer than a sixteenth of the limit, so this leaves their messages to the sweep.
+  const rooms = [...chat.roomsByKey.values()]
+    .filter(({ floor, messages }) => messages > floor.index && floor.nextTime < cutoff - ageMs / 16)
+    .filter((room) => isConversation(room.key) && !dueFloor(room, ageMs, logClock.now.monotonicTime));
+  function* reading(): Work<readonly Uint8Array[]> {
+    const entries: Uint8Array[] = [];
+    for (const room of rooms.slice(0, MAX_CONVERSATIONS)) {
+      const to = yield* unlessDamaged(floorBefore(context.history, room, cutoff));
+      if (to) entries.push(encodeEntry({ type: 'expire-messages', room: room.key, to }));
+    }
+    return entries;
+  }
+  if (rooms.length > 0) files.read(reading, propose, () => {});
+}
+
+/** The mark before the room's first event from `cutoff` on, or as far towards it as one pass reads. */
+function* floorBefore(history: History, room: Room, cutoff: number): Work<Mark | undefined> {
+  let to = room.floor;
+  for (let blocks = 0; blocks < MAX_BLOCKS && to.index < room.messages; blocks += 1) {
+    const block = yield* blockWith(history, room.key, to.index + 1);
+    if (!block) return undefined;
+    for (const run of runsOf(block).filter((one) => lastPositionOf(one) > to.position)) {
+      if (run.time >= cutoff) return { ...to, nextTime: run.time };
+      const index = isMessage(run) ? run.index + run.texts.count - 1 : to.index;
+      to = { position: lastPositionOf(run), index, time: run.time, nextTime: run.time };
+    }
+  }
+  return to;
+}

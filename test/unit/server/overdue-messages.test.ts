@@ -1,0 +1,54 @@
+/** Direct messages from before 0.5.0 have no retention marks, so the leader finds the expired ones in the history (ADR 90). */
+
+import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import { eventsOf } from '../../../src/chat/values/events';
+import { DAY_MS } from '../../../src/chat/values/limits';
+import { encodeEntry } from '../../../src/protocol/wire/batch';
+import type { DiskFile } from '../../../src/store/journal/disk';
+import { personKey } from '../../support/people';
+import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
+
+test('each expires at its own time, leaves the disk, and is not deleted early by clocks that jump ahead', async () => {
+  const access = { ...OPEN_TO_ALL, firstAdmin: personKey(1) };
+  const limits = { ...UNLIMITED_QUERIES, snapshotBytes: 1500, erasePauseMs: 100 };
+  const server = new ServerHarness(limits, undefined, access, undefined, VERSION_0_5 - 1);
+  server.enter(1, 1, 'ann');
+  server.enter(2, 2, 'bob');
+  let seq = 2;
+  const pass = async (days: number) => {
+    server.nowMs += days * DAY_MS;
+    for (let second = 0; second < 90; second += 1) {
+      server.pass(1000, 100);
+      await server.work();
+    }
+  };
+  const kept = async () => {
+    server.request(1, { type: 'history', id: 1, room: '@bob', before: 0, limit: 99 });
+    await server.work();
+    return eventsOf(server.toldTo(1, 'history').at(-1)?.runs ?? []).map(({ text }) => text);
+  };
+  const isOnDisk = async (text: string) => {
+    const files: Map<string, DiskFile> = Object(server.disk).files;
+    const contents = await Promise.all(Array.from(files.values(), async (one) => one.read(0, await one.size())));
+    return Buffer.concat(contents).includes(text);
+  };
+  for (const text of ['ancient', 'older', 'newer', 'newest']) {
+    server.submit(1, 1, seq++, [say(text, '@bob')]);
+    await pass(10);
+  }
+  server.options.maxVersion = VERSION_0_5;
+  server.propose(encodeEntry({ type: 'version', version: VERSION_0_5 }));
+  server.submit(1, 1, seq++, [{ type: 'set-chat-retention', ageMs: 35 * DAY_MS, confirmed: true }]);
+  await pass(0);
+  expect(await kept()).toEqual(['older', 'newer', 'newest']);
+  expect([await isOnDisk('ancient'), await isOnDisk('older')]).toEqual([false, true]);
+
+  const { position, applied } = server.core.status();
+  server.aheadMs = 20 * DAY_MS;
+  await pass(0);
+  expect(server.core.status()).toMatchObject({ position, applied });
+  server.aheadMs = 0;
+  await pass(8);
+  expect(await kept()).toEqual(['newer', 'newest']);
+});
