@@ -12,7 +12,7 @@ import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 
 /** One pass reads at most this many conversations, and this many blocks of each. The next pass goes on from there. */
-const MAX_CONVERSATIONS = 128;
+const MAX_READ_CONVERSATIONS = 128;
 const MAX_BLOCKS = 8;
 
 export function expireOverdueMessages(context: ServerContext): void {
@@ -27,7 +27,7 @@ export function expireOverdueMessages(context: ServerContext): void {
     .filter((room) => isConversation(room.key) && !dueFloor(room, ageMs, logClock.now.monotonicTime));
   function* reading(): Work<readonly Uint8Array[]> {
     const entries: Uint8Array[] = [];
-    for (const room of rooms.slice(0, MAX_CONVERSATIONS)) {
+    for (const room of rooms.slice(0, MAX_READ_CONVERSATIONS)) {
       const to = yield* unlessDamaged(floorBefore(context.history, room, cutoff));
       if (to) entries.push(encodeEntry({ type: 'expire-messages', room: room.key, to }));
     }
