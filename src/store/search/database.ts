@@ -12,6 +12,7 @@ import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
 import type { StoredErasure } from '../../chat/state/erasure';
 import type { ChatEvent } from '../../chat/values/events';
 import { termsOf } from '../../chat/values/search-words';
+import { inflectedTermsOf } from '../../chat/values/word-forms';
 import { attempt } from '../../lib/attempt';
 import { getOrInsert } from '../../lib/multimap';
 import { FileChecksum, PAGE_BYTES } from './checksum';
@@ -456,7 +457,10 @@ function isRebuildCheaper(part: Part, stale: Stale): boolean {
 
 /** Builds the FTS5 MATCH expression. Words need no escaping, because they never contain quotation marks. */
 function matchOf({ text, from, author, named = [], hasFile, hasLink }: Find, rooms: readonly number[]): string {
-  const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join('" AND "')}"${isPrefix ? '*' : ''}`);
+  const all = inflectedTermsOf(text).map(({ words, isPrefix, forms = [] }) => {
+    const typed = `"${words.join('" AND "')}"${isPrefix ? '*' : ''}`;
+    return `(${[typed, ...forms.map((form) => `"${form}"`)].join(' OR ')})`;
+  });
   const byNick = `"@${hashOfNick(from)}"`;
   // Imported messages may have a nick but no person (author 0), so match those by nick.
   const byAuthor = author === 0 ? byNick : `"=${author}" OR (${byNick} AND "=0")`;
