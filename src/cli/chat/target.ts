@@ -5,8 +5,8 @@ import { explain } from '../../chat/values/refusals';
 import { createClientTransport } from '../../client/library/transport';
 import { CLIENT, keyFileOf, portsOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
-import { chatIdOf, type KeyFile, type KeyTarget, readClientKey, targetOfKey } from '../../config/keys/key-file';
-import { addressesFile, KnownAddresses } from '../../config/keys/known-addresses';
+import { type KeyFile, type KeyTarget, readClientKey, targetOfKey } from '../../config/keys/key-file';
+import { type KnownAddresses, knownAddressesOf } from '../../config/keys/known-addresses';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { type Limits, limitsWithoutConfig } from '../../config/limits';
 import { loadConfig } from '../../config/load';
@@ -156,9 +156,7 @@ function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: rea
 }
 
 function knownAddresses(given: Addresses, chat: KeyTarget): KnownAddresses {
-  // With a token, commands touch no file. If all its balancers are gone, the chat's URL in it still leads to the new ones.
-  if (process.env.SYNOD_TOKEN) return new KnownAddresses(given);
-  return new KnownAddresses(given, addressesFile(chatIdOf(chat)), chat.isUnconfirmed);
+  return knownAddressesOf(given, chat, Boolean(process.env.SYNOD_TOKEN));
 }
 
 /** The options with which a client connects to the target. The caller closes the transport. */

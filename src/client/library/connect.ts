@@ -12,7 +12,7 @@ import { SynodError } from './error';
 import { openChat } from './open-chat';
 
 interface WithToken {
-  /** The token printed by `synod bot add` or `/devices token`. It includes the cluster's address, so no file is read or written. */
+  /** The token printed by `synod bot add` or `/devices token`. It includes the cluster's address, so no file is needed. */
   readonly token: string | undefined;
 }
 

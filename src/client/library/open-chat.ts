@@ -7,7 +7,7 @@ import { type Attachment, safeName } from '../../chat/values/attachments';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/values/limits';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
-import { KnownAddresses } from '../../config/keys/known-addresses';
+import { knownAddressesOf } from '../../config/keys/known-addresses';
 import type { Limits } from '../../config/limits';
 import { deferred } from '../../lib/deferred';
 import { type Cancel, freshRandom, settledWithin, thisMachine } from '../../lib/machine';
@@ -57,7 +57,7 @@ const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connec
 /** @internal @throws SynodError when the session cannot be opened */
 export async function openChat(options: OpenOptions): Promise<Chat> {
   const { limits, security, endpoints, url } = options;
-  const addressBook = new KnownAddresses({ url, balancers: endpoints, gateways: [] });
+  const addressBook = knownAddressesOf({ url, balancers: endpoints, gateways: [] }, options, Boolean(options.code));
   const transport = createClientTransport({ limits: limits.transport, random: freshRandom(), security });
   const chat = new OpenChat({ ...options, addressBook }, transport);
   const error = await chat.opened.promise;

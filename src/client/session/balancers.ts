@@ -71,6 +71,10 @@ export interface AddressBook {
   all(): readonly string[];
   /** Receives the addresses that the cluster reports, and the endpoint at which it does. */
   learn?(addresses: Addresses, from: string): void;
+  /** Whether a login at this gateway must sign its URL, whatever the gateway says (ADR 69). */
+  requiresBinding?(url: string): boolean;
+  /** Receives whether all servers of the cluster accept logins that sign a URL. */
+  learnBinding?(bindsLogins: boolean): void;
 }
 
 export interface BalancerConnection extends Dealer {

@@ -99,8 +99,8 @@ export class GatewayDealer implements Dealer {
     if (held === this.held) this.held = undefined;
   }
 
-  gateway(): DialledGateway | undefined {
-    return this.greeting?.bindsLogins ? { url: this.url, chatUrl: String(this.greeting.url) } : undefined;
+  gateway(): DialledGateway {
+    return { url: this.url, chatUrl: this.greeting?.bindsLogins ? String(this.greeting.url) : undefined };
   }
 
   isOldGateway(): boolean {

@@ -5,6 +5,7 @@ import { keyText, type Signer } from '../../lib/signer';
 import type { DialledGateway } from '../../protocol/transport/transport';
 import type { OpenRequest, PasskeyProof, ServerMessage } from '../../protocol/wire/client';
 import { proofOf, sessionOf } from '../../protocol/wire/proof';
+import type { AddressBook } from './balancers';
 import type { SavedSession } from './saved-session';
 
 /** A `Signer`, or a browser's key, which signs asynchronously. */
@@ -38,8 +39,9 @@ export interface IdentityOptions {
   readonly newSalt: () => Uint8Array;
   /** The balancer's public key in Z85, which may change; '' on a transport without keys. */
   readonly balancerKey: () => string;
-  /** The gateway whose URL a login signs, if the present connection is to one. */
+  /** The gateway, if the present connection is to one. */
   readonly dialled?: () => DialledGateway | undefined;
+  readonly addressBook?: AddressBook | undefined;
 }
 
 export class Identity {
@@ -62,6 +64,8 @@ export class Identity {
   private wasWelcomed = false;
   /** Whether the present login has been refused with the gateway's URL, and so signs none. */
   private omitsUrl = false;
+  /** What the present login has shown of whether all servers accept a signed URL; undefined if nothing. */
+  private bindsLogins: boolean | undefined;
 
   /**
    * @param nick the nick to ask for; if the device already belongs to a user, the server returns that user's nick instead
@@ -86,6 +90,13 @@ export class Identity {
     return keyText(this.signer.key);
   }
 
+  /** A signature without the URL is valid at every gateway and balancer, so a gateway gets it only while the chat may need it. */
+  private get signedUrl(): string | undefined {
+    const { url, chatUrl } = this.options.dialled?.() ?? {};
+    if (url && this.options.addressBook?.requiresBinding?.(url)) return url;
+    return chatUrl && !this.omitsUrl ? url : undefined;
+  }
+
   /** The request to open or resume the session. @param nonce the server's nonce, which is signed */
   open(
     nonce: Uint8Array,
@@ -94,8 +105,7 @@ export class Identity {
   ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, logId, isOpened: resume } = this;
     const { device, code = '', named = false, anonymous = false, balancerKey, passkey, fullName } = this.options;
-    const url = this.omitsUrl ? undefined : this.options.dialled?.()?.url;
-    const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session, url });
+    const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session, url: this.signedUrl });
     const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
       type: 'open',
@@ -126,6 +136,7 @@ export class Identity {
     this.isOpened = true;
     if (!this.wasWelcomed) this.options.onFirstWelcome?.();
     this.wasWelcomed = true;
+    this.learnBinding();
     this.omitsUrl = false;
     this.latestNick = nick;
     this.welcomePosition = position;
@@ -133,11 +144,24 @@ export class Identity {
     return resumes;
   }
 
-  /** Switches to the signature without a URL, for a server of 0.4.0 or an alias of the chat. @returns false if that is in use */
+  /** Records whether all servers accept a signed URL, as the present one says or shows. */
+  onServerBinding(bindsLogins: boolean): void {
+    this.bindsLogins = bindsLogins;
+  }
+
+  /** A gateway may be a relay, so only a balancer can lift the rule. An alias cannot set it, as it would lock the client out. */
+  private learnBinding(): void {
+    const { bindsLogins, options } = this;
+    const isBelieved = !options.dialled?.() || (bindsLogins && this.signedUrl);
+    if (bindsLogins !== undefined && isBelieved) options.addressBook?.learnBinding?.(bindsLogins);
+    this.bindsLogins = undefined;
+  }
+
+  /** Switches to the signature without a URL, for a server of 0.4.0 or an alias. @returns false if that is in use, or forbidden */
   omitUrl(): boolean {
-    if (this.omitsUrl || !this.options.dialled?.()) return false;
+    if (!this.signedUrl) return false;
     this.omitsUrl = true;
-    return true;
+    return !this.signedUrl;
   }
 
   /** Switches to another nick for the next open request, because the previous one is taken. */

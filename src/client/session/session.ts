@@ -674,8 +674,14 @@ export class ClientSession {
       case 'state':
         return this.onState(message.majority, message.reason);
       case 'challenge':
-      case 'login-challenge':
         return this.onChallenge(message);
+      case 'login-challenge':
+        this.identity.onServerBinding(message.bindsLogins);
+        return this.onChallenge(message);
+      case 'error':
+        // A server of 0.4.0 cannot decode `prelogin`.
+        if (this.stage === 'opening' && message.code === 'bad-request') this.identity.onServerBinding(false);
+        break;
       // A duplicate or late reply to an open request may refer to an earlier session or nick, and is then ignored.
       case 'welcome':
         return message.session === this.identity.session ? this.onWelcome(message) : undefined;

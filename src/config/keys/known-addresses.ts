@@ -15,6 +15,7 @@ import { baseUrlOf } from '../../lib/format';
 import type { Addresses } from '../../protocol/wire/frames';
 import { hostOf, isAddress, isLoopbackHost, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { DEFAULT_URL } from './invitation-link';
+import { chatIdOf, type KeyTarget } from './key-file';
 
 const url = z.string().refine(isWebAppUrl);
 const schema = z.object({
@@ -22,31 +23,34 @@ const schema = z.object({
   balancers: z.array(z.string().refine(isAddress)).min(1).max(MAX_BALANCERS),
   gateways: z.array(url).max(MAX_BALANCERS),
 });
-const fileSchema = schema.extend({ alias: url.optional() });
+const fileSchema = schema.partial().extend({ alias: url.optional(), bindsLogins: z.boolean().optional() });
 
 export class KnownAddresses {
   /** What the cluster last reported; the given addresses until it has. */
   reported: Addresses;
   /** The URL through which the cluster first reported its addresses, if it is not among them: a tunnel, for example. */
   private alias: string | undefined;
+  /** Whether all servers accept logins that sign the chat's URLs. */
+  private bindsLogins: boolean;
 
   /**
    * @param file keeps the reported addresses for the next process
-   * @param isClaimed whether the given addresses are those of an unconfirmed chat
+   * @param source whether the given addresses are those of an unconfirmed chat, or of a token
    */
   constructor(
     private readonly given: Addresses,
     private readonly file?: string,
-    private readonly isClaimed = false,
+    private readonly source?: 'unconfirmed' | 'token',
   ) {
-    const stored = file && attempt(() => fileSchema.parse(JSON.parse(readFileSync(file, 'utf8'))));
-    this.reported = stored ? schema.parse(stored) : given;
-    this.alias = stored ? stored.alias : undefined;
+    const stored = file ? attempt(() => fileSchema.parse(JSON.parse(readFileSync(file, 'utf8')))) : undefined;
+    this.reported = schema.safeParse(stored).data ?? given;
+    this.alias = stored?.alias;
+    this.bindsLogins = stored?.bindsLogins ?? false;
   }
 
   /** Whether this is an unconfirmed chat that has never reported its addresses, as a gateway does after a login. */
   get isNew(): boolean {
-    return this.isClaimed && this.reported === this.given;
+    return this.source === 'unconfirmed' && this.reported === this.given;
   }
 
   get url(): string | undefined {
@@ -65,7 +69,9 @@ export class KnownAddresses {
 
   /** The balancers, the chat's URL and the hosts' own URLs. */
   all(): readonly string[] {
-    const urls = [this.url, this.alias, ...this.reported.gateways].flatMap((one) => one ?? []);
+    // Servers refuse a login that signs an alias.
+    const alias = this.bindsLogins ? undefined : this.alias;
+    const urls = [this.url, alias, ...this.reported.gateways].flatMap((one) => one ?? []);
     // Links of a chat without a URL have the default one, at which anything may listen on this machine.
     return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => one !== baseUrlOf(DEFAULT_URL)))];
   }
@@ -84,14 +90,37 @@ export class KnownAddresses {
     const urls = [data.url ?? [], data.gateways].flat();
     this.alias = urls.some((one) => baseUrlOf(one) === alias) ? undefined : alias;
     this.reported = data;
-    const { file } = this;
+    this.save();
+  }
+
+  requiresBinding(): boolean {
+    return this.bindsLogins;
+  }
+
+  learnBinding(bindsLogins: boolean): void {
+    if (bindsLogins === this.bindsLogins) return;
+    this.bindsLogins = bindsLogins;
+    this.save();
+  }
+
+  private save(): void {
+    const { file, given, reported, alias, bindsLogins } = this;
+    // A token needs a file only once its URL is outdated. The next process would otherwise send its secret there in an outage.
+    if (this.source === 'token' && (!given.url || this.all().includes(baseUrlOf(given.url)))) return;
+    const stored = { ...(reported !== given && reported), alias, bindsLogins };
     // With a read-only home folder, each process learns the addresses anew.
-    if (file) attempt(() => replaceFile(file, JSON.stringify({ ...data, alias: this.alias })));
+    if (file) attempt(() => replaceFile(file, JSON.stringify(stored)));
   }
 }
 
+/** The addresses of a chat, with what earlier processes have learned. A token proves no balancer key, so it has a file of its own. */
+export function knownAddressesOf(given: Addresses, chat: KeyTarget, isByToken: boolean): KnownAddresses {
+  if (isByToken) return new KnownAddresses(given, addressesFile(`token ${chatIdOf(chat)} ${given.url}`), 'token');
+  return new KnownAddresses(given, addressesFile(chatIdOf(chat)), chat.isUnconfirmed ? 'unconfirmed' : undefined);
+}
+
 /** The file for the addresses of a chat. @param chatId see `chatIdOf` */
-export function addressesFile(chatId: string): string {
+function addressesFile(chatId: string): string {
   const name = `addresses-${createHash('sha256').update(chatId).digest('hex').slice(0, 16)}.json`;
   return path.join(xdgFolder(process.env, 'XDG_STATE_HOME', '.local/state'), 'synod', name);
 }

@@ -50,7 +50,7 @@ export interface Requester extends Closable {
 export interface Dealer extends Closable {
   /** Queues a message, or drops it if the queue is full. Callers must retry important messages until they are answered. */
   send(frames: Frames): void;
-  /** Set while the other end is a gateway that asks for logins to sign its URL. */
+  /** Set while the other end is a gateway. */
   gateway?(): DialledGateway | undefined;
   /** Whether the other end is a gateway of 0.4.0, which drops the requests that it cannot decode, without an answer. */
   isOldGateway?(): boolean;
@@ -58,8 +58,8 @@ export interface Dealer extends Closable {
 
 export interface DialledGateway {
   readonly url: string;
-  /** The chat's URL, as the gateway claims it. */
-  readonly chatUrl: string;
+  /** The chat's URL, as the gateway claims it. Undefined unless the gateway asks for logins to sign `url`. */
+  readonly chatUrl: string | undefined;
 }
 
 export interface Router extends Closable {

@@ -374,8 +374,8 @@ export const ServerMessage = union(
   SidebarChanged,
   SyncMessage,
   RelayMessage,
-  /** A `challenge` that the client may answer with `login`. */
-  typed('login-challenge', { nonce: bytesOf(NONCE_BYTES) }),
+  /** A `challenge` that the client may answer with `login`. With `bindsLogins`, all servers accept a signature of the chat's URLs. */
+  typed('login-challenge', { nonce: bytesOf(NONCE_BYTES), bindsLogins: flag }),
   MailsAnswer,
   /** The response to `export`. Only the first page has the profile and photo, and the last has no `next`. */
   typed('export', {

@@ -5,6 +5,7 @@
  * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
 
+import { VERSION_0_5 } from '../../chat/values/cluster';
 import { explain, refuse } from '../../chat/values/refusals';
 import { TokenBucket } from '../../lib/rate';
 import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
@@ -53,8 +54,12 @@ export class Openings {
     client.skipsNextGreet = isPrelogin;
     // Another challenge would make the client sign again, and could put a second `open` into the log.
     if (isSkipped || this.isOpening(client)) return;
-    client.nonce ??= this.context.options.randomBytes(NONCE_BYTES);
-    this.context.sendTo(client, { type: isPrelogin ? 'login-challenge' : 'challenge', nonce: client.nonce });
+    const { chat, options } = this.context;
+    client.nonce ??= options.randomBytes(NONCE_BYTES);
+    const { nonce } = client;
+    if (!isPrelogin) return this.context.sendTo(client, { type: 'challenge', nonce });
+    const bindsLogins = chat.isEnabled(VERSION_0_5) && Boolean(options.loginUrls?.length);
+    this.context.sendTo(client, { type: 'login-challenge', nonce, bindsLogins });
   }
 
   onOpen(client: AssignedClient, request: OpenRequest | LoginRequest): void {

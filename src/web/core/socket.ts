@@ -8,7 +8,7 @@ import { type Machine, systemClock, systemTimers } from '../../lib/machine';
 import type { ClientTransport, Dealer, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
 import { saveFileLogin } from './file-login';
 import type { GatewayCheck } from './gateway-check';
-import { GATEWAYS, load, save } from './storage';
+import { BINDS_LOGINS, GATEWAYS, load, save } from './storage';
 
 const OWN_URL = new URL('.', location.href).href;
 
@@ -136,6 +136,9 @@ function addressBookOf(signer: DeviceKey): AddressBook {
       save(GATEWAYS, gateways);
       void saveFileLogin(signer, gateways);
     },
+    // The page's own origin can use the key anyway, and may be an alias.
+    requiresBinding: (url) => url !== OWN_URL && load(BINDS_LOGINS) === true,
+    learnBinding: (bindsLogins) => save(BINDS_LOGINS, bindsLogins),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Which URL a login through a gateway signs (ADR 69). */
+import { KnownAddresses } from '../../../../src/config/keys/known-addresses';
 import { isProof } from '../../../../src/protocol/wire/proof';
 import { NONCE, requestsIn, Script, SESSION } from './script';
 
@@ -16,4 +17,46 @@ test('a login signs the dialled URL, then none after bad-proof, and the next one
   const script = new Script({ dialled: { url: ALIAS, chatUrl: CHAT } }).assigned(1);
   script.refused('bad-proof').refused('bad-proof').welcome().assigned(2);
   expect(signedUrls(script)).toEqual([ALIAS, '', ALIAS]);
+});
+
+describe('a client whose server says that all servers accept a signed URL', () => {
+  const AT_CHAT = { url: CHAT, chatUrl: CHAT };
+  let addressBook: KnownAddresses;
+  beforeEach(() => {
+    addressBook = new KnownAddresses({ url: CHAT, balancers: ['tcp://a:1'], gateways: [] });
+  });
+
+  function challenged(bindsLogins: boolean, dialled?: typeof AT_CHAT): Script {
+    const script = new Script({ addressBook, ...(dialled && { dialled }) });
+    script.deaf = true;
+    return script.assigned(1).says({ type: 'login-challenge', nonce: NONCE, bindsLogins });
+  }
+
+  test.each([
+    ['a balancer', undefined],
+    ['a gateway', AT_CHAT],
+  ])('at %s gives no relay the old signature from then on, whatever the relay claims', (_, dialled) => {
+    challenged(true, dialled).welcome();
+    challenged(false, { url: ALIAS, chatUrl: CHAT }).welcome();
+    for (const chatUrl of [CHAT, undefined]) {
+      const script = new Script({ addressBook, dialled: { url: ALIAS, chatUrl } }).assigned(1);
+      expect(new Set(signedUrls(script.refused('bad-proof').assigned(2)))).toEqual(new Set([ALIAS]));
+    }
+  });
+
+  test('keeps the old signature if it needed that to get in, as through a tunnel', () => {
+    challenged(true, { url: ALIAS, chatUrl: CHAT }).refused('bad-proof').welcome();
+    expect(addressBook.requiresBinding()).toBe(false);
+  });
+
+  test('gives it again once a balancer has led it to a server of 0.4.0, and not after a mere change of servers', () => {
+    challenged(true).welcome();
+    new Script({ addressBook }).online();
+    expect(addressBook.requiresBinding()).toBe(true);
+    const script = new Script({ addressBook });
+    script.deaf = true;
+    script.assigned(1).says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown kind' });
+    script.says({ type: 'challenge', nonce: NONCE }).welcome();
+    expect(addressBook.requiresBinding()).toBe(false);
+  });
 });

@@ -1,7 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { KnownAddresses } from '../../../../src/config/keys/known-addresses';
+import type { KeyTarget } from '../../../../src/config/keys/key-file';
+import { KnownAddresses, knownAddressesOf } from '../../../../src/config/keys/known-addresses';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-addresses-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -58,4 +59,27 @@ describe('the URL of a link or token', () => {
     restarted().learn({ ...REPORTED, url: 'https://moved' }, 'tcp://a:1');
     expect(isDialled(restarted())).toBe(true);
   });
+});
+
+test('that logins must sign their URL is remembered, even if no other addresses were reported, and ends the use of an alias', () => {
+  const restarted = () => new KnownAddresses({ ...GIVEN, url: 'https://alias' }, path.join(folder, 'bound.json'));
+  restarted().learnBinding(true);
+  expect(restarted().requiresBinding()).toBe(true);
+  restarted().learn(REPORTED, 'https://alias/');
+  expect([restarted().requiresBinding(), restarted().all().includes('https://alias/')]).toEqual([true, false]);
+});
+
+test("a token's process writes no file until the chat has moved, and the next one then leaves the old URL out", () => {
+  const security = { connecting: () => ({ theirs: 'key' }) } as unknown as KeyTarget['security'];
+  const chat = { endpoints: GIVEN.balancers, cluster: 'test', security };
+  const restarted = (isByToken = true) => knownAddressesOf({ ...GIVEN, url: 'https://old' }, chat, isByToken);
+  jest.replaceProperty(process, 'env', { ...process.env, XDG_STATE_HOME: path.join(folder, 'state') });
+  restarted().learnBinding(true);
+  restarted().learn({ ...REPORTED, url: 'https://old' }, 'tcp://a:1');
+  expect(existsSync(path.join(folder, 'state'))).toBe(false);
+  restarted().learn(REPORTED, 'tcp://a:1');
+  expect(restarted().all()).not.toContain('https://old/');
+  // Anybody can make a token that names this chat's key.
+  expect(restarted(false).url).toBe('https://old');
+  jest.restoreAllMocks();
 });

@@ -3,6 +3,7 @@
  * time.
  */
 import type { ServerMessage } from '../../../../src/protocol/wire/client';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { openRequest, salt, sessionId } from '../../../support/people';
 import { groupOf, LIMITS, ServerHarness, say } from '../harness';
 
@@ -139,4 +140,16 @@ test('the page of a login has nothing of a private room that its person is not i
   login(server, 1, 0);
   const rooms = server.toldTo(7, 'page').flatMap(({ runs }) => runs.map(({ room }) => room));
   expect([server.acked(8, 2).length > 0, welcomes(server, [7]), rooms.includes('private')]).toEqual([true, 1, false]);
+});
+
+test.each([
+  [true, PROTOCOL_VERSION, ['https://chat/']],
+  [false, OLDEST_VERSION, ['https://chat/']],
+  [false, PROTOCOL_VERSION, []],
+])('a login challenge has bindsLogins: %s at version %d with the URLs %j', (bindsLogins, version, loginUrls) => {
+  const server = new ServerHarness({}, undefined, undefined, undefined, version);
+  Object.assign(server.options, { loginUrls });
+  server.assign(7);
+  server.request(7, { type: 'prelogin' });
+  expect(server.toldTo(7, 'login-challenge')).toMatchObject([{ bindsLogins }]);
 });
