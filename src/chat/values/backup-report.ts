@@ -21,6 +21,6 @@ export const REPORT_FIELDS = {
 export const BackupReport = record(REPORT_FIELDS);
 export type BackupReport = Of<typeof BackupReport>;
 
-/** The latest report of a subject, and the time since its last success, if it had one. */
-export const BackupHealth = record({ ...REPORT_FIELDS, successAgeMs: optional(count) });
+/** The latest report of a subject, and the time since its last success, if it had one. `succeededAt` tells successes apart. */
+export const BackupHealth = record({ ...REPORT_FIELDS, successAgeMs: optional(count), succeededAt: count });
 export type BackupHealth = Of<typeof BackupHealth>;

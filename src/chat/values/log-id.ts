@@ -5,15 +5,27 @@
  *   5d1e0c7a9b3f2468                    a log that began empty: its first leader chose this at random
  *   0f9a3c5e71b2d846-                   a restored folder: a hash of the backup, the same on all hosts
  *   0f9a3c5e71b2d846-e4c1a7035f68b92d   a restored log: its servers added this at their first start
+ *   ffffffff71b2d846-e4c1a7035f68b92d   the same after an import, which continues no earlier chat
  */
 import { textLike } from '../../lib/schema';
 import type { Epochs } from './epochs';
 
 export const LogId = textLike(/^([0-9a-f]{16}(-([0-9a-f]{16})?)?)?$/, 'a log ID');
 
-/** The partial log ID of a restored data folder, until its servers complete it at first start. @param backup 16 hexadecimal digits */
-export function restoredFrom(backup: string): string {
-  return `${backup}-`;
+const IMPORTED = 'ffffffff';
+
+/** The log ID in the result of an import. @param random 16 hexadecimal digits */
+export function importedLogId(random: string): string {
+  return IMPORTED + random.slice(IMPORTED.length);
+}
+
+/**
+ * The partial log ID of a restored data folder, until its servers complete it at first start.
+ * @param backup 16 hexadecimal digits @param earlier the log ID in the backup
+ */
+export function restoredFrom(backup: string, earlier = ''): string {
+  const isImport = earlier.startsWith(IMPORTED) && !earlier.includes('-');
+  return `${isImport ? importedLogId(backup) : backup}-`;
 }
 
 /** Whether this is the partial log ID of a restored data folder whose cluster has not started yet. */
@@ -21,9 +33,9 @@ export function isRestored(logId: string): boolean {
   return logId.endsWith('-');
 }
 
-/** Whether a log began from a backup or an import. */
+/** Whether a log began from the backup of an earlier log. */
 export function beganFromBackup(logId: string): boolean {
-  return logId.includes('-');
+  return logId.includes('-') && !logId.startsWith(IMPORTED);
 }
 
 /** Whether the log ID is complete. */

@@ -14,8 +14,6 @@ import { type Connecting, keepingRequesters, requestFrom, requestHealth } from '
 /** How often, and at which interval, the servers are told of a backup until one has recorded it. */
 const RECORD_TRIES = 20;
 const RECORD_MS = 100;
-/** How much the log's clock may differ from a server's. */
-const CLOCK_SLACK_MS = 5000;
 /** Types of file systems, from linux/magic.h. */
 const OVERLAYFS = 0x794c7630;
 const TMPFS = 0x01021994;
@@ -75,15 +73,14 @@ export async function recordResult(config: ClusterConfig, transport: Connecting,
 
 /** Records that a test of restoring has succeeded. @returns false if no server has confirmed that in time */
 export async function recordSuccess(config: ClusterConfig, transport: Connecting, subject: string): Promise<boolean> {
-  const sentMs = performance.now();
+  const lastSuccessIn = (health: Health) => {
+    const reports = health.flatMap(({ backups }) => backups).filter((one) => one.subject === subject);
+    return Math.max(0, ...reports.map(({ succeededAt }) => succeededAt));
+  };
+  const before = await healthOf(config, transport);
   await recordResult(config, transport, subject);
-  return isRecordedSoon(async () => {
-    const reports = (await healthOf(config, transport)).flatMap(({ backups }) => backups);
-    // A success of a few seconds ago passes too. For the checks it says the same, unless a failure has followed it.
-    const maxAgeMs = performance.now() - sentMs + CLOCK_SLACK_MS;
-    const successes = reports.filter((one) => one.subject === subject && one.problem === '');
-    return successes.some(({ successAgeMs = Infinity }) => successAgeMs <= maxAgeMs);
-  });
+  const isNewer = async () => lastSuccessIn(await healthOf(config, transport)) > lastSuccessIn(before);
+  return before.length > 0 && isRecordedSoon(isNewer);
 }
 
 /** Whether a folder is on the disk of a data folder on this host, or vanishes with the container or pod. */

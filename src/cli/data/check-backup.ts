@@ -53,7 +53,7 @@ async function restoreAsTest(destination: Destination, logIds: readonly string[]
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
   };
-  const options = { progress: showProgress, warn: fail };
+  const options = { progress: showProgress, warn: fail, logIds };
   if (!(destination instanceof FolderDestination)) await readSetup(await Points.open(destination), options);
   const restoreInto = async (folder: string) => {
     const dataDir = path.join(folder, 'server');

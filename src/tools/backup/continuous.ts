@@ -203,7 +203,8 @@ async function placeAmong(points: Points, tail: LogTail, owner: string | undefin
   if (!newest)
     throw refusal("its points cannot be read: they are damaged, or need another chat's or an earlier recovery file");
   if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another chat's backup");
-  return { newest: undefined, generation: newest.generation + 1 };
+  const generations = (await points.withManifests()).map(({ manifest }) => manifest.generation);
+  return { newest: undefined, generation: Math.max(...generations) + 1 };
 }
 
 function isRolledBack({ status, tip }: LogTail, earlier: Manifest): boolean {

@@ -138,6 +138,16 @@ export class Points {
     throw new ExitError(EXIT.data, `${this.destination.place}: is of a later version of Synod; use that version`);
   }
 
+  /** The readable points with their manifests, oldest first. */
+  async withManifests(): Promise<readonly { readonly point: Point; readonly manifest: Manifest }[]> {
+    const found = [];
+    for (const point of this.all) {
+      const manifest = await this.manifestOf(point);
+      if (manifest) found.push({ point, manifest });
+    }
+    return found;
+  }
+
   /** @returns undefined if it is missing or damaged */
   async indexOf({ index }: Manifest): Promise<Index | undefined> {
     if (!this.indexes.has(index)) {

@@ -16,6 +16,8 @@ import { DAMAGED, type Index, type Manifest, objectsOf, type Point, Points } fro
 export interface ReadOptions {
   /** Use no point after this time, in milliseconds since 1970. */
   readonly atMs?: number | undefined;
+  /** The IDs of the logs that are wanted, if that is known. */
+  readonly logIds?: readonly string[];
   readonly progress: Progress;
   /** Called with what the user must know: that a point was skipped, or lacks messages. */
   readonly warn: (text: string) => void;
@@ -27,17 +29,29 @@ export interface Chosen {
   readonly index: Index;
 }
 
-/** The newest point whose objects are all there. Newer ones are incomplete in a copy that overlapped a run. */
-export async function choosePoint(points: Points, { atMs = Infinity, warn }: ReadOptions): Promise<Chosen | undefined> {
+/** The newest point whose objects are all there. Newer ones are incomplete in a copy that overlapped a run. @throws ExitError */
+export async function choosePoint(points: Points, options: ReadOptions): Promise<Chosen | undefined> {
+  const { atMs = Infinity, logIds, warn } = options;
   const candidates = points.all.filter(({ timeMs }) => timeMs <= atMs).toReversed();
   for (const [skipped, point] of candidates.entries()) {
     const manifest = await points.manifestOf(point);
     const index = manifest && (await points.indexOf(manifest));
     if (!index || !objectsOf(manifest, index).every((name) => points.has(name))) continue;
     if (skipped > 0) warn(`${points.destination.place}: the points after ${timeOf(point)} are incomplete`);
+    if (point.timeMs !== atMs && !logIds?.includes(manifest.logId)) await refuseFork(points, point, manifest, atMs);
     return { point, manifest, index };
   }
   return undefined;
+}
+
+/** An old host may write after a restore, and so may the original after a rehearsal. Only the operator knows which chat counts. */
+async function refuseFork(points: Points, chosen: Point, { generation }: Manifest, atMs: number): Promise<void> {
+  const all = await points.withManifests();
+  const restored = all.findLast(({ point, manifest }) => point.timeMs <= atMs && manifest.generation > generation);
+  if (!restored) return;
+  const choice = `--at ${timeOf(restored.point)} for the restored one, or --at ${timeOf(chosen)} for the earlier one`;
+  const what = 'a restored chat and the one before it have both written here, and each may have messages of its own';
+  throw new ExitError(EXIT.data, `${points.destination.place}: ${what}; give ${choice}`);
 }
 
 /** Says why `choosePoint` has found nothing. */

@@ -121,7 +121,7 @@ export async function restoreInto(
 
 /** Resets all state that refers to the old cluster's servers, and ends all sessions, sign-in codes and locks. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
-  chat.logId = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
+  chat.logId = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex(), chat.logId);
   chat.cluster = newCluster(chat.cluster.version);
   const application = chat.newApplication(round, chat.time, chat.monotonicTime);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));

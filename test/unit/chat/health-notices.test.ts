@@ -180,6 +180,7 @@ test('a failed backup keeps the time of its last success, and a new subject disp
     subject: '0',
     problem: 'full',
     isOnDataDisk: false,
+    succeededAt: 1000,
     successAgeMs: 1000 * (MAX_BACKUP_SUBJECTS + 1),
   });
 });

@@ -82,7 +82,8 @@ export function applyBackupReport(state: ChatState, { subject, problem, isOnData
 export function backupHealthOf(state: ChatState, now: number): readonly BackupHealth[] {
   const reports = state.table(BackupReports).rows();
   return reports.map(({ subject, problem, isOnDataDisk, succeededAt }) => {
-    return { subject, problem, isOnDataDisk, successAgeMs: succeededAt ? Math.max(0, now - succeededAt) : undefined };
+    const successAgeMs = succeededAt ? Math.max(0, now - succeededAt) : undefined;
+    return { subject, problem, isOnDataDisk, successAgeMs, succeededAt };
   });
 }
 

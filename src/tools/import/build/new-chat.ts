@@ -52,6 +52,7 @@ import type { EventRun, Happening } from '../../../chat/values/events';
 import { IMPORT_ROUND } from '../../../chat/values/events';
 import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../../chat/values/ids';
 import { type ChatLimits, MAX_IN_USER_GROUP, MAX_USER_GROUP_MANAGERS } from '../../../chat/values/limits';
+import { importedLogId } from '../../../chat/values/log-id';
 import { WHOLE_ROOM_NAME } from '../../../chat/values/mentions';
 import {
   AUDIT_ROOM,
@@ -125,7 +126,7 @@ export class NewChat {
   ) {
     const { state } = this;
     const { limits, access, machine } = options;
-    state.logId = hexOf(machine.randomBytes(8));
+    state.logId = importedLogId(hexOf(machine.randomBytes(8)));
     state.time = state.monotonicTime = machine.clock.wallMs();
     state.lastNumber = catalogue.fenceAbove;
     state.limits = limits;

@@ -2,6 +2,7 @@
 
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { importedLogId } from '../../../../src/chat/values/log-id';
 import type { Client } from '../../../../src/client/session/client';
 import { freshRandom, systemTimers, thisMachine } from '../../../../src/lib/machine';
 import type { Requester } from '../../../../src/protocol/transport/transport';
@@ -99,10 +100,12 @@ async function addLike(folder: string, change: (newest: Manifest) => Partial<Man
 }
 
 /** Makes the servers' log look like one that began from a backup. */
-function asRestored(answer: PeerEnvelope): PeerEnvelope {
+const asRestored = (answer: PeerEnvelope) => withOrigin(answer, '0'.repeat(16));
+
+function withOrigin(answer: PeerEnvelope, origin: string): PeerEnvelope {
   const { message } = answer;
   if (message.type !== 'StatusReply') return answer;
-  const logId = `${'0'.repeat(16)}-${message.status.logId}`;
+  const logId = `${origin}-${message.status.logId}`;
   return { ...answer, message: { ...message, status: { ...message.status, logId } } };
 }
 
@@ -251,6 +254,13 @@ test("a new chat, or one restored from elsewhere, does not add to another chat's
   await expect(backUp(other, { change: asRestored })).rejects.toThrow("holds another chat's backup");
 });
 
+test('an imported chat does not add to the backup of the chat that it replaces, although it has the same keys', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  const change = (answer: PeerEnvelope) => withOrigin(answer, importedLogId('0'.repeat(16)));
+  await expect(backUp(folder, { change })).rejects.toThrow("holds another chat's backup");
+});
+
 test('a restored chat continues in its backup, but stops for an hour if the original still writes there', async () => {
   const folder = newFolder();
   await backUp(folder);
@@ -259,6 +269,30 @@ test('a restored chat continues in its backup, but stops for an hour if the orig
   await expect(backUp(folder, { change: asRestored })).rejects.toThrow('from which this one was restored still runs');
   const later = (answer: PeerEnvelope) => ({ ...asRestored(answer), wallMs: answer.wallMs + 3_600_000 });
   expect((await backUp(folder, { change: later })).point).toBeDefined();
+});
+
+test('if an old host writes after a restore, a reader must choose between the two chats', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  const restored = (await backUp(folder, { change: asRestored })).point as Point;
+  const earlier = [...posted];
+  expect(await textsIn(folder)).toEqual(earlier);
+  await post(1);
+  const { point: stale, tail } = await backUp(folder);
+  const [one, other] = [restored, stale as Point].map(({ timeMs }) => new Date(timeMs).toISOString());
+  for (const atMs of [undefined, Date.now() + DAY_MS])
+    await expect(textsIn(folder, { atMs })).rejects.toThrow(`--at ${one} for the restored one, or --at ${other}`);
+  expect(await textsIn(folder, { atMs: restored.timeMs })).toEqual(earlier);
+  expect(await textsIn(folder, { atMs: stale?.timeMs })).toEqual(posted);
+  expect(await textsIn(folder, { logIds: [tail.status.logId] })).toEqual(posted);
+});
+
+test('a second restore is a later generation than the first, although the original wrote last', async () => {
+  const folder = newFolder();
+  for (const change of [undefined, asRestored, undefined]) await backUp(folder, change && { change });
+  await backUp(folder, { change: (answer) => withOrigin(answer, '1'.repeat(16)) });
+  const all = await (await pointsIn(folder)).withManifests();
+  expect(all.map(({ manifest }) => manifest.generation)).toEqual([0, 1, 0, 2]);
 });
 
 test('full and continuous backups do not share a folder', async () => {

@@ -4,6 +4,7 @@ import { Locks } from '../../../../src/chat/features/programs/locks';
 import { confirmedAt, judge } from '../../../../src/chat/rules/identity-policy';
 import { IdentityProvider } from '../../../../src/chat/rules/identity-state';
 import { type Marks, unpackMarks } from '../../../../src/chat/state/retention';
+import { beganFromBackup } from '../../../../src/chat/values/log-id';
 import { restore as restoreCommand } from '../../../../src/cli/data/backup';
 import { init } from '../../../../src/cli/install/init';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
@@ -18,6 +19,7 @@ import { addPasskey } from '../../../support/passkey';
 import { keyFor } from '../../../support/people';
 import { RULES } from '../../chat/vouching';
 import { ALICE, BOB, code, id, verdicts, World } from '../../chat/world';
+import { imported } from '../import/imported';
 import { backupOf, damage, load, newFolder } from './folders';
 
 const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
@@ -44,6 +46,20 @@ function talked(): World {
   world.sweep(1);
   return world;
 }
+
+test('the log of an import continues no backup, but one that is restored from that log does', async () => {
+  const continues = async (logId: string) => {
+    const world = talked();
+    world.state.logId = logId;
+    return beganFromBackup((await restore(await backupOf(world))).chat.logId);
+  };
+  const { logId } = (await imported({ 'users.json': [{ id: 'U1', name: 'ann' }], 'channels.json': [] })).chat;
+  expect([await continues(logId), await continues(`${logId}-${id(1)}`), await continues(id(1))]).toEqual([
+    false,
+    true,
+    true,
+  ]);
+});
 
 test('a restored folder verifies, and has the people and rooms but no state of the old servers', async () => {
   const [world, folder] = [talked(), newFolder()];

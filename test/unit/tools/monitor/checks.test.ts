@@ -26,7 +26,7 @@ function failing(...of: Parameters<typeof checked>): readonly string[] {
     .map(({ level, text }) => `${level}: ${text}`);
 }
 
-const SUCCESS = { subject: 's3://chat', problem: '', isOnDataDisk: false, successAgeMs: 1000 };
+const SUCCESS = { subject: 's3://chat', problem: '', isOnDataDisk: false, successAgeMs: 1000, succeededAt: 1 };
 const SERVING = { cluster: 'ours', pid: 7, phase: 'serving', clients: 0, uptimeMs: 1, connected: [1, 2, 3] } as const;
 
 function withBalancer(second: BalancerReport, rest = report()): ClusterReport {

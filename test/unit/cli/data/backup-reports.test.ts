@@ -1,0 +1,17 @@
+import { requestHealth } from '../../../../src/cli/common/server-requests';
+import { recordSuccess } from '../../../../src/cli/data/backup-reports';
+
+jest.mock('../../../../src/cli/common/server-requests');
+jest.mock('../../../../src/lib/machine', () => ({
+  ...jest.requireActual('../../../../src/lib/machine'),
+  pause: async () => {},
+}));
+
+test.each([true, false])('a restore test right after another counts only if it was recorded: %s', async (records) => {
+  let succeededAt = 1000;
+  jest.mocked(requestHealth).mockImplementation(async (_config, _ids, _transport, report) => {
+    if (report && records) succeededAt += 1;
+    return [{ backups: [{ subject: 'test', problem: '', successAgeMs: 10, succeededAt }] }] as never;
+  });
+  expect(await recordSuccess({ servers: [] } as never, {} as never, 'test')).toBe(records);
+});
