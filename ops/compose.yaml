@@ -27,6 +27,8 @@ services:
     volumes: ["data:/var/lib/synod", "/var/tmp"]
     environment:
       <<: *url
+      # Caddy's address changes. Only Caddy is on this project's network, and port 6680 is not published: keep both so.
+      SYNOD_PROXIES: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc00::/7
       # These are passed on if .env has them.
       SYNOD_BACKUP:
       AWS_ENDPOINT_URL:

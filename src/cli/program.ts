@@ -313,6 +313,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .description('create the configuration and keys for the Secret')
     .requiredOption('--url <address>', 'where browsers will reach it: https://chat.example.org')
     .requiredOption('--out <folder>', 'the folder for cluster.json and the keys')
+    .option('--proxy <addresses>', "trust X-Forwarded-For from these, your Ingress's: 10.42.0.0/16")
     .action(async (flags) => printLine(await (await load()).initPods(flags)));
   clusterCommand(pods, 'prepare', "the init container: copy the Secret, and wait until the pod's server may start")
     .requiredOption('--secret <folder>', 'where the Secret is mounted')

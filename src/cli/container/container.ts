@@ -12,7 +12,7 @@ import { saveConfig, tell } from '../common/context';
 import { FILE, HOME } from '../hosts/host-folders';
 import type { HostFlags } from '../run/host-parts';
 import { run } from '../run/run';
-import { addKeys, containerConfiguration, grantPermit, refuseSecondChat } from './new-chat';
+import { addKeys, containerConfiguration, grantPermit, proxiesIn, refuseSecondChat } from './new-chat';
 
 /** The name of the configuration until keys and permit exist. No server has run on a volume that has this file. */
 const UNFINISHED = `unfinished-${FILE}`;
@@ -20,7 +20,9 @@ const UNFINISHED = `unfinished-${FILE}`;
 /** @returns the exit status @throws ConfigError, ExitError, StorageError */
 export async function container(flags: HostFlags): Promise<number> {
   const folder = flags.config ?? (process.env.SYNOD_CONFIG || HOME);
-  await prepareVolume(folder, process.env.SYNOD_URL || undefined, process.env.SYNOD_BACKUP || undefined);
+  const { SYNOD_URL, SYNOD_BACKUP, SYNOD_PROXIES } = process.env;
+  const proxies = proxiesIn(SYNOD_PROXIES || undefined, 'SYNOD_PROXIES');
+  await prepareVolume(folder, SYNOD_URL || undefined, SYNOD_BACKUP || undefined, proxies);
   return run({ ...flags, config: folder });
 }
 
@@ -28,7 +30,12 @@ export async function container(flags: HostFlags): Promise<number> {
  * Founds a chat at `url` if the volume is unused, and otherwise checks that its chat is there.
  * @param to where the chat is backed up @throws ConfigError, ExitError
  */
-export async function prepareVolume(folder: string, url: string | undefined, to?: string): Promise<void> {
+export async function prepareVolume(
+  folder: string,
+  url: string | undefined,
+  to?: string,
+  proxies?: readonly string[],
+): Promise<void> {
   if (url !== undefined && !isWebAppUrl(url))
     throw new ConfigError([`SYNOD_URL: found ${url}, allowed: ${A_URL.error}`]);
   const file = path.join(folder, FILE);
@@ -42,13 +49,15 @@ export async function prepareVolume(folder: string, url: string | undefined, to?
     await syncDirectory(folder);
     tell(`${folder} was empty, and now has a new chat at ${config.url}`);
   }
-  const { url: found, backup } = loadConfig(file);
+  const { url: found, backup, gateway } = loadConfig(file);
   if (url !== undefined && (found === undefined || baseUrlOf(found) !== baseUrlOf(url))) {
     const advice = 'correct the variable, or follow docs/how-to/change-url.md';
     throw new ConfigError([`SYNOD_URL: found ${url}, but "url" in ${file} is ${found ?? 'not set'}; ${advice}`]);
   }
-  if (to !== undefined && to !== backup?.to)
-    await saveConfig(file, { ...JSON.parse(readFileSync(file, 'utf8')), backup: { ...backup, to } });
+  const written = () => JSON.parse(readFileSync(file, 'utf8'));
+  if (to !== undefined && to !== backup?.to) await saveConfig(file, { ...written(), backup: { ...backup, to } });
+  if (proxies && gateway && proxies.join() !== gateway.proxies.join())
+    await saveConfig(file, { ...written(), gateway: { ...written().gateway, proxies } });
 }
 
 /** Writes the unfinished configuration, if the folder is an unused volume. @throws ConfigError */

@@ -19,16 +19,16 @@ import { withServer } from '../common/server-requests';
 import { FILE, HOME, hostsIn, KEYS, nameHost } from '../hosts/host-folders';
 import { refuseWrongHost } from '../hosts/host-names';
 import { refuseExisting } from '../install/init';
-import { addKeys, containerConfiguration, grantPermit, refuseSecondChat } from './new-chat';
+import { addKeys, containerConfiguration, grantPermit, proxiesIn, refuseSecondChat } from './new-chat';
 
 /** The names that the headless Service gives to the pods, in any namespace. */
 const HOSTS = ['synod-0.synod', 'synod-1.synod', 'synod-2.synod'];
 const POLL_MS = 1000;
 
 /** Writes the content of the Secret into a folder. @returns what to tell the user @throws ExitError */
-export async function initPods({ url, out }: { url: string; out: string }): Promise<string> {
+export async function initPods({ url, out, proxy }: { url: string; out: string; proxy?: string }): Promise<string> {
   if (!isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);
-  const usual = containerConfiguration(url, HOSTS);
+  const usual = containerConfiguration(url, HOSTS, proxiesIn(proxy, '--proxy'));
   const content = {
     ...usual,
     // Pods have no public names, so clients stay at the chat's URL, and the Service moves them.

@@ -9,26 +9,32 @@ import {
 } from '../../config/keys/gateway-secret';
 import { makeKeys } from '../../config/keys/generate';
 import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
+import { ConfigError, showProblem } from '../../config/problems';
 import { type ClusterConfig, hostOf } from '../../config/schema';
-import { PRIVATE_NETWORKS } from '../../gateway/net/client-addresses';
 import { EXIT, ExitError } from '../../lib/exit';
+import { A_NETWORK, isNetwork } from '../../lib/networks';
 import { isFree, permitFounding } from '../../store/journal/server-storage';
 import { hasPoints } from '../common/backup-source';
 import { saveConfig } from '../common/context';
 import { belongsHere, folderOf } from '../hosts/host-folders';
 import { configurationOf, DEFAULTS } from '../install/init';
 
-/** The proxy's address is not known in advance, so all private ones are trusted. Some clusters give pods the last range. */
-const PROXIES = [...PRIVATE_NETWORKS, '100.64.0.0/10'];
+/** @param list addresses and ranges, separated by commas @param source its name, for the error @throws ConfigError */
+export function proxiesIn(list: string | undefined, source: string): readonly string[] | undefined {
+  const proxies = list?.split(',').map((one) => one.trim());
+  const wrong = proxies?.find((one) => !isNetwork(one));
+  if (wrong !== undefined) throw new ConfigError([showProblem(source, wrong, A_NETWORK)]);
+  return proxies;
+}
 
 /** The content of cluster.json. */
-export function containerConfiguration(url: string, hosts: readonly string[]) {
+export function containerConfiguration(url: string, hosts: readonly string[], proxies: readonly string[] = []) {
   const { basePort, port, webPort } = DEFAULTS;
   const cluster = folderOf(hostOf(url)).slice(0, 64);
   return {
     ...configurationOf({ basePort, cluster }, hosts, hosts.length, {}),
     url,
-    gateway: { host: '::', port, webPort, proxies: PROXIES },
+    gateway: { host: '::', port, webPort, proxies },
     people: { firstNick: 'admin' },
   };
 }

@@ -10,7 +10,7 @@ export const KEEP_ALIVE_MS = 620_000;
 const UNKNOWN_CLIENT = '127.0.0.1';
 /** At most this many X-Forwarded-For entries are read, from the end. */
 const MAX_HOPS = 16;
-export const PRIVATE_NETWORKS = ['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '::1', 'fc00::/7'];
+const PRIVATE_NETWORKS = ['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '::1', 'fc00::/7'];
 const isPrivate = inNetworks(PRIVATE_NETWORKS);
 
 export class ClientAddresses {
@@ -58,7 +58,7 @@ export class ClientAddresses {
   }
 
   onUnknownProxy({ remoteAddress }: Socket): void {
-    const advice = 'if it is yours, name it with --proxy, or in gateway.proxies';
+    const advice = 'if it is yours, name it with --proxy, SYNOD_PROXIES or gateway.proxies';
     this.warnOnce('unknown', `${remoteAddress} seems to be a proxy, but is not trusted; ${advice}`);
   }
 

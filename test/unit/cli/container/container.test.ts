@@ -5,7 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { identityOf } from '../../../../src/cli/common/folders';
 import { prepareVolume } from '../../../../src/cli/container/container';
-import { containerConfiguration } from '../../../../src/cli/container/new-chat';
+import { containerConfiguration, proxiesIn } from '../../../../src/cli/container/new-chat';
 import { chatHostsOf } from '../../../../src/cli/install/doctor';
 import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../../../src/config/keys/gateway-secret';
 import { readPublicKeys } from '../../../../src/config/keys/public-keys';
@@ -143,4 +143,15 @@ test('an empty volume founds no chat if SYNOD_BACKUP has a backup, and stays emp
   remove(...fs.readdirSync(volume));
   await expect(prepareVolume(volume, CHAT, backup)).rejects.toThrow('no second one is founded');
   expect(fs.readdirSync(volume)).toEqual([]);
+});
+
+test('a container trusts no proxy until SYNOD_PROXIES names one, and refuses what is no address', async () => {
+  const proxiesAfter = async (list?: string) => {
+    await prepareVolume(volume, CHAT, undefined, proxiesIn(list, 'SYNOD_PROXIES'));
+    return loadConfig(at('cluster.json')).gateway?.proxies;
+  };
+  expect(await proxiesAfter()).toEqual([]);
+  expect(await proxiesAfter('172.17.0.1, 10.42.0.0/16')).toEqual(['172.17.0.1', '10.42.0.0/16']);
+  expect(await proxiesAfter()).toEqual(['172.17.0.1', '10.42.0.0/16']);
+  await expect(proxiesAfter('caddy')).rejects.toThrow('SYNOD_PROXIES: found "caddy"');
 });
