@@ -7,8 +7,6 @@ import { fromRow, type Of, oneOf, record, text, textTo, toRow } from '../../lib/
 export const INCIDENT_PREFIX = 'Incident: ';
 
 export const INCIDENT_KINDS = ['loss', 'revert', 'repair'] as const;
-export const UNDONE =
-  'Removals of people, devices and tokens in that time are undone, and so is making a room private: repeat them';
 
 /** `id` is the same whichever server reports the incident, and however often. `text` is one or more sentences, without the last stop. */
 export const INCIDENT_FIELDS = { id: textTo(128), kind: oneOf(INCIDENT_KINDS), text };

@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import type { Entry } from '../../chat/api/commands';
-import { formatSpan, type Incident, lastCopyIncident, UNDONE } from '../../chat/values/incidents';
+import { formatSpan, type Incident, lastCopyIncident } from '../../chat/values/incidents';
 import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
@@ -130,14 +130,13 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
     ...(replayed ? [formatReplayed(replayed)] : []),
     ...(keptUntilMs === undefined
       ? []
-      : [
-          `the journal was damaged; what was posted ${formatSpan(keptUntilMs, systemClock.wallMs())} may be lost. ${UNDONE}`,
-        ]),
+      : [`the journal was damaged; what was posted ${formatSpan(keptUntilMs, systemClock.wallMs())} may be lost`]),
   ];
+  const warnings = accessWarnings(plan);
   const aside = await nextAside(disk, dataDir);
   const folder = path.join(dataDir, aside);
   // Save the messages and the report first, because a repair that is interrupted may find nothing wrong when it is run again.
-  await noteIncident(disk, incidentOf(losses, folder));
+  await noteIncident(disk, incidentOf([...warnings, ...losses], folder));
   const saved = replayed ? saveUnapplied(folder, replayed) : [];
   // The events after a lost round have new positions.
   if (replayed) await disk.remove(SEARCH);
@@ -154,7 +153,17 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
       : []),
     ...saved,
     ...(old.length > 0 ? [`what was damaged is in ${folder} now${until}`] : []),
+    ...warnings,
   ];
+}
+
+/** A removal after the lost rounds may be undone too, because its session or its subject may have begun in them. */
+function accessWarnings({ replayed, keptUntilMs }: Repair): readonly string[] {
+  const sinceMs = replayed?.sinceMs ?? keptUntilMs;
+  if (sinceMs === undefined) return [];
+  const removed = `people, devices and tokens that were removed ${formatSpan(sinceMs, systemClock.wallMs())}`;
+  const advice = 'As soon as the server runs, repeat those removals, and check those rooms';
+  return [`WARNING: ${removed} may get in again, and rooms that were made private then may be public. ${advice}`];
 }
 
 /** @param folder where the damaged files are set aside */
@@ -175,7 +184,6 @@ function formatReplayed(replayed: Replayed): string {
       : 'Later messages are kept',
     dropped > 0 && `Later reactions, edits, deletions and replies that have lost their messages: ${dropped}`,
     refusedAtMs.length > 0 && `Later commands that could not be applied: ${refusedAtMs.length}, sent ${refusedSpan}`,
-    UNDONE,
   ]
     .filter(Boolean)
     .join('. ');

@@ -6,14 +6,7 @@ import type { Applied } from '../../chat/state/applied';
 import { VERSION_0_5 } from '../../chat/values/cluster';
 import { Digest } from '../../chat/values/digest';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
-import {
-  encodeIncident,
-  formatSpan,
-  type Incident,
-  incidentsIn,
-  isAboutLastCopy,
-  UNDONE,
-} from '../../chat/values/incidents';
+import { encodeIncident, formatSpan, type Incident, incidentsIn, isAboutLastCopy } from '../../chat/values/incidents';
 import type { HardState } from '../../paxos/effects';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
@@ -126,7 +119,8 @@ export class IncidentReports {
     if (known.some(({ id }) => id.startsWith(REVERT_OF_ALL))) return;
     const seen = `a device of ${chat.nickOf(device.owner)} has seen ${position - epoch.from + 1} later messages and other events`;
     const span = isSinceStart ? formatSpan(this.start.time, this.start.wallMs) : 'after that copy was made';
-    const text = `the chat was rolled back to an older copy of its data: ${seen}. What was written ${span} is lost. ${UNDONE}`;
+    const undone = 'Removals of people, devices and tokens in that time are undone, and so is making a room private';
+    const text = `the chat was rolled back to an older copy of its data: ${seen}. What was written ${span} is lost. ${undone}: repeat them`;
     this.report({ id: `${REVERT_OF_ALL}${epoch.id}`, kind: 'revert', text });
   }
 

@@ -258,13 +258,14 @@ async function notedIncidents() {
 test('one damaged write in the journal of a single server costs only that write', async () => {
   damaged(fileIn('journal', 0), flipText('line 520 '));
   const { status, lines } = await run(true);
-  expect([status, lines[0]]).toEqual([
-    EXIT.ok,
-    expect.stringMatching(/lost 1 round .* 2023-11-14 .* at least 1\. .* undone/),
-  ]);
+  expect([status, lines[0]]).toEqual([EXIT.ok, expect.stringMatching(/lost 1 round .* 2023-11-14 .* at least 1\./)]);
+  const warning = lines.at(-3) ?? '';
+  expect(warning).toMatch(/^WARNING: people, devices and tokens that were removed between 2023-11-14 .* get in again/);
   expect((await messagesOf()).map(({ text }) => text)).toEqual(TEXTS.toSpliced(519, 1));
   const incidents = await notedIncidents();
-  expect(incidents).toMatchObject([{ kind: 'loss', text: expect.stringContaining(`${lines[0]}. The last copy`) }]);
+  expect(incidents).toMatchObject([
+    { kind: 'loss', text: expect.stringContaining(`${warning}. ${lines[0]}. The last copy`) },
+  ]);
   expect(incidents.every(isAboutLastCopy)).toBe(true);
 });
 
