@@ -55,7 +55,11 @@ export function acceptWebSockets(server: Server, listener: Listener, onClient: O
     sockets.handleUpgrade(request, tcp, head, (socket) => {
       const address = listener.clientAddresses.addressOf(request.socket, request.headers);
       const admit = () => listener.admissionOf(request.socket)(true);
-      socket.on('error', () => {});
+      socket.on('error', ({ code }: NodeJS.ErrnoException) => {
+        if (code !== 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') return;
+        const text = `closed the WebSocket of ${address}: it sent a message of more than ${MAX_MESSAGE_BYTES / 1024} KiB`;
+        listener.clientAddresses.warnOnce('too large', `${text}. Further ones are not logged`);
+      });
       socket.on('ping', (data) => socket.bufferedAmount < MAX_UNSENT_BYTES && socket.pong(data));
       if (!offer?.(socket, request.url ?? '', address, admit)) serve(socket, request, listener, onClient);
     }),

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import fc from 'fast-check';
+import { WebSocket } from 'ws';
 import { type HttpHandler, listenForWeb } from '../../../src/gateway/http/server';
 import { listenForIrc } from '../../../src/gateway/irc/sockets';
 import { ClientAddresses } from '../../../src/gateway/net/client-addresses';
@@ -153,6 +154,15 @@ describe('with real sockets', () => {
       expect.stringContaining('is not trusted'),
       expect.stringContaining('does not pass WebSockets on'),
     ]);
+  });
+
+  test('a WebSocket that is closed for a message above the limit is logged with its address', async () => {
+    await open('web', []);
+    const socket = new WebSocket(`ws://127.0.0.1:${listener.port}/`, 'synod');
+    await once(socket, 'open');
+    socket.send('x'.repeat(100 * 1024));
+    await once(socket, 'close');
+    expect(warned).toEqual([expect.stringMatching(/127\.0\.0\.1: .* more than 96 KiB/)]);
   });
 
   test('the keep-alive timeout is longer than that of common proxies', async () => {
