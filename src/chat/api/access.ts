@@ -15,5 +15,6 @@ function listedFor(group: keyof Access<string>, part: 'commands' | 'queries' = '
 export const GUEST_COMMANDS = listedFor('guests');
 export const GUEST_QUERIES = listedFor('guests', 'queries');
 export const WEBHOOK_COMMANDS = listedFor('webhooks');
+export const WEBHOOK_QUERIES = listedFor('webhooks', 'queries');
 export const ACCOUNT_COMMANDS = listedFor('accounts');
 export const CREDENTIAL_COMMANDS = listedFor('credentials');

@@ -53,7 +53,7 @@ export interface Access<Name> {
    * exactly like those that do not exist.
    */
   readonly guests?: readonly Name[];
-  /** The commands that are open to webhooks, besides posting. */
+  /** What is open to webhooks, besides posting. It must reveal nothing of their room. */
   readonly webhooks?: readonly Name[];
   /** Commands that manage accounts, and so need the scope `full`. An operator with a server's key may send only these. */
   readonly accounts?: readonly Name[];

@@ -29,6 +29,12 @@ export async function postDetails(caller: Caller, values: Values, position: numb
   return { index, unreachable: unreachable ?? [], urgency, ...(isIncomplete && { incomplete: true }) };
 }
 
+/** The header in which a webhook's answer says how many people its urgent message has called; none if that is unknown. */
+export async function calledHeader(caller: Caller, position: number): Promise<Record<string, string>> {
+  const [row] = (await inTime(caller, caller.session.query('called', { position }))) ?? [];
+  return row ? { 'synod-called': String(row.people) } : {};
+}
+
 export async function acknowledgementDetails(caller: Caller, { room, index }: Values): Promise<object> {
   const urgency = await inTime(caller, caller.session.urgencyOf(room as string, index as number));
   return urgency ? { urgency } : { incomplete: true };

@@ -16,6 +16,7 @@ import { json, orThrow, respond, statusOf } from '../http/responses';
 import { hostEventOf } from '../webhooks/code-hosts';
 import { readForm, readWebhook, type WebhookMessage, withNote } from '../webhooks/parse';
 import { keyOf } from './operations';
+import { calledHeader } from './post-details';
 
 /** A placeholder: the servers replace any room name from a webhook with that webhook's own room. */
 const WEBHOOK_ROOM = 'own';
@@ -52,7 +53,10 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const digest = key ? caller.hashOf('body', ...content) : '';
   if (files.length === 0) {
     request.markSubmitted();
-    return confirmation(request, caller, text, await postMessage(caller, message, key, digest));
+    const ack = await postMessage(caller, message, key, digest);
+    // Alerts may only change a card, or be repetitions, so their position says nothing about a call.
+    const isUrgent = message.kind === 'urgent' && !message.reports;
+    return confirmation(request, caller, text, ack, isUrgent ? await calledHeader(caller, ack.position) : {});
   }
   const stored: CommandOf<'share'>[] = [];
   try {
@@ -153,8 +157,14 @@ async function storeFiles(
 }
 
 /** The success response. Alertmanager requires exactly `ok`. Discord senders that pass `wait=true` expect a Discord message object. */
-function confirmation(request: PendingRequest, { session }: Caller, content: string, { position }: AckEvent): Response {
-  const headers = { 'synod-position': String(position) };
+function confirmation(
+  request: PendingRequest,
+  { session }: Caller,
+  content: string,
+  { position }: AckEvent,
+  more = {},
+): Response {
+  const headers = { 'synod-position': String(position), ...more };
   if (!/(?:^|&)wait=(?:true|1)(?:&|$)/i.test(queryOf(request))) return respond('ok', 'text/plain', 200, headers);
   const author = { id: String(session.person), username: session.nick, discriminator: '0000', avatar: null, bot: true };
   const message = { id: String(position), type: 0, channel_id: '0', author, content };

@@ -3,6 +3,7 @@
  * Requests arrive decoded and well-formed. This file checks whether they are allowed.
  */
 
+import { WEBHOOK_QUERIES } from '../../chat/api/access';
 import { countOfAll, type Group, versionNeededBy } from '../../chat/api/commands';
 import { answerQuery, QUERIES } from '../../chat/api/queries';
 import { withoutErased } from '../../chat/api/scrub';
@@ -155,7 +156,7 @@ export class ClientRequests {
   private onOpened(client: AssignedClient, request: SessionRequest): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;
-    if (request.type !== 'read' && request.type !== 'chunk' && this.context.chat.isWebhook(client.person)) {
+    if (!isForWebhooks(request) && this.context.chat.isWebhook(client.person)) {
       return this.sendError(client, id, 'not-allowed', 'a webhook can only post, not read');
     }
     const isGateway = isGatewaySession(this.context.chat, client.session);
@@ -629,4 +630,8 @@ function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: Hist
   if (position !== undefined && position <= upTo) return { type: 'place', id, index, position };
   const message = `${nameIn(room, 'this room')} no longer has the messages before ${span.floor.index + 1}`;
   return { type: 'error', id, seq: 0, code: 'no-such-message', message };
+}
+
+function isForWebhooks(request: ClientRequest): boolean {
+  return request.type === 'query' ? WEBHOOK_QUERIES.has(request.what) : ['read', 'chunk'].includes(request.type);
 }

@@ -41,6 +41,15 @@ describe("a gateway that prefers its own host's servers", () => {
     expect(clients.map(({ server }) => server)).toEqual([2, 3, 1]);
   });
 
+  test('can be imitated, but that moves nobody else, and sends later terminals to the other servers', () => {
+    const world = World.open({ hasSiblings: true });
+    const earlier = world.joinMany(3).map((client) => [client, client.server] as const);
+    for (let count = 0; count < 20; count += 1) world.join(`mallory ${count}`, 0, [2]);
+    world.joinMany(10, 'later');
+    expect(world.occupancy()).toEqual([6, 21, 6]);
+    for (const [client, server] of earlier) expect(client.server).toBe(server);
+  });
+
   test('gets another server while its own cannot serve, and is not moved back by the balancer', () => {
     const world = World.open({ hasSiblings: true });
     world.beat(world.server(2), { serving: false });

@@ -33,8 +33,8 @@ import type { Fields } from '../../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../../src/protocol/wire/client';
 import { ticketBytes, ticketForAllFiles } from '../../../src/protocol/wire/ticket';
 import { addPasskey } from '../../support/passkey';
-import { keyFor, person, personKey, sender } from '../../support/people';
-import { ServerHarness, UNLIMITED_QUERIES } from '../server/harness';
+import { keyFor, openRequest, person, personKey, sender, sessionId } from '../../support/people';
+import { groupOf as encodedGroupOf, ServerHarness, UNLIMITED_QUERIES } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { alert } from './monitor';
 import { queriesWith } from './queries';
@@ -218,6 +218,7 @@ const QUERIES = `
   alerts             R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-cards        R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-settings     yes     yes     .        .        .     .    .     .      .        .      .       .
+  called             yes     yes    yes      yes      yes   yes  yes    yes     .        .      .       .
   urgent-setting     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   chat-retention     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   paused             yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -254,6 +255,7 @@ const QUERIES = `
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
   guests             yes      .      .        .        .     .    .     .      .        .      .       .
   join-links         yes      .      .        .        .     .    .     .      .        .      .       .
+  removal-effect     yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
   sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
@@ -280,6 +282,7 @@ const NOT_FOR_GUESTS = [
   'alert',
   'groups',
   'paused',
+  'called',
   'nick',
   'invite-person',
   'invite-by-mail',
@@ -795,6 +798,17 @@ describe("with a person's number in place of a nick,", () => {
 
 // ---- Queries, against a server ----------------------------------------------------------------------------------
 
+/** Opens a session with `login`, which reads the whole log and sends the groups. */
+function logIn(server: ServerHarness, who: Kind, assignment: number, groups: readonly Uint8Array[]): void {
+  server.assign(assignment);
+  server.request(assignment, { type: 'prelogin' });
+  const { nonce } = server.toldTo(assignment, 'login-challenge')[0] as { nonce: Uint8Array };
+  const how = who === 'reader' ? ({ visit: 'reading' } as const) : { anonymous: who === 'anonymous' };
+  const open = openRequest(numberOf(who), nonce, { nick: who, ...how });
+  server.request(assignment, { type: 'login', open, after: 0, groups });
+  server.pass(50);
+}
+
 function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarness {
   const server = new ServerHarness(UNLIMITED_QUERIES, undefined, accessOf(mode, personKey(1)));
   const sent = new Map<Who, number>();
@@ -881,6 +895,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return query({ nick: 'webhook' }).length > 0;
     case 'paused':
       return JSON.stringify(query()).includes('"person":');
+    case 'called':
+      return query({ position: 1 }).length > 0;
     case 'urgent-setting':
     case 'chat-retention':
     case 'branding':
@@ -940,6 +956,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'absent':
     case 'guests':
     case 'join-links':
+    case 'removal-effect':
     case 'health':
     case 'notification-channels':
     case 'channel-problems':
@@ -1050,4 +1067,32 @@ describe('for queries,', () => {
       expectRow(cells, (who, place) => shows(who === 'reader' ? open : closed, who, name, place));
     },
   );
+});
+
+describe('for a login with requests,', () => {
+  const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
+  const serverFor = (who: Kind) => (who === 'reader' ? open : closed);
+  const assignmentOf = (who: Kind) => 1000 + numberOf(who);
+  beforeAll(() => {
+    for (const who of KINDS) {
+      const chat: ChatMachine = Reflect.get(serverFor(who).core, 'context').chat;
+      const lastSeq = chat.sessions.get(sessionId(numberOf(who)))?.lastSeq ?? 0;
+      const posts = Object.values(PLACES).map(
+        (room) => ({ type: 'say', room, text: `${who} logs in to ${room}`, kind: 'message' }) as const,
+      );
+      logIn(serverFor(who), who, assignmentOf(who), [encodedGroupOf(numberOf(who), lastSeq + 1, posts)]);
+    }
+  });
+
+  test('its page shows what the access table allows for `read`', () => {
+    const hasRead = (who: Kind, room: string) =>
+      textsIn(serverFor(who).toldTo(assignmentOf(who), 'page')).includes(`said in ${room}`);
+    expectRow(rowsOf(QUERIES).get('read') as readonly string[], hasRead);
+  });
+
+  test('its posts are accepted as the access table allows', () => {
+    const hasPosted = (who: Kind, room: string) =>
+      textsIn(serverFor(who).toldTo(numberOf('dora'), 'deliver')).includes(`${who} logs in to ${room}`);
+    expectRow(rowsOf(COMMANDS).get('messages') as readonly string[], hasPosted);
+  });
 });

@@ -1,12 +1,13 @@
 /** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
 
 import { counted } from '../../../lib/format';
-import { count, listOf, oneOf, text } from '../../../lib/schema';
+import { count, flag, listOf, oneOf, text } from '../../../lib/schema';
 import { feature, listed, query } from '../../rules/feature';
 import { refuseOtherSignIn } from '../../rules/identity-state';
 import { onlyAdminsMay, refuseCode } from '../../rules/preconditions';
 import { type Credential, Credentials } from '../../state/credentials';
 import type { ChatState } from '../../state/state';
+import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
 import { type JoinLink, JoinLinks, roomsOfLink, statusOfLink } from '../credentials/join-link-table';
@@ -91,9 +92,20 @@ function dropRoom(state: ChatState, key: string): void {
   }
 }
 
+const removalEffect = query('removal-effect', {
+  since: VERSION_0_5,
+  summary: 'whether removing a person ends all open join links, as it does once all servers run 0.5.0; for admins',
+  row: { endsLinks: flag },
+  answer: ({ state, actor }) =>
+    state.actsAsAdmin(actor)
+      ? [{ endsLinks: state.isEnabled(VERSION_0_5) }]
+      : onlyAdminsMay(state, actor, 'see join links'),
+  format: (rows) => rows.map(({ endsLinks }) => `a removal ends ${endsLinks ? 'all' : 'only their own'} join links`),
+});
+
 export const joinLinks = feature({
   commands: [add, revoke],
-  queries: [list],
+  queries: [list, removalEffect],
   tables: [JoinLinks],
   triggers: { roomDeleted: dropRoom, roomRemoved: dropRoom },
   access: { accounts: ['add-join-link', 'revoke-join-link'] },

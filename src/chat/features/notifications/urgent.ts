@@ -359,6 +359,19 @@ const list = query('urgent-messages', {
     ),
 });
 
+/** A webhook cannot read its room, where the `urgency` event says this. */
+const calledCount = query('called', {
+  since: VERSION_0_5,
+  summary: 'how many people your own urgent message at this position has called; 0 once it is no longer kept',
+  args: { position: count },
+  row: { people: count },
+  answer: ({ state, person }, { position }) => {
+    const own = state.table(UrgentMessages).find('author', state.people.get(person)?.number ?? 0);
+    return [{ people: own.find((row) => row.position === position)?.called.length ?? 0 }];
+  },
+  format: (rows) => rows.map(({ people }) => `people called: ${people}`),
+});
+
 type Marks = { readonly urgency?: Urgency | undefined };
 
 const urgency = event('urgency', {
@@ -375,9 +388,9 @@ export const urgent = feature({
     { ...allowUrgent, since: VERSION_0_5 },
   ],
   events: [urgency],
-  queries: [list, ownSetting],
+  queries: [list, ownSetting, calledCount],
   tables: [UrgentMessages, UrgentAllowances, UrgentOptOuts],
-  access: { guests: ['acknowledge', 'allow-urgent', 'urgent-messages', 'urgent-setting'] },
+  access: { guests: ['acknowledge', 'allow-urgent', 'urgent-messages', 'urgent-setting'], webhooks: ['called'] },
   timedWork: {
     order: 5,
     isDue: (state, { time }) => dueMessages(state, time).length > 0,

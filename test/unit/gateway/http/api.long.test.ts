@@ -1011,6 +1011,17 @@ describe('with a group that a bot manages,', () => {
       expect(answer).toMatchObject({ unreachable: [], urgency: { state: 'no-recipient' } });
     }));
 
+  test("the answer to a webhook's urgent message says how many people it has called", () =>
+    withGroup(async ({ webhook }, group) => {
+      const calledBy = async (text: string, urgent = true) =>
+        (await webhook(JSON.stringify({ text, urgent }))).headers.get('synod-called');
+      expect([await calledBy(`@${group} down`), await calledBy('down'), await calledBy('up', false)]).toEqual([
+        '1',
+        '0',
+        null,
+      ]);
+    }));
+
   test('ordinary mentions and direct messages list the unreachable, and other posts send no query', () =>
     withGroup(async ({ call, room }, group, nick) => {
       const checks = jest.spyOn(Mentions.prototype, 'onOwnMessage');
