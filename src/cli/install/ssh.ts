@@ -3,7 +3,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import * as z from 'zod';
 import { type ClusterConfig, isLoopbackHost } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -13,7 +12,6 @@ import { bare } from '../hosts/host-names';
 /** The file beside the configuration that has the ssh user of each host. The default is root. */
 const LOGINS = 'logins.json';
 const USER = /^(\w[\w.-]*)@/;
-const Users = z.record(z.string(), z.string().regex(/^\w[\w.-]*$/));
 /** Some systems leave /usr/local/bin out of sudo's path. */
 const PRELUDE = 'set -e; PATH=$PATH:/usr/local/bin';
 
@@ -34,8 +32,8 @@ export function rememberUsers(configFile: string, words: readonly string[]): voi
 function usersOf(configFile: string): Record<string, string> {
   const file = path.join(path.dirname(configFile), LOGINS);
   if (!existsSync(file)) return {};
-  const users = attempt(() => Users.parse(JSON.parse(readFileSync(file, 'utf8'))));
-  if (users) return users;
+  const users = attempt(() => JSON.parse(readFileSync(file, 'utf8')));
+  if (users?.constructor === Object && Object.values(users).every((user) => typeof user === 'string')) return users;
   throw new ExitError(
     EXIT.config,
     `${file}: cannot be read as a list of users; delete it, and name each USER@HOST again`,

@@ -105,8 +105,9 @@ export class KnownAddresses {
 
   private save(): void {
     const { file, given, reported, alias, bindsLogins } = this;
+    const isOutdated = ![baseUrlOf(DEFAULT_URL), ...this.all()].includes(baseUrlOf(given.url ?? DEFAULT_URL));
     // A token needs a file only once its URL is outdated. The next process would otherwise send its secret there in an outage.
-    if (this.source === 'token' && (!given.url || this.all().includes(baseUrlOf(given.url)))) return;
+    if (this.source === 'token' && !isOutdated) return;
     const stored = { ...(reported !== given && reported), alias, bindsLogins };
     // With a read-only home folder, each process learns the addresses anew.
     if (file) attempt(() => replaceFile(file, JSON.stringify(stored)));
