@@ -65,7 +65,7 @@ export interface RunServerOptions {
   readonly log: Logger;
   /** The newest protocol version that the server supports. Defaults to this build's; the simulator overrides it to mix versions. */
   readonly maxVersion?: number;
-  readonly loginUrls?: readonly string[];
+  readonly loginUrls?: () => readonly string[];
   /** Examines this host for `synod doctor`. Never rejects. */
   readonly checkHost?: () => Promise<HostReport>;
   /** The latest measurements of this host, for the server's status. */

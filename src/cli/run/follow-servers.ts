@@ -13,13 +13,13 @@ const CHECK_MS = 1000;
 
 /**
  * Applies changes to the list of servers; any other change needs a restart. An invalid file is logged and ignored.
- * @param onChange called with the updated configuration, after the keys of the new servers are loaded
+ * @param onChange called with the updated configuration, after the keys of the new servers are loaded, and with all of the file
  */
 export function followServers(
   first: ClusterConfig,
   keyring: Keyring,
   log: Logger,
-  onChange: (config: ClusterConfig) => void,
+  onChange: (config: ClusterConfig, loaded: ClusterConfig) => void,
 ): void {
   let [config, used, warned] = [first, '', ''];
   const adopt = (next: ClusterConfig) => {
@@ -32,14 +32,15 @@ export function followServers(
   const check = async () => {
     const text = await readFile(config.file, 'utf8').catch(() => used);
     if (text === used) return;
+    let loaded: ClusterConfig;
     try {
-      const loaded = loadConfig(config.file);
+      loaded = loadConfig(config.file);
       // A server that is not yet a member may get a corrected address. Treat that as removing the server and adding it again.
       const kept = config.servers.filter((server) => !isMovedNewcomer(server, loaded));
       const next = withServersOf(loaded, { ...config, servers: kept }, log);
       if (kept.length < config.servers.length) {
         adopt({ ...config, servers: kept });
-        onChange(config);
+        onChange(config, loaded);
       }
       adopt(next);
       [used, warned] = [text, ''];
@@ -50,7 +51,7 @@ export function followServers(
       // Retry, because the key of a new server may be copied here after the configuration.
       return again.within(CHECK_MS);
     }
-    onChange(config);
+    onChange(config, loaded);
   };
   const again = new Alarm(thisMachine, check);
   // The file may have changed since it was loaded.

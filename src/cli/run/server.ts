@@ -74,8 +74,11 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   if (config.storage === 'disk' && config.servers.length === 1) await refuseEmpty(self.dataDir).catch(failForGood);
   const access = flags.keygen ? accessWithLocalKeys(config) : config.access;
   const security = await securityOf(config, serverHolder(self.id), log);
-  followServers(config, security, log, (next) => {
+  let loginUrls = loginUrlsOf(config);
+  followServers(config, security, log, (next, loaded) => {
     config = next;
+    // Clients can log in at a new host only by signing its URL.
+    loginUrls = loginUrlsOf(loaded);
     running?.setServers(next.servers);
   });
   const watch = await monitor('server', flags, log);
@@ -88,7 +91,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
     const storage = disk ? await openStorage(self.dataDir, identityOf(config, self)) : memoryStorage();
     const started = await runServer({
       config: { ...config, access },
-      loginUrls: loginUrlsOf(config),
+      loginUrls: () => loginUrls,
       id: self.id,
       storage,
       index: indexInThread(disk && path.join(self.dataDir, SEARCH)),

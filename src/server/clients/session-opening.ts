@@ -58,7 +58,7 @@ export class Openings {
     client.nonce ??= options.randomBytes(NONCE_BYTES);
     const { nonce } = client;
     if (!isPrelogin) return this.context.sendTo(client, { type: 'challenge', nonce });
-    const bindsLogins = chat.isEnabled(VERSION_0_5) && Boolean(options.loginUrls?.length);
+    const bindsLogins = chat.isEnabled(VERSION_0_5) && Boolean(options.loginUrls?.().length);
     this.context.sendTo(client, { type: 'login-challenge', nonce, bindsLogins });
   }
 
@@ -187,7 +187,8 @@ export class Openings {
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
     const { chat, options } = this.context;
-    const { cluster, balancerKey, loginUrls = [] } = options;
+    const { cluster, balancerKey } = options;
+    const loginUrls = options.loginUrls?.() ?? [];
     const isSignedWith = (url: string | undefined) => {
       this.budget -= 1;
       return nonce && isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session, url });

@@ -57,7 +57,7 @@ export interface ServerCoreOptions {
   /** The host name that the chat had before. Its passkeys work only as long as it is configured. */
   readonly formerHost?: string | undefined;
   /** The configured URLs that a login through a gateway may sign, the most used one first. */
-  readonly loginUrls?: readonly string[] | undefined;
+  readonly loginUrls?: (() => readonly string[]) | undefined;
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
   readonly signIn?: SignInRules | undefined;

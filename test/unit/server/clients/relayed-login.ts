@@ -13,7 +13,7 @@ export const CHAT_URLS = loginUrlsOf({
 /** Whether a server lets a member in whose device has signed this URL. @param dialled undefined for the signature of 0.4.0 */
 export function acceptsLoginAt(dialled: string | undefined): boolean {
   const server = new ServerHarness();
-  Object.assign(Reflect.get(server.core, 'options'), { loginUrls: CHAT_URLS });
+  Object.assign(Reflect.get(server.core, 'options'), { loginUrls: () => CHAT_URLS });
   for (const assignment of [1, 2]) server.assign(assignment);
   server.open(1, 1, 'alice');
   server.pass(10);

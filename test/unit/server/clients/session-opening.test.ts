@@ -148,7 +148,7 @@ test.each([
   [false, PROTOCOL_VERSION, []],
 ])('a login challenge has bindsLogins: %s at version %d with the URLs %j', (bindsLogins, version, loginUrls) => {
   const server = new ServerHarness({}, undefined, undefined, undefined, version);
-  Object.assign(server.options, { loginUrls });
+  Object.assign(server.options, { loginUrls: () => loginUrls });
   server.assign(7);
   server.request(7, { type: 'prelogin' });
   expect(server.toldTo(7, 'login-challenge')).toMatchObject([{ bindsLogins }]);
