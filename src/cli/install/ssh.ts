@@ -4,6 +4,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type ClusterConfig, isLoopbackHost } from '../../config/schema';
+import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { bare } from '../hosts/host-names';
@@ -30,7 +31,13 @@ export function rememberUsers(configFile: string, words: readonly string[]): voi
 
 function usersOf(configFile: string): Record<string, string> {
   const file = path.join(path.dirname(configFile), LOGINS);
-  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
+  if (!existsSync(file)) return {};
+  const users = attempt(() => JSON.parse(readFileSync(file, 'utf8')));
+  if (users?.constructor === Object && Object.values(users).every((user) => typeof user === 'string')) return users;
+  throw new ExitError(
+    EXIT.config,
+    `${file}: cannot be read as a list of users; delete it, and name each USER@HOST again`,
+  );
 }
 
 export function shellsOf(config: ClusterConfig, hosts: readonly string[]): readonly Shell[] {
