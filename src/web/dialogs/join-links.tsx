@@ -88,8 +88,8 @@ export function KnownLinks({ keeps }: { keeps?: { current: boolean } }) {
   const rows = useRows('join-links', {}).rows?.filter(({ status }) => status === 'open') ?? [];
   // A deferred effect could run after a quick Enter, which would then repeat the choice of the last removal.
   useLayoutEffect(() => void (keeps && Object.assign(keeps, { current: false })), []);
-  const { rows: [effect] = [] } = useRows('removal-effect', {});
-  if (rows.length === 0) return null;
+  const { rows: [effect] = [], refusal } = useRows('removal-effect', {});
+  if (rows.length === 0 || !(effect || refusal)) return null;
   if (!effect?.endsLinks)
     return (
       <p class="affected">
