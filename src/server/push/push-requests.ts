@@ -52,6 +52,8 @@ import { findNotifications, notifyingRanges } from './recipients';
 const MAX_PUSHES = 32;
 /** A message's text is truncated to this many UTF-16 units before it goes to the sending gateway. */
 const MESSAGE_UNITS = 1000;
+/** What a reminder says if its message is in a damaged file of this server. */
+const UNREADABLE_TEXT = 'This message cannot be read right now.';
 /** Rate limit for one client's `active` entries in the log. */
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
@@ -324,7 +326,8 @@ export class PushRequests {
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
     if (due.type === 'ended') return { ...push, message: [], ended: due.notifications };
-    const run = messageOf(due.notification, messages, shown) ?? reminderStandIn(chat, due.notification);
+    const standIn = () => reminderStandIn(chat, due.notification, messages, shown);
+    const run = messageOf(due.notification, messages, shown) ?? standIn();
     const ended = [endedNotification(chat, subscriber, due.notification, 'quietly')];
     if (!run) return { ...push, message: [], ended };
     const { isReminder, time } = due.notification;
@@ -341,7 +344,7 @@ export class PushRequests {
   }
 }
 
-/** The message of a notification, with its text truncated; undefined if it was deleted. */
+/** The message of a notification, with its text truncated; undefined if it is gone or unreadable. */
 function messageOf(
   { position }: PushNotification,
   messages: PushWork['messages'],
@@ -353,10 +356,19 @@ function messageOf(
   return { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
 }
 
-function reminderStandIn(chat: ServerContext['chat'], notification: PushNotification): EventRun | undefined {
+/** A reminder is pushed even without its message, and then says why that is missing. */
+function reminderStandIn(
+  chat: ServerContext['chat'],
+  notification: PushNotification,
+  messages: PushWork['messages'],
+  shown: Filter,
+): EventRun | undefined {
   const { room, index, position, isReminder } = notification;
-  const texts = Texts.of([chat.keeps(notification) ? DELETED_TEXT : EXPIRED_TEXT]);
-  return isReminder ? { ...EXPIRED_FIELDS, kind: 'message', room, index, position, texts } : undefined;
+  if (!isReminder) return undefined;
+  const stored = messages.get(position);
+  const isDeleted = stored && shown([stored])[0]?.kind === 'deleted';
+  const text = !chat.keeps(notification) ? EXPIRED_TEXT : isDeleted ? DELETED_TEXT : UNREADABLE_TEXT;
+  return { ...EXPIRED_FIELDS, kind: 'message', room, index, position, texts: Texts.of([text]) };
 }
 
 /** A device rings only for a message that has called its person. An alert may do that long after it was posted. */

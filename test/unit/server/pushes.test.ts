@@ -292,3 +292,16 @@ test('a reminder whose message was deleted is pushed, and says so', () => {
   story.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: story.server.core.status().position });
   expect(story.pass(110_000).pushes()).toEqual(['lobby: This message was deleted.']);
 });
+
+test('a reminder whose message the server cannot read is pushed, and does not call it deleted', () => {
+  const story = new Story().does(ANN, say('important'));
+  const at = 1_700_000_000_000 + story.server.nowMs + 90_000;
+  story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true }).pass(110_000);
+  const { read } = PushRequests.prototype;
+  const damaged = jest.spyOn(PushRequests.prototype, 'read').mockImplementation(function* (this: PushRequests, ...all) {
+    return { ...(yield* read.apply(this, all)), messages: new Map() };
+  });
+  const pushes = story.pushes();
+  damaged.mockRestore();
+  expect(pushes).toEqual(['lobby: This message cannot be read right now.']);
+});
