@@ -4,6 +4,7 @@ import { ChatRetention, dueFloor, type Mark } from '../../chat/state/retention';
 import type { Room } from '../../chat/state/rooms';
 import { lastPositionOf } from '../../chat/values/events';
 import { isConversation } from '../../chat/values/names';
+import { randomInt } from '../../lib/prng';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { runsOf } from '../../store/history/block';
 import type { History } from '../../store/history/history';
@@ -11,12 +12,12 @@ import { blockWith, isMessage } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 
-/** One pass reads at most this many conversations, and this many blocks of each. The next pass goes on from there. */
+/** One pass reads at most this many conversations, and this many blocks of each. Later passes do the rest. */
 const MAX_READ_CONVERSATIONS = 128;
 const MAX_BLOCKS = 8;
 
 export function expireOverdueMessages(context: ServerContext): void {
-  const { chat, logClock, files, propose } = context;
+  const { chat, logClock, files, propose, options } = context;
   const { ageMs } = chat.table(ChatRetention).of();
   if (ageMs === 0) return;
   // Messages have only wall-clock times. The earlier clock counts, so that clocks which jump ahead delete nothing early.
@@ -25,9 +26,12 @@ export function expireOverdueMessages(context: ServerContext): void {
   const rooms = [...chat.roomsByKey.values()]
     .filter(({ floor, messages }) => messages > floor.index && floor.nextTime < cutoff - ageMs / 16)
     .filter((room) => isConversation(room.key) && !dueFloor(room, ageMs, logClock.now.monotonicTime));
+  // Unreadable conversations stay overdue. If each pass began with the same ones, they could keep out all others.
+  const first = rooms.length > MAX_READ_CONVERSATIONS ? randomInt(options.random, 0, rooms.length) : 0;
+  const chosen = [...rooms.slice(first), ...rooms.slice(0, first)].slice(0, MAX_READ_CONVERSATIONS);
   function* reading(): Work<readonly Uint8Array[]> {
     const entries: Uint8Array[] = [];
-    for (const room of rooms.slice(0, MAX_READ_CONVERSATIONS)) {
+    for (const room of chosen) {
       const to = yield* unlessDamaged(floorBefore(context.history, room, cutoff));
       if (to) entries.push(encodeEntry({ type: 'expire-messages', room: room.key, to }));
     }

@@ -1,10 +1,15 @@
 /** Direct messages from before 0.5.0 have no retention marks, so the leader finds the expired ones in the history (ADR 90). */
 
+import { NO_MARK } from '../../../src/chat/state/retention';
+import { conversationKey } from '../../../src/chat/state/rooms';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { eventsOf } from '../../../src/chat/values/events';
 import { DAY_MS } from '../../../src/chat/values/limits';
+import { seededRandom } from '../../../src/lib/prng';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
+import { expireOverdueMessages } from '../../../src/server/housekeeping/overdue-messages';
+import type { ServerContext } from '../../../src/server/state/context';
 import type { DiskFile } from '../../../src/store/journal/disk';
 import { personKey } from '../../support/people';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
@@ -51,4 +56,27 @@ test('each expires at its own time, leaves the disk, and is not deleted early by
   server.aheadMs = 0;
   await pass(8);
   expect(await kept()).toEqual(['newer', 'newest']);
+});
+
+test('conversations whose history is unreadable do not keep the leader from looking at the others', () => {
+  const now = 100 * DAY_MS;
+  const rooms = Array.from({ length: 200 }, (_, at) => ({
+    key: conversationKey(personKey(1), personKey(at + 2)),
+    ...{ floor: NO_MARK, marks: [], messages: 2, lastPosition: 2, lastTime: now },
+  }));
+  const searched = new Set<number>();
+  const context = {
+    chat: { table: () => ({ of: () => ({ ageMs: DAY_MS }) }), roomsByKey: new Map(rooms.map((one) => [one.key, one])) },
+    logClock: { now: { time: now, monotonicTime: now } },
+    options: { random: seededRandom(1) },
+    history: {
+      sourcesWith(hash: number) {
+        searched.add(hash);
+        return [];
+      },
+    },
+    files: { read: (reading: () => Iterable<unknown>) => [...reading()] },
+  };
+  for (let pass = 0; pass < 20; pass += 1) expireOverdueMessages(context as unknown as ServerContext);
+  expect(searched.size).toBe(rooms.length);
 });
