@@ -90,8 +90,8 @@ export class Identity {
     return keyText(this.signer.key);
   }
 
-  /** A signature without the URL is valid at every gateway and balancer, so a gateway gets it only while the chat may need it. */
-  private get signedUrl(): string | undefined {
+  /** The URL that a login signs now. A signature without one is valid everywhere, so a gateway gets that only while the chat may need it. */
+  get signedUrl(): string | undefined {
     const { url, chatUrl } = this.options.dialled?.() ?? {};
     if (url && this.options.addressBook?.requiresBinding?.(url)) return url;
     return chatUrl && !this.omitsUrl ? url : undefined;
@@ -144,16 +144,16 @@ export class Identity {
     return resumes;
   }
 
-  /** Records whether all servers accept a signed URL, as the present one says or shows. */
+  /** Records whether all servers accept a signed URL. A gateway may be a relay, so a "no" counts only from a balancer. */
   onServerBinding(bindsLogins: boolean): void {
-    this.bindsLogins = bindsLogins;
+    this.bindsLogins = bindsLogins || !this.options.dialled?.() ? bindsLogins : undefined;
   }
 
-  /** A gateway may be a relay, so only a balancer can lift the rule. An alias cannot set it, as it would lock the client out. */
+  /** Stores `bindsLogins` after a login, unless that got in only by signing no URL, as through an alias: the next one would be locked out. */
   private learnBinding(): void {
     const { bindsLogins, options } = this;
-    const isBelieved = !options.dialled?.() || (bindsLogins && this.signedUrl);
-    if (bindsLogins !== undefined && isBelieved) options.addressBook?.learnBinding?.(bindsLogins);
+    const isUnsigned = options.dialled?.() && !this.signedUrl;
+    if (bindsLogins !== undefined && !isUnsigned) options.addressBook?.learnBinding?.(bindsLogins);
     this.bindsLogins = undefined;
   }
 

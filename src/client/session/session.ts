@@ -612,7 +612,11 @@ export class ClientSession {
     }
     if (code === 'bad-proof' && this.stage === 'opening' && this.identity.omitUrl()) return this.open();
     // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
-    if (code === 'bad-proof') return this.out.emitStatus('waiting', this.server, message);
+    if (code === 'bad-proof') {
+      const url = this.identity.signedUrl;
+      const advice = `the chat refuses logins at ${url}; if this lasts, ask an admin for its present address`;
+      return this.out.emitStatus('waiting', this.server, url ? advice : message);
+    }
     if (!isGone) return this.fail(code, message);
     // The server may report the end of a session twice. The second report must not replace the new, unopened session too.
     const { isOpened, logId } = this.identity;

@@ -1,7 +1,7 @@
 /** Which URL a login through a gateway signs (ADR 69). */
 import { KnownAddresses } from '../../../../src/config/keys/known-addresses';
 import { isProof } from '../../../../src/protocol/wire/proof';
-import { NONCE, requestsIn, Script, SESSION } from './script';
+import { eventsIn, NONCE, requestsIn, Script, SESSION } from './script';
 
 const [CHAT, ALIAS] = ['https://chat/', 'https://alias/'];
 
@@ -42,6 +42,23 @@ describe('a client whose server says that all servers accept a signed URL', () =
       const script = new Script({ addressBook, dialled: { url: ALIAS, chatUrl } }).assigned(1);
       expect(new Set(signedUrls(script.refused('bad-proof').assigned(2)))).toEqual(new Set([ALIAS]));
     }
+  });
+
+  test('does not take the word of a relay for that of the balancer at which the login then succeeds', () => {
+    challenged(true).welcome();
+    const options: ConstructorParameters<typeof Script>[0] = { addressBook, dialled: { url: ALIAS, chatUrl: CHAT } };
+    const script = new Script(options).assigned(1).says({ type: 'login-challenge', nonce: NONCE, bindsLogins: false });
+    delete options.dialled;
+    script.assigned(2).welcome();
+    expect(addressBook.requiresBinding()).toBe(true);
+  });
+
+  test('says what to do if the chat no longer has the URL that it must sign', () => {
+    challenged(true).welcome();
+    const script = new Script({ addressBook, dialled: AT_CHAT }).assigned(1);
+    expect(eventsIn(script.refused('bad-proof').look(), 'status').at(-1)?.reason).toBe(
+      `the chat refuses logins at ${CHAT}; if this lasts, ask an admin for its present address`,
+    );
   });
 
   test('keeps the old signature if it needed that to get in, as through a tunnel', () => {
