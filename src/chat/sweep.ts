@@ -60,7 +60,10 @@ export function applySweep(application: Application): void {
   }
 }
 
-/** The entry may be late, so the floor may have passed its mark, or the retention may be longer by now. */
+/**
+ * Deletes a conversation's history up to `to`. If that is the floor, this only records the time of the next message, so that the
+ * leader need not read it again. The entry may be late: the floor may have passed `to`, or the retention may be longer by now.
+ */
 export function applyExpireMessages(application: Application, key: string, to: Mark): void {
   const { state, monotonicTime } = application;
   const room = state.roomsByKey.get(key);

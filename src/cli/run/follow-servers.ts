@@ -13,7 +13,7 @@ const CHECK_MS = 1000;
 
 /**
  * Applies changes to the list of servers; any other change needs a restart. An invalid file is logged and ignored.
- * @param onChange called with the updated configuration, after the keys of the new servers are loaded, and with all of the file
+ * @param onChange called once the new servers' keys are loaded. `config`: what is in effect. `loaded`: what the file now says
  */
 export function followServers(
   first: ClusterConfig,

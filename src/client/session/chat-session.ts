@@ -19,8 +19,7 @@ import {
   type WelcomeEvent,
 } from './events';
 import type { Invitation } from './invitations';
-import type { Query } from './queries';
-import { messageQuery } from './queries';
+import { messageQuery, type Query } from './queries';
 import { type AnswerTo, Requests } from './requests';
 import type { FileToSend } from './transfers';
 

@@ -162,9 +162,9 @@ function confirmation(
   { session }: Caller,
   content: string,
   { position }: AckEvent,
-  more = {},
+  otherHeaders = {},
 ): Response {
-  const headers = { 'synod-position': String(position), ...more };
+  const headers = { 'synod-position': String(position), ...otherHeaders };
   if (!/(?:^|&)wait=(?:true|1)(?:&|$)/i.test(queryOf(request))) return respond('ok', 'text/plain', 200, headers);
   const author = { id: String(session.person), username: session.nick, discriminator: '0000', avatar: null, bot: true };
   const message = { id: String(position), type: 0, channel_id: '0', author, content };

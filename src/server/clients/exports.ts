@@ -85,8 +85,8 @@ export function exportedView(run: EventRun, person: Person, chat: ChatState): Wi
 /**
  * Scans rooms in the order of their IDs. Nothing records all the rooms in which a person wrote, so it takes every named room.
  * A page begins at one of the person's messages and stays in its room, so that its bounds tell nothing about other rooms.
- * @returns `runs`: one for each message, which may have been deleted since. `unscanned`: if there are none, where to go on; no
- * client may learn that. `hasLoss`: a damaged disk has lost messages or edits of anybody
+ * @returns `runs`: one for each message, which may have been deleted since. `unscanned`: where to go on if this read has found
+ * none; no client may learn that place. `hasLoss`: a damaged disk has lost messages or edits of anybody
  */
 export function* readExport(context: ServerContext, { person, position }: Grant, from: ExportCursor) {
   const { chat, history, options } = context;

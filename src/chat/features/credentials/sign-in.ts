@@ -57,7 +57,7 @@ export function raiseMailAlarm(application: Application, maker: Credential, how:
   raiseActionAlarm(application, maker, 'mail', text);
 }
 
-/** The alarm replaces an earlier one of its kind. */
+/** Warns a person's other credentials of what `maker` has done. The alarm replaces an earlier one of its kind. */
 export function raiseActionAlarm(application: Application, maker: Credential, kind: Action['kind'], text: string) {
   const [{ state }, { id, owner }] = [application, maker];
   const alarms = state.table(Alarms);
@@ -65,7 +65,7 @@ export function raiseActionAlarm(application: Application, maker: Credential, ki
   raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, { kind, credential: id });
 }
 
-/** Posts a notice that is unread only on the older credentials besides `maker`. Without any, only an export gets one. */
+/** Posts a notice that is unread only on the older credentials besides `maker`. If there are none, only an export is announced. */
 function raiseAlarm(
   application: Application,
   maker: Credential,
