@@ -40,15 +40,18 @@ export function expireOverdueMessages(context: ServerContext): void {
   if (rooms.length > 0) files.read(reading, propose, () => {});
 }
 
-/** The mark before the room's first event from `cutoff` on, or as far towards it as one pass reads. */
+/** The mark before the room's first event from `cutoff` on, or as far towards it as one pass reads; undefined if it learns nothing. */
 function* floorBefore(history: History, room: Room, cutoff: number): Work<Mark | undefined> {
-  let to = room.floor;
-  for (let blocks = 0; blocks < MAX_BLOCKS && to.index < room.messages; blocks += 1) {
-    const block = yield* blockWith(history, room.key, to.index + 1);
+  let to: Mark | undefined;
+  let { index } = room.floor;
+  for (let blocks = 0; blocks < MAX_BLOCKS && index < room.messages; blocks += 1) {
+    const block = yield* blockWith(history, room.key, index + 1);
     if (!block) return undefined;
-    for (const run of runsOf(block).filter((one) => lastPositionOf(one) > to.position)) {
-      if (run.time >= cutoff) return { ...to, nextTime: run.time };
-      const index = isMessage(run) ? run.index + run.texts.count - 1 : to.index;
+    for (const run of runsOf(block).filter((one) => lastPositionOf(one) > room.floor.position)) {
+      if (isMessage(run)) index = run.index + run.texts.count - 1;
+      // The time of a lost message is unknown, and a peer may still have it. So it expires with the event after it.
+      if (run.kind === 'lost') continue;
+      if (run.time >= cutoff) return { ...(to ?? room.floor), nextTime: run.time };
       to = { position: lastPositionOf(run), index, time: run.time, nextTime: run.time };
     }
   }

@@ -34,24 +34,31 @@ export async function choosePoint(points: Points, options: ReadOptions): Promise
   const { atMs = Infinity, logIds, warn } = options;
   const candidates = points.all.filter(({ timeMs }) => timeMs <= atMs).toReversed();
   for (const [skipped, point] of candidates.entries()) {
-    const manifest = await points.manifestOf(point);
-    const index = manifest && (await points.indexOf(manifest));
-    if (!index || !objectsOf(manifest, index).every((name) => points.has(name))) continue;
+    const chosen = await ifComplete(points, point);
+    if (!chosen) continue;
     if (skipped > 0) warn(`${points.destination.place}: the points after ${timeOf(point)} are incomplete`);
-    if (point.timeMs !== atMs && !logIds?.includes(manifest.logId)) await refuseFork(points, point, manifest, atMs);
-    return { point, manifest, index };
+    if (point.timeMs !== atMs && !logIds?.includes(chosen.manifest.logId)) await refuseFork(points, chosen, candidates);
+    return chosen;
   }
   return undefined;
 }
 
+async function ifComplete(points: Points, point: Point): Promise<Chosen | undefined> {
+  const manifest = await points.manifestOf(point);
+  const index = manifest && (await points.indexOf(manifest));
+  const isComplete = index && objectsOf(manifest, index).every((name) => points.has(name));
+  return isComplete ? { point, manifest, index } : undefined;
+}
+
 /** An old host may write after a restore, and so may the original after a rehearsal. Only the operator knows which chat counts. */
-async function refuseFork(points: Points, chosen: Point, { generation }: Manifest, atMs: number): Promise<void> {
-  const all = await points.withManifests();
-  const restored = all.findLast(({ point, manifest }) => point.timeMs <= atMs && manifest.generation > generation);
-  if (!restored) return;
-  const choice = `--at ${timeOf(restored.point)} for the restored one, or --at ${timeOf(chosen)} for the earlier one`;
-  const what = 'a restored chat and the one before it have both written here, and each may have messages of its own';
-  throw new ExitError(EXIT.data, `${points.destination.place}: ${what}; give ${choice}`);
+async function refuseFork(points: Points, chosen: Chosen, newestFirst: readonly Point[]): Promise<void> {
+  for (const point of newestFirst) {
+    const { generation = 0 } = (await points.manifestOf(point)) ?? {};
+    if (generation <= chosen.manifest.generation || !(await ifComplete(points, point))) continue;
+    const choice = `--at ${timeOf(point)} for the restored one, or --at ${timeOf(chosen.point)} for the earlier one`;
+    const what = 'a restored chat and the one before it have both written here, and each may have messages of its own';
+    throw new ExitError(EXIT.data, `${points.destination.place}: ${what}; give ${choice}`);
+  }
 }
 
 /** Says why `choosePoint` has found nothing. */

@@ -88,7 +88,7 @@ test('an open inbox follows edits and deletions of saved messages in rooms that 
       await sim.until(() => false, 1000);
       bea.tick();
     }
-    return inboxItems(bea.model).map(({ message }) => message?.text);
+    return inboxItems(bea.model).map(({ message }) => (message?.deleted ? 'deleted' : message?.text));
   };
   try {
     await sim.until(() => bea.isIdle);
@@ -107,10 +107,10 @@ test('an open inbox follows edits and deletions of saved messages in rooms that 
     expect(bea.model.inboxQuery?.time).toBe(fetchedAt);
 
     await does(ann, { type: 'delete', room: 'ops', index: 1 });
-    expect(await shown()).toEqual(['never joined']);
+    expect(await shown()).toEqual(['never joined', 'deleted']);
     await does(ann, { type: 'set-room-option', room: 'lab', option: 'invite-only', on: true });
     await edit('lab', 'secret');
-    expect(await shown()).toEqual([]);
+    expect(await shown()).toEqual(['deleted']);
   } finally {
     for (const index of sim.cluster.indexes.values()) index.close();
   }

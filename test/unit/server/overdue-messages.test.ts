@@ -6,10 +6,13 @@ import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { eventsOf } from '../../../src/chat/values/events';
 import { DAY_MS } from '../../../src/chat/values/limits';
+import { EXPIRED_FIELDS } from '../../../src/chat/values/retention';
+import { Texts } from '../../../src/chat/values/text';
 import { seededRandom } from '../../../src/lib/prng';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
 import { expireOverdueMessages } from '../../../src/server/housekeeping/overdue-messages';
 import type { ServerContext } from '../../../src/server/state/context';
+import { Events } from '../../../src/store/history/segment';
 import type { DiskFile } from '../../../src/store/journal/disk';
 import { personKey } from '../../support/people';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
@@ -58,25 +61,56 @@ test('each expires at its own time, leaves the disk, and is not deleted early by
   expect(await kept()).toEqual(['newer', 'newest']);
 });
 
-test('conversations whose history is unreadable do not keep the leader from looking at the others', () => {
-  const now = 100 * DAY_MS;
-  const rooms = Array.from({ length: 200 }, (_, at) => ({
+const NOW = 100 * DAY_MS;
+
+/** A leader with a retention of a day, and conversations of three messages without marks. */
+function leaderWith(conversations: number, history: object, propose = jest.fn()): ServerContext {
+  const rooms = Array.from({ length: conversations }, (_, at) => ({
     key: conversationKey(personKey(1), personKey(at + 2)),
-    ...{ floor: NO_MARK, marks: [], messages: 2, lastPosition: 2, lastTime: now },
+    ...{ floor: NO_MARK, marks: [], messages: 3, lastPosition: 3, lastTime: NOW },
   }));
-  const searched = new Set<number>();
   const context = {
     chat: { table: () => ({ of: () => ({ ageMs: DAY_MS }) }), roomsByKey: new Map(rooms.map((one) => [one.key, one])) },
-    logClock: { now: { time: now, monotonicTime: now } },
+    logClock: { now: { time: NOW, monotonicTime: NOW } },
     options: { random: seededRandom(1) },
-    history: {
-      sourcesWith(hash: number) {
-        searched.add(hash);
-        return [];
-      },
-    },
-    files: { read: (reading: () => Iterable<unknown>) => [...reading()] },
+    files: { read: (reading: () => Generator) => propose(reading().next().value) },
+    history,
   };
-  for (let pass = 0; pass < 20; pass += 1) expireOverdueMessages(context as unknown as ServerContext);
-  expect(searched.size).toBe(rooms.length);
+  return context as unknown as ServerContext;
+}
+
+test('conversations whose history is unreadable do not keep the leader from looking at the others', () => {
+  const searched = new Set<number>();
+  const sourcesWith = (hash: number) => {
+    searched.add(hash);
+    return [];
+  };
+  const leader = leaderWith(200, { sourcesWith });
+  for (let pass = 0; pass < 20; pass += 1) expireOverdueMessages(leader);
+  expect(searched.size).toBe(200);
 });
+
+test.each([
+  ['a recent one does not expire', NOW, 1],
+  ['an expired one expires too', 2, 3],
+])('a lost message before %s', (_, time, floor) => {
+  const [room, events] = [conversationKey(personKey(1), personKey(2)), new Events(0)];
+  const message = (index: number) =>
+    ({ ...EXPIRED_FIELDS, kind: 'message', room, index, position: index, time: 1, texts: Texts.of(['a']) }) as const;
+  for (const run of [message(1), { ...message(2), kind: 'lost' }, { ...message(3), time }] as const) events.add(run);
+  const history = {
+    sourcesWith: () => [events],
+    open: () => done({ partsOf: () => [{ chunkWith: () => 0 }] }),
+    read: () => done([...events.blocks()]),
+  };
+  const propose = jest.fn();
+  expireOverdueMessages(leaderWith(1, history, propose));
+  const to = { position: floor, index: floor, time: floor === 1 ? 1 : time, nextTime: time };
+  expect(propose).toHaveBeenCalledWith([encodeEntry({ type: 'expire-messages', room, to })]);
+});
+
+/** Work that needs no disk. */
+function* done<Result>(result: Result) {
+  yield* [];
+  return result;
+}

@@ -287,6 +287,16 @@ test('if an old host writes after a restore, a reader must choose between the tw
   expect(await textsIn(folder, { logIds: [tail.status.logId] })).toEqual(posted);
 });
 
+test('the choice between two chats names a point of the restored one that can be read', async () => {
+  const folder = newFolder();
+  await backUp(folder);
+  const restored = (await backUp(folder, { change: asRestored })).point as Point;
+  await addLike(folder, ({ index }) => ({ index: index.replace(/.$/, (last) => (last === '0' ? '1' : '0')) }));
+  await post(1);
+  await backUp(folder);
+  await expect(textsIn(folder)).rejects.toThrow(`--at ${new Date(restored.timeMs).toISOString()} for the restored one`);
+});
+
 test('a second restore is a later generation than the first, although the original wrote last', async () => {
   const folder = newFolder();
   for (const change of [undefined, asRestored, undefined]) await backUp(folder, change && { change });
