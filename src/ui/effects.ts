@@ -78,7 +78,7 @@ export type Purpose =
   | { readonly type: 'call'; readonly room: string; readonly index: number }
   | { readonly type: 'reach'; readonly args: object }
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
-  | { readonly type: 'due'; readonly at: number; readonly index: number }
+  | { readonly type: 'due'; readonly room: string; readonly at: number; readonly index: number }
   | { readonly type: 'review'; readonly typed: string; readonly advice: string }
   | { readonly type: 'link' }
   | { readonly type: 'jump'; readonly room: string }

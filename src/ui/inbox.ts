@@ -148,14 +148,14 @@ export function onDueRows(model: ChatModel, event: AnswerEvent): Updated | undef
       ({ room, index, at, due }) =>
         due && waiting.some((one) => one.at === at && one.index === index && one.room === room),
     )
-    .map(({ room, index, at }) => queryFor({ type: 'due', at, index }, messageQuery(room, index)));
+    .map(({ room, index, at }) => queryFor({ type: 'due', room, at, index }, messageQuery(room, index)));
   return { model: { ...model, reminders: event.rows }, effects };
 }
 
 /** Notifies the user of an item that has become due. */
-export function onDueMessage(model: ChatModel, { at, index }: PurposeOf<'due'>, event: ClientEvent): Updated {
+export function onDueMessage(model: ChatModel, { room, at, index }: PurposeOf<'due'>, event: ClientEvent): Updated {
   if (event.type !== 'history') return noEffects(model);
-  const message = event.messages.findLast((one) => one.type === 'message') ?? expiredMessage(event.room, index);
+  const message = event.messages.findLast((one) => one.type === 'message') ?? expiredMessage(room, index);
   const shown = message.deleted ? { ...message, text: DELETED_TEXT } : withMentionNames(model.profiles, message);
   const note = noteOf({ ...shown, time: at }, model.nick, true);
   const how = model.preferences.notify;

@@ -21,7 +21,7 @@ export interface Note {
   /** The room's name as the recipient sees it. */
   readonly room: string;
   readonly index: number;
-  /** A link to the message; '' if it would be too long. */
+  /** A link to the message; '' if it would be too long, or if an expired message's position is unknown. */
   readonly link: string;
   /** Set for a step of an urgent message. Each step has its own tag. */
   readonly isUrgent?: true;
@@ -63,7 +63,7 @@ export function noteOf(message: MessageEvent, reader: string, isReminder = false
     time,
     room: clipped(room, TITLE_UNITS),
     index,
-    link: link.length <= LINK_UNITS ? link : '',
+    link: position > 0 && link.length <= LINK_UNITS ? link : '',
     ...(isUrgent && { isUrgent }),
   };
 }

@@ -77,9 +77,15 @@ test('a reminder that comes due notifies although its message has expired', () =
       isNews: true,
     }) as const;
   const client = TestClient.online().hear(rows(false), rows(true));
-  client.answer('due', { type: 'history', room: 'lobby', messages: [], more: false });
+  // The session asks by the room's ID, so the page does not name the room.
+  client.answer('due', { type: 'history', room: '', messages: [], more: false });
   expect(client.effects()).toContainEqual(
-    expect.objectContaining({ type: 'notify', text: 'This message has expired.' }),
+    expect.objectContaining({
+      type: 'notify',
+      title: 'Reminder: _synod in #lobby',
+      text: 'This message has expired.',
+      note: expect.objectContaining({ room: 'lobby', link: '' }),
+    }),
   );
 });
 
