@@ -206,6 +206,15 @@ testPage('times follow the locale, and labels such as Today change overnight wit
   expect(await page.getByText('Today').count()).toBe(0);
 });
 
+testPage('the offline copy has the history of a room in which nothing was posted since the page loaded', async () => {
+  const page = await enter(await invite('hal'));
+  await say(page, 'before the reload');
+  await sees(page, 'before the reload', '.message:not(.echo)');
+  await page.addInitScript(`localStorage.removeItem('last seen 3')`);
+  await page.reload();
+  await until('the copy', () => page.evaluate(`localStorage['last seen 3']?.includes('before the reload')`));
+});
+
 testPage("without a network, the offline copy loses what the room's or the chat's retention has ended", async () => {
   const net = await network();
   const page = await enter(await invite('gus', '--url', net.url));
@@ -236,4 +245,14 @@ testPage("without a network, the offline copy loses what the room's or the chat'
   await page.goto(net.url);
   await page.locator('.room textarea').waitFor();
   expect(await stored()).not.toContain('private word');
+});
+
+testPage('a room whose messages have expired says so, instead of looking new', async () => {
+  const page = await enter(await invite('ida'));
+  await say(page, 'a short-lived word');
+  await sees(page, 'a short-lived word');
+  await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
+  ann.write(JSON.stringify({ type: 'set-chat-retention', ageMs: 1000, confirmed: true }));
+  await sees(page, /earlier messages? (was|were) deleted/, '.beginning');
+  ann.write(JSON.stringify({ type: 'set-chat-retention', ageMs: 0 }));
 });

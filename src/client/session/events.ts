@@ -257,6 +257,7 @@ interface Reply {
 /** A page of a room's history. */
 export interface HistoryEvent extends Reply {
   readonly type: 'history';
+  /** '' if the query gave the room's ID. */
   readonly room: string;
   readonly messages: readonly (MessageEvent | RoomEvent)[];
   /** Whether the room has older messages than these. */

@@ -149,7 +149,7 @@ function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
 function formatAbove(room: RoomModel): string {
   if (room.name === NO_ROOM) return 'join a room: /join NAME';
   const oldest = firstLoggedEntry(room.entries);
-  const above = oldest ? messagesBefore(oldest) : 0;
+  const above = oldest ? messagesBefore(oldest) : room.deletedThrough;
   const many = counted(above, 'earlier message');
   switch (earlierMessages(room)) {
     case 'requested':

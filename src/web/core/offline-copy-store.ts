@@ -81,11 +81,9 @@ export class OfflineCopyStore {
     if (isAccessRevoked(event)) return this.forget();
     if (event.type === 'welcome') this.chat.client.subscribe(this, [CHAT_RETENTION]);
     if (event.type === 'answer' && event.what === 'chat-retention') this.saveSoon();
-    if (
-      event.type === 'message' ||
-      event.type === 'history' ||
-      (event.type === 'room-event' && event.event === 'retain')
-    )
+    // A page that was requested by its room's ID does not name the room, but its messages do.
+    if (event.type === 'history' && event.messages[0]) void this.fetchRetention(event.messages[0].room, true);
+    if (event.type === 'message' || (event.type === 'room-event' && event.event === 'retain'))
       void this.fetchRetention(event.room, event.type !== 'message');
     // Save at once after a deletion or an edit, so that the old text does not stay in storage if the tab is killed.
     if (event.type === 'room-event' && ERASING.includes(event.event)) return this.saveAfter(0);

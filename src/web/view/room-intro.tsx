@@ -1,6 +1,7 @@
 import { fold, isConversation, nicksIn } from '../../chat/values/names';
 import { namesOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
+import { counted } from '../../lib/format';
 import { NO_ROOM } from '../../ui/rooms';
 import { DialogButton } from '../core/catalog';
 import type { Chat } from '../core/chat';
@@ -8,7 +9,7 @@ import { Icon } from '../core/icon';
 
 /** The introduction above a room's first message, or the placeholder for a user who is in no room. */
 export function RoomIntro({ chat }: { chat: Chat }) {
-  const { name, isPrivate, isPlaceholder } = chat.model.current;
+  const { name, isPrivate, isPlaceholder, deletedThrough } = chat.model.current;
   const { profiles, nick } = chat.model;
   const isOwn = fold(name) === fold(`@${nick}`);
   if (isPlaceholder) return null;
@@ -21,6 +22,12 @@ export function RoomIntro({ chat }: { chat: Chat }) {
           <DialogButton chat={chat} to="rooms" label="Find a room" />
           <DialogButton chat={chat} to="new-room" label="Create a room" />
         </div>
+      </div>
+    );
+  if (deletedThrough > 0)
+    return (
+      <div class="beginning empty">
+        <p>{`${counted(deletedThrough, 'earlier message')} ${deletedThrough === 1 ? 'was' : 'were'} deleted.`}</p>
       </div>
     );
   if (isConversation(name))

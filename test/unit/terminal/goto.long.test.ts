@@ -2,7 +2,7 @@
 
 import type { MessageEvent } from '../../../src/client/session/events';
 import type { RoomModel } from '../../../src/ui/room-model';
-import { message, OWN, roomEvent, TIME } from '../client/events';
+import { message, OWN, roomEvent, sidebar, TIME } from '../client/events';
 import { inputRows, rows, Story } from './window-model';
 
 const HEADING = ' bob  09:10';
@@ -163,6 +163,11 @@ describe('the row above the first message', () => {
     expect(rows(story)[0]).toBe(' -- loading earlier messages');
     story.answer('earlier', { type: 'history', room: 'dev', messages: messages(39, 40, { room: 'dev' }), more: false });
     expect(rows(story)[0]).toBe(' -- 38 earlier messages were deleted');
+  });
+
+  test('says how many messages were deleted if none is left', () => {
+    const story = Story.online().hear(sidebar({ read: 40, floor: 40 }));
+    expect(rows(story)[0]).toBe(' -- 40 earlier messages were deleted');
   });
 
   test('describes one earlier message in the singular', () => {
