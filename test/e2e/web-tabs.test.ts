@@ -253,6 +253,6 @@ testPage('a room whose messages have expired says so, instead of looking new', a
   await sees(page, 'a short-lived word');
   await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
   ann.write(JSON.stringify({ type: 'set-chat-retention', ageMs: 1000, confirmed: true }));
-  await sees(page, /earlier messages? (was|were) deleted/, '.beginning');
+  await sees(page, 'Earlier messages were deleted', '.beginning');
   ann.write(JSON.stringify({ type: 'set-chat-retention', ageMs: 0 }));
 });

@@ -1,7 +1,6 @@
 import { fold, isConversation, nicksIn } from '../../chat/values/names';
 import { namesOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
-import { counted } from '../../lib/format';
 import { NO_ROOM } from '../../ui/rooms';
 import { DialogButton } from '../core/catalog';
 import type { Chat } from '../core/chat';
@@ -27,7 +26,7 @@ export function RoomIntro({ chat }: { chat: Chat }) {
   if (deletedThrough > 0)
     return (
       <div class="beginning empty">
-        <p>{`${counted(deletedThrough, 'earlier message')} ${deletedThrough === 1 ? 'was' : 'were'} deleted.`}</p>
+        <p>Earlier messages were deleted.</p>
       </div>
     );
   if (isConversation(name))
