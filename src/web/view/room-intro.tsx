@@ -8,7 +8,7 @@ import { Icon } from '../core/icon';
 
 /** The introduction above a room's first message, or the placeholder for a user who is in no room. */
 export function RoomIntro({ chat }: { chat: Chat }) {
-  const { name, isPrivate, isPlaceholder } = chat.model.current;
+  const { name, isPrivate, isPlaceholder, deletedThrough } = chat.model.current;
   const { profiles, nick } = chat.model;
   const isOwn = fold(name) === fold(`@${nick}`);
   if (isPlaceholder) return null;
@@ -21,6 +21,12 @@ export function RoomIntro({ chat }: { chat: Chat }) {
           <DialogButton chat={chat} to="rooms" label="Find a room" />
           <DialogButton chat={chat} to="new-room" label="Create a room" />
         </div>
+      </div>
+    );
+  if (deletedThrough > 0)
+    return (
+      <div class="beginning empty">
+        <p>Earlier messages were deleted.</p>
       </div>
     );
   if (isConversation(name))
