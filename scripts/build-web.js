@@ -42,6 +42,9 @@ const RENDERER = /\/\/#region src\/renderer\.ts.*?\/\/#endregion/s;
 const HTML_PATTERNS = /\/\/#region src\/(common\/html_(blocks|re)|rules_block\/html_block)\.ts.*?\/\/#endregion/gs;
 /** How msgpackr decodes extension types, such as dates. `scan` refuses these types first. */
 const EXTENSION_DECODERS = /^currentExtensions\[0x\w+\] = .*\{\n[\s\S]*?^\};/gm;
+/** How it encodes dates, errors and patterns, which no frame has, and what only the options that we leave off would call. */
+const UNUSED_ENCODERS =
+  /^\tpack\((?:date|error|regex),.*\n[\s\S]*?^\t\}|^function (?:writeExtBuffer|insertIds|writeBundles)\(.*\n[\s\S]*?^\}/gm;
 const withoutUnused = {
   name: 'without what is unused',
   setup: (build) => {
@@ -59,6 +62,9 @@ const withoutUnused = {
     }));
     build.onLoad({ filter: /msgpackr\/unpack\.js$/ }, ({ path: file }) => ({
       contents: readFileSync(file, 'utf8').replace(EXTENSION_DECODERS, ''),
+    }));
+    build.onLoad({ filter: /msgpackr\/pack\.js$/ }, ({ path: file }) => ({
+      contents: readFileSync(file, 'utf8').replace(UNUSED_ENCODERS, ''),
     }));
   },
 };
@@ -119,7 +125,8 @@ const SERVER_ONLY = new Map([
 const SERVER_CONSTANTS = [
   // Only servers check rights and make refusals. The web app gets their codes and words.
   ...['REFUSAL_TEXTS', 'CODES', 'Refusal'],
-  ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
+  ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'WEBHOOK_QUERIES'],
+  ...['ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
   // The layouts of the replicated state, and the forms of `--json` input.
   ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'Subscription'],
   ...['Subscriber', 'PushNotification', 'NEW_NOTIFICATION', 'NOTIFIED_MESSAGE', 'Letter', 'MailService'],

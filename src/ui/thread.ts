@@ -165,6 +165,13 @@ function queryPage(thread: ThreadModel, part: ThreadPart, page: { before?: numbe
   return queryFor({ type: 'thread', draftId, part }, { type: 'thread', room, index, ...page });
 }
 
+export const EXPIRED_THREAD = 'All messages of this thread have expired.';
+
+/** Whether retention has emptied a thread while it was open. */
+export function isExpiredThread({ root, earlier, entries }: RoomModel): boolean {
+  return root !== undefined && earlier === 'none' && entries.length === 0;
+}
+
 /** Fetches the replies before or after the loaded ones. If the view is at the end, `later` skips to the last page. */
 export function fetchReplies(model: ChatModel, side: 'earlier' | 'later'): Updated {
   const { thread } = model;

@@ -708,6 +708,8 @@ testPage(
     await keyboard.press('Enter');
     await dana.until(({ nick, emoji }) => nick === 'bob' && emoji === '👍', 'the reaction');
     await sees(page, '3 things', '.message:focus');
+    for (const key of ['ArrowUp', 'Tab']) await keyboard.press(key);
+    await sees(page, 'ann', '.mention:focus');
     await keyboard.type('/help\n');
     await sees(page, '/join ROOM', 'dialog section:has(h3:text-is("Room commands"))');
     expect(await shown(page, 'dialog h3')).not.toContain('Admin commands');

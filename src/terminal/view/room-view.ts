@@ -33,6 +33,7 @@ import { earlierMessages } from '../../ui/room';
 import type { DisplayedMessage, RoomEntry, RoomModel, Scrolled } from '../../ui/room-model';
 import { NO_ROOM } from '../../ui/rooms';
 import { type Item, isPost, type Post } from '../../ui/runs';
+import { EXPIRED_THREAD, isExpiredThread } from '../../ui/thread';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
 import { cellsOf, printable, printableLine, RIGHT_TO_LEFT, truncate, wrap } from '../state/cells';
 import type { WindowState } from '../state/state';
@@ -85,7 +86,8 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
   }
   const cut = rows.length - wanted;
   const visible = rows.slice(Math.max(0, cut));
-  if (cut < 0 && !room.root) visible.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
+  const above = cut < 0 && (room.root ? isExpiredThread(room) && EXPIRED_THREAD : formatAbove(room));
+  if (above) visible.unshift(`${SGR.dim}${truncate(` -- ${above}`, width)}${SGR.reset}`);
   if (cut >= 0 && wanted > 1) visible[0] = topRow(room, top, cut, visible[0] ?? '', pane);
   if (!scrolled) return visible;
   const filled = Array.from({ length: wanted }, (_, at) => visible[at] ?? '');

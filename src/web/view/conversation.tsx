@@ -16,7 +16,7 @@ import { jumpToLatest } from '../../ui/read-markers';
 import { earlierMessages } from '../../ui/room';
 import type { RoomEntry, RoomModel } from '../../ui/room-model';
 import { changeCurrent, NO_ROOM, viewerOf } from '../../ui/rooms';
-import { fetchReplies } from '../../ui/thread';
+import { EXPIRED_THREAD, fetchReplies, isExpiredThread } from '../../ui/thread';
 import { hasUnread, isFirstUnread } from '../../ui/unread';
 import type { Chat } from '../core/chat';
 import type { Pane } from '../core/drafts';
@@ -276,6 +276,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
             </button>
           )}
           {pane === 'room' && !model.connecting && start === 0 && !(isKnown && hasEarlier) && <RoomIntro chat={chat} />}
+          {isExpiredThread(room) && <p class="empty">{EXPIRED_THREAD}</p>}
           {daysOf(chat, pane, drawn)}
           {pane === 'thread' && end === entries.length && <MoreReplies chat={chat} side="later" />}
           {this.hasEnd &&

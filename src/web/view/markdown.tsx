@@ -120,8 +120,9 @@ function Mention({ text, mention: person, group }: { text: string; mention: numb
   const name = sanitizeWithTabs(mentionText(profiles, { text, mention: person }));
   if (!group && (!person || profiles?.of(person) === null)) return <bdi class="mention">{name}</bdi>;
   const title = group ? 'Show who is in this group' : 'View profile';
+  const show = () => chat?.show(group ? { group } : { person });
   return (
-    <button type="button" class="mention" title={title} onClick={() => chat?.show(group ? { group } : { person })}>
+    <button type="button" class="mention" title={title} tabIndex={-1} onClick={show}>
       <bdi>{name}</bdi>
     </button>
   );

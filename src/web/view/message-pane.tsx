@@ -34,6 +34,8 @@ function messageGestures(chat: Chat) {
   };
 
   return {
+    onFocusIn: setMentionStops,
+    onFocusOut: setMentionStops,
     onKeyDown(event: KeyboardEvent) {
       const [target, list] = [event.target as HTMLElement, event.currentTarget as HTMLElement];
       if (event.altKey || target.matches('audio, video')) return;
@@ -73,6 +75,12 @@ function messageGestures(chat: Chat) {
       press.isLong ||= openMenu(event.target);
     },
   };
+}
+
+/** Only the focused message's mentions are tab stops. Otherwise Shift-Tab from the input would jump to some old mention. */
+function setMentionStops({ type, target }: FocusEvent): void {
+  const mentions = (target as Element).closest('.message')?.querySelectorAll<HTMLElement>('button.mention') ?? [];
+  for (const mention of mentions) mention.tabIndex = type === 'focusin' ? 0 : -1;
 }
 
 /** The message before or after the focused one. If none is focused, the last one in view. */

@@ -11,7 +11,7 @@ import { onEvent } from '../../../src/ui/on-event';
 import type { VisibleMessages } from '../../../src/ui/read-markers';
 import type { ThreadModel } from '../../../src/ui/room-model';
 import { enter } from '../../../src/ui/run-command';
-import { closeThread, inThread, openThread, setInRoom, updateThread } from '../../../src/ui/thread';
+import { closeThread, inThread, isExpiredThread, openThread, setInRoom, updateThread } from '../../../src/ui/thread';
 import { message, OWN, roomEvent, sidebar, TIME } from '../client/events';
 import { idOfRoom } from '../client/rows';
 import { TestClient } from './driver';
@@ -76,6 +76,12 @@ class Scene {
   enter = (text: string) => this.inside((model) => enter(setDraft(model, text, 0)));
   scroll = (below: number) => this.inside((model) => scrollTo(model, { below, hidden: 0 }, 0));
 }
+
+test('an open thread counts as expired only once retention has deleted its last message', () => {
+  const scene = new Scene().open().scroll(90).scroll(190).scroll(290).scroll(390).scroll(0);
+  const isExpiredUpTo = (floor: number) => isExpiredThread(scene.hear(sidebar({ floor, read: 502 })).thread);
+  expect([2, 501, 502].map(isExpiredUpTo)).toEqual([false, false, true]);
+});
 
 test('a thread opens at the first unread reply, is read as far as it was seen, and pages in both directions', () => {
   const scene = new Scene(250).open();
