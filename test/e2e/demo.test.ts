@@ -58,7 +58,7 @@ test('a user who follows the hints breaks the cluster in each way, loses nothing
   expect(window.text.split(WAITING_MESSAGE)).toHaveLength(2);
   expect(await window.quit()).toBe(0);
   expect(window.text).toMatch(
-    /You killed server (\d), wiped server \1, .*balancer \d\.\n.*paused.* \d\.\d\d s.*\n.*Nothing was lost/,
+    /You killed server (\d), wiped server \1, .*balancer \d\.\n.*paused.* \d\.\d\d s.*\n.*waited.*\n.*Nothing was lost/,
   );
   await expectNoLeftovers();
 });
