@@ -94,6 +94,7 @@ export function commonOptions(): string {
 const MAIN_OPERATIONS = [
   ...['post', 'edit', 'delete', 'react', 'topic', 'join', 'acknowledge', 'set-group', 'alert'],
   ...['add-consumer', 'advance', 'lock', 'renew', 'unlock'],
+  ...['invite-person', 'remove-person', 'retain', 'set-chat-retention'],
   ...['me', 'history', 'thread', 'search', 'inbox', 'rooms', 'names', 'alerts'],
 ];
 
