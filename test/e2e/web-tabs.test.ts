@@ -154,18 +154,18 @@ testPage('a chosen theme applies to all tabs, and after a reload before the web 
   const COLOURS = `getComputedStyle(document.documentElement).backgroundColor + document.querySelector('[name=theme-color]').content`;
   const [LIGHT, DARK] = ['rgb(255, 255, 255)'.repeat(2), 'rgb(25, 27, 33)'.repeat(2)];
   const shows = (tab: Page, colours: string) => until(colours, async () => (await tab.evaluate(COLOURS)) === colours);
-  await openSettings(page, 'Appearance');
+  await openSettings(page, 'Theme');
   await inspect(page, 'appearance');
-  await page.getByLabel('Theme').selectOption('Dark');
+  await page.getByLabel('Colours').selectOption('Dark');
   for (const tab of [page, other]) await shows(tab, DARK);
   await other.route('**/main.js', (route) => route.abort());
   await other.reload();
   expect(await other.evaluate(COLOURS)).toBe(DARK);
 
   await page.emulateMedia({ colorScheme: 'dark' });
-  await page.getByLabel('Theme').selectOption('Light');
+  await page.getByLabel('Colours').selectOption('Light');
   await shows(page, LIGHT);
-  await page.getByLabel('Theme').selectOption('Same as the system');
+  await page.getByLabel('Colours').selectOption('Same as the system');
   await shows(page, DARK);
   await page.emulateMedia({ colorScheme: 'light' });
   await shows(page, LIGHT);

@@ -8,7 +8,7 @@ export const DIALOGS = {
   status: { title: 'Set a status', icon: 'smile' },
   profile: { title: 'Profile', icon: 'person' },
   notifications: { title: 'Notifications', icon: 'bell' },
-  appearance: { title: 'Appearance', icon: 'moon' },
+  theme: { title: 'Theme', icon: 'moon' },
   devices: { title: 'Devices', icon: 'device' },
   invite: { title: 'Invite people', icon: 'invite' },
   'join-links': { title: 'Join links', icon: 'invite' },

@@ -21,7 +21,7 @@ import { AddPeople, Members } from './members';
 import { Accounts, People } from './people';
 import { Account, Person } from './person';
 import { Branding } from './pictures';
-import { Appearance, Notifications, Profile, Status } from './profile';
+import { Notifications, Profile, Status, Theme } from './profile';
 import { DialogContext } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
@@ -35,7 +35,7 @@ const VIEWS = {
   status: Status,
   profile: Profile,
   notifications: Notifications,
-  appearance: Appearance,
+  theme: Theme,
   devices: Devices,
   invite: Invite,
   'join-links': JoinLinks,

@@ -131,7 +131,7 @@ async function prefer(chat: Chat, key: string, text: string): Promise<Outcome> {
 
 const THEMES = { system: 'Same as the system', light: 'Light', dark: 'Dark' };
 
-export function Appearance() {
+export function Theme() {
   const set = async (theme: keyof typeof THEMES): Promise<Outcome> => {
     if (save('theme', theme) !== '')
       return { type: 'error', code: 'not-set', message: 'cannot save the theme: browser storage is full or disabled' };
@@ -140,7 +140,7 @@ export function Appearance() {
   };
   return (
     <Group title="In this browser">
-      <Select title="Theme" value={load<keyof typeof THEMES>('theme') ?? 'system'} options={THEMES} set={set} />
+      <Select title="Colours" value={load<keyof typeof THEMES>('theme') ?? 'system'} options={THEMES} set={set} />
     </Group>
   );
 }

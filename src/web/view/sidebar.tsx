@@ -33,7 +33,7 @@ const SETTINGS = [
   'profile',
   'status',
   'notifications',
-  'appearance',
+  'theme',
   'devices',
   'invite',
   'people',
