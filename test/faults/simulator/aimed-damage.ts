@@ -120,20 +120,28 @@ export class AimedDamage {
   /** For each journal file, its consecutive frames that can have no other rounds than these. The last frame is never among them. */
   private spareFrames(slot: ServerSlot, rounds: Extent): readonly (Extent & { readonly file: string })[] {
     const frames = this.framesOf(slot);
-    const spare = frames.filter((_, at) => {
+    // A rewritten journal has values of committed rounds in frames whose neighbours would rule them out.
+    const isWithin = ({ round }: AcceptedValue) => rounds.from <= round && round < rounds.to;
+    const spare = frames.filter((frame, at) => {
       const [before, after] = [frames[at - 1], frames[at + 1]];
       const from = before ? metadataOf(before).state.committed : 0;
-      return after && from >= rounds.from && (logEndOf(after) as number) <= rounds.to;
+      return (
+        after && from >= rounds.from && (logEndOf(after) as number) <= rounds.to && valuesOf(frame).every(isWithin)
+      );
     });
     return [...new Set(spare.map(({ file }) => file))].map((file) => {
-      const own = spare.filter((frame) => frame.file === file);
+      const inFile = spare.filter((frame) => frame.file === file);
+      const own = inFile.filter(({ number }, at) => number === (inFile[0] as Frame).number + at);
       const [begin, end] = [own[0] as Frame, own.at(-1) as Frame];
       const endsFile = frames.findLast((frame) => frame.file === file) === end;
       return { file, from: begin.at, to: endsFile ? slot.disk.files.get(file).size : end.end };
     });
   }
 
-  /** The frames that a server's journal needs; none if one of them is missing. */
+  /**
+   * The frames that a server's journal needs; none if one of them is missing. A write in progress is left out, because a power loss may
+   * lose it, and damage to the frame before it would then look like a torn write (ADR 5).
+   */
   private framesOf(slot: ServerSlot): readonly (Frame & { readonly file: string })[] {
     const { files } = slot.disk;
     const identity = JSON.stringify(this.context.cluster.identityOf(slot));
@@ -147,7 +155,8 @@ export class AimedDamage {
     if (!last) return [];
     const { oldest } = metadataOf(last);
     const frames = found.filter(({ number }) => number >= oldest);
-    return frames.length > last.number - oldest ? frames : [];
+    if (frames.length <= last.number - oldest) return [];
+    return slot.disk.durable.isWriting ? frames.slice(0, -1) : frames;
   }
 
   private awaitMending(slot: ServerSlot, path: RarePath | undefined): void {

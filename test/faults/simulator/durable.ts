@@ -22,6 +22,10 @@ export class Durable {
     return this.values.get(round);
   }
 
+  get isWriting(): boolean {
+    return this.inFlight.length > 0;
+  }
+
   /** Whether the round is committed, but has to be fetched again. */
   lacks(round: Round): boolean {
     return round >= this.first && round < (this.state?.committed ?? 0) && !this.values.has(round);

@@ -111,7 +111,8 @@ export class HostFaults {
     const slot = this.context.victim(fault);
     if (!this.hasDisks || !slot.disk.mayDamageJournal || !this.cluster.mayLose(slot)) return undefined;
     this.cluster.killServer(slot);
-    const done = slot.disk.damage('journal', fault.how);
+    // An earlier fault may have made this kill a power loss, after which damage can look like a torn write (ADR 5).
+    const done = slot.disk.mayDamageJournal ? slot.disk.damage('journal', fault.how) : undefined;
     if (done) slot.hasLostData = true;
     this.restartAfter(slot, fault.forMs);
     return `${slot.host.name}: ${done ?? 'there was nothing'}`;
