@@ -34,7 +34,7 @@ test.each([4, 11])("posts go on while one host's links drop large packets, with 
 // Each is found by the first seed. The later ones keep the test from failing whenever a change alters what seeds do.
 test.each([
   ['votes-with-gaps', 2, ['all-journals'], 'lacks committed rounds'],
-  ['gaps-are-forgotten-by-a-write', 5, ['all-journals'], 'forgets that rounds are committed'],
+  ['gaps-are-forgotten-by-a-write', 19, ['all-journals'], 'forgets that rounds are committed'],
   ['a-lost-undecided-vote-is-accepted', 26, ['lost-vote'], 'something else than was durable'],
   ['a-value-from-before-a-lost-write-is-kept', 2, ['lost-vote', 'two-values'], 'something else than was durable'],
   ['takes-no-chunk-from-the-other-copy', 2, ['all-segments'], 'no server has a good copy'],
@@ -42,7 +42,7 @@ test.each([
   ['an-acknowledged-call-is-still-pushed', 1, ['urgent'], 'and still pushed'],
   ['missed-steps-are-made-up', 1, ['urgent'], 'before it is due'],
   ['the-last-acknowledgement-wins', 1, ['urgent'], 'as the message is acknowledged'],
-  ['an-outage-counts-against-a-heartbeat', 1, ['alerts'], 'false alarm'],
+  ['an-outage-counts-against-a-heartbeat', 2, ['alerts'], 'false alarm'],
 ] as const)('the simulator finds the planted bug "%s"', async (mutant, from, kinds, message) => {
   const failed = await runSeeds({ from, count: 20, plan: { servers: 3, kinds }, mutant, threads: 1 });
   expect(failed?.violation?.message).toContain(message);
