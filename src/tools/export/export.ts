@@ -2,9 +2,11 @@
 
 import { decodeDetails } from '../../chat/api/event-kinds';
 import { GuestEndDates } from '../../chat/features/accounts/guest-end-dates';
+import { Heartbeats } from '../../chat/features/alerts/heartbeats';
 import { isLinkEnded } from '../../chat/features/credentials/device-links';
 import { Branding, pictureOf } from '../../chat/features/files/pictures';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/files/uploads';
+import { MailService } from '../../chat/features/notifications/mailboxes';
 import { Profiles } from '../../chat/features/profiles/profiles';
 import { isTimeZone } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
@@ -12,8 +14,9 @@ import type { ChatMachine } from '../../chat/machine';
 import { OwnBudgets } from '../../chat/rules/budgets';
 import { EmailAddresses, emailOf, Identities } from '../../chat/rules/identity-state';
 import { allowsUrgent, UrgentMessages } from '../../chat/rules/urgent-calls';
+import { AlertGroups } from '../../chat/state/alerts';
 import type { Credential, LASTING_KINDS } from '../../chat/state/credentials';
-import { isBot } from '../../chat/state/people';
+import { isBot, type Person } from '../../chat/state/people';
 import { Permissions } from '../../chat/state/permissions';
 import { ChatRetention } from '../../chat/state/retention';
 import { conversationOf } from '../../chat/state/rooms';
@@ -144,7 +147,7 @@ async function* chunksOf({ number, chunks }: StoredFile, history: History, backu
   }
 }
 
-/** The chat's name and icon, and the photos. A picture of which a chunk was lost is left out. */
+/** The chat's name, icon and settings, and the photos. A picture of which a chunk was lost is left out. */
 async function* picturesOf(chat: ChatMachine, history: History, backup: Backup): AsyncIterable<WrittenRecord> {
   const dataOf = async (file: StoredFile | undefined) => {
     if (!file) return undefined;
@@ -154,8 +157,10 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
   };
   const [[branding], [permissions]] = [chat.table(Branding).rows(), chat.table(Permissions).rows()];
   const [retention] = chat.table(ChatRetention).rows();
-  if (branding || permissions || retention)
-    yield { type: 'chat', name: branding?.name ?? '', icon: await dataOf(pictureOf(chat)), permissions, retention };
+  const mailTexts = chat.table(MailService).of().withTexts ? undefined : false;
+  const settings = { permissions, retention, mailTexts };
+  if (branding || Object.values(settings).some((one) => one !== undefined))
+    yield { type: 'chat', name: branding?.name ?? '', icon: await dataOf(pictureOf(chat)), ...settings };
   for (const { key, nick } of chat.people.values()) {
     const data = await dataOf(pictureOf(chat, key));
     if (data) yield { type: 'photo', nick, data };
@@ -190,8 +195,18 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       allowance: allowance ?? (inviter === '' || isBot({ role }) ? undefined : 'default'),
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
       ...(!allowsUrgent(chat, key) && { allowUrgent: false }),
+      ...alertSettingsOf(chat, person),
     };
   }
+}
+
+function alertSettingsOf(chat: ChatMachine, { key, number }: Person) {
+  const [rule, heartbeat] = [chat.table(AlertGroups).get(String(number)), chat.table(Heartbeats).get(key)];
+  const group = rule && groupNumbered(chat, rule.group);
+  return {
+    ...(group && { alertGroup: { name: group.name, severity: rule.severity } }),
+    ...(heartbeat && { heartbeatSeconds: heartbeat.seconds }),
+  };
 }
 
 function* groupsOf(chat: ChatMachine): Iterable<WrittenRecord> {

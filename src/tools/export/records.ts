@@ -15,8 +15,16 @@ import {
 import { DELETERS, INVITERS } from '../../chat/state/permissions';
 import { ROOM_OPTIONS } from '../../chat/state/rooms';
 import { MAX_ISSUER_UNITS } from '../../chat/values/access-rules';
+import { SEVERITIES } from '../../chat/values/alerts';
 import { CODE_HASH } from '../../chat/values/ids';
-import { MAX_FALLBACK_MINUTES, MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/values/limits';
+import {
+  MAX_FALLBACK_MINUTES,
+  MAX_HEARTBEAT_SECONDS,
+  MAX_IN_CONVERSATION,
+  MAX_NAME_UNITS,
+  MAX_STRING_BYTES,
+  MIN_HEARTBEAT_SECONDS,
+} from '../../chat/values/limits';
 import { plain } from '../../client/text/irc';
 import { showPath } from '../../config/problems';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -144,6 +152,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
     allowance: z.union([z.number().int().nonnegative(), z.literal('default')]).optional(),
     ownBudget: z.boolean().optional(),
     allowUrgent: z.boolean().optional(),
+    alertGroup: z.strictObject({ name, severity: z.enum(SEVERITIES) }).optional(),
+    heartbeatSeconds: count.min(MIN_HEARTBEAT_SECONDS).max(MAX_HEARTBEAT_SECONDS).optional(),
   }),
   z.strictObject({
     type: z.literal('group'),
@@ -212,6 +222,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     icon: z.base64().optional(),
     permissions: z.strictObject({ invite: z.enum(INVITERS), deleteHistory: z.enum(DELETERS) }).optional(),
     retention: z.strictObject({ ageMs: count }).optional(),
+    mailTexts: z.boolean().optional(),
   }),
   z.strictObject({ type: z.literal('end') }),
 ]);

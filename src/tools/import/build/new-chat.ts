@@ -16,6 +16,7 @@ import {
   type StoredFile,
 } from '../../../chat/features/files/uploads';
 import { Pins } from '../../../chat/features/messages/pins';
+import { MailService } from '../../../chat/features/notifications/mailboxes';
 import { resolveMentions } from '../../../chat/features/notifications/named-mentions';
 import { setMarker } from '../../../chat/features/notifications/read-markers';
 import { mayBeManager, mayBeMember } from '../../../chat/features/notifications/user-groups';
@@ -74,6 +75,7 @@ import { KEY_BYTES, keyText } from '../../../lib/signer';
 import { PROTOCOL_VERSION } from '../../../protocol/wire/frames';
 import { badInput, clean, type RecordOf, shown } from '../../export/records';
 import type { Downloads } from '../read/downloads';
+import { addAlertSettings } from './alert-settings';
 import { contentOf } from './cards';
 import { type Catalogue, type Entry, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
@@ -149,6 +151,8 @@ export class NewChat {
     if (people.some(({ record }) => record?.inviter === HOST_ADMIN)) addHostAdmin(state);
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     this.addGroups();
+    for (const [{ record }, key] of this.people)
+      addAlertSettings(state, state.people.get(key) as Person, record ?? {}, (name) => this.groupOf(name));
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
       // A room that is mentioned but never defined may be a private room spelled in another case. Make it private to be safe.
@@ -274,9 +278,10 @@ export class NewChat {
     return application.runs;
   }
 
-  addChat({ name = '', icon, permissions, retention }: RecordOf<'chat'>): readonly EventRun[] {
+  addChat({ name = '', icon, permissions, retention, mailTexts }: RecordOf<'chat'>): readonly EventRun[] {
     if (permissions) this.state.table(Permissions).put(permissions);
     if (retention) this.state.table(ChatRetention).put(retention);
+    if (mailTexts === false) this.state.table(MailService).merge({ withTexts: false });
     this.state.table(Branding).merge({ name: cleanProfileText(name) });
     if (name.length > MAX_PROFILE_UNITS) this.options.tell("left out the end of the chat's name, as it is too long");
     return icon ? this.addPicture(icon) : [];

@@ -1,8 +1,11 @@
 /** Cards and alerts in exports and imports. */
 
+import { Heartbeats } from '../../../../src/chat/features/alerts/heartbeats';
 import { AlertCards } from '../../../../src/chat/state/alerts';
 import { textOfAlert } from '../../../../src/chat/values/alerts';
-import { ALICE, World } from '../../chat/world';
+import { keyFor } from '../../../support/people';
+import { runQuery } from '../../chat/queries';
+import { ALICE, code, World } from '../../chat/world';
 import { backupOf, exported } from '../backup/folders';
 import { imported, jsonl } from './imported';
 
@@ -74,4 +77,30 @@ test.each([
 
 test('cards of a wrong shape end the import', async () => {
   await expect(imported({ all: jsonl({ ...posted, text: 'a', cards: [{ color: 'pink' }] }) })).rejects.toThrow(/cards/);
+});
+
+test('after an export and import, a webhook calls the same group, and its heartbeat begins a new interval', async () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(
+    ALICE,
+    { type: 'set-group', group: 'oncall', nicks: ['bob'] },
+    { type: 'add-webhook', nick: 'watchdog', room: 'lobby', code: code('url'), renew: false },
+    { type: 'set-alert-group', nick: 'watchdog', group: 'oncall', severity: 'warning' },
+    { type: 'set-heartbeat', nick: 'watchdog', seconds: 300 },
+  );
+  const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+  expect(runQuery(chat, keyFor(ALICE), 'alert-settings', { nick: 'watchdog' })).toEqual([
+    { group: 'oncall', severity: 'warning', seconds: 300, lastAt: 0, overdue: false },
+  ]);
+  expect(chat.table(Heartbeats).rows()).toMatchObject([{ dueAt: chat.monotonicTime + 300_000 }]);
+});
+
+test.each([
+  [{ role: 'bot', alertGroup: { name: 'nobody', severity: 'error' } }, /has to be a group of the import/],
+  [{ role: 'member', alertGroup: { name: 'oncall', severity: 'error' } }, /only a bot or a webhook/],
+  [{ role: 'bot', heartbeatSeconds: 300 }, /only a webhook/],
+  [{ role: 'webhook', heartbeatSeconds: 1 }, /heartbeatSeconds/],
+])('the alert settings %j end the import', async (settings, error) => {
+  const all = jsonl({ type: 'person', nick: 'ci', ...settings }, { type: 'group', name: 'oncall' });
+  await expect(imported({ all })).rejects.toThrow(error);
 });

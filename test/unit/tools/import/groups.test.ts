@@ -1,6 +1,7 @@
-/** Groups and urgent messages in backups, exports and imports. */
+/** Groups, urgent messages and the setting for mails in backups, exports and imports. */
 
 import { readFileSync } from 'node:fs';
+import { MailService } from '../../../../src/chat/features/notifications/mailboxes';
 import type { ChatMachine } from '../../../../src/chat/machine';
 import { allowsUrgent, UrgentMessages } from '../../../../src/chat/rules/urgent-calls';
 import { asPerson } from '../../../../src/chat/values/actor';
@@ -171,4 +172,11 @@ test('a Slack import writes handles, creates the groups of usergroups.json, and 
   expect(await groupsIn(folder)).toEqual([{ type: 'group', name: 'oncall', members: ['ann'], managers: [] }]);
   expect(report).toContain('groups: 4 read, 1 imported, 3 skipped');
   expect(told).toContain('the group "devs" is not created, as the export does not list its members');
+});
+
+test.each([true, false])('whether mails have the texts of messages survives an export and import (%s)', async (on) => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(ALICE, { type: 'mail-texts', on });
+  const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+  expect(chat.table(MailService).of().withTexts).toBe(on);
 });

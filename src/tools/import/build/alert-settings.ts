@@ -1,0 +1,32 @@
+/** Imports whom the alerts of a bot or webhook call, and the heartbeat that it expects. */
+
+import { expectHeartbeat, Heartbeats, MAX_HEARTBEATS } from '../../../chat/features/alerts/heartbeats';
+import type { ChatMachine } from '../../../chat/machine';
+import { AlertGroups } from '../../../chat/state/alerts';
+import { isBot, type Person } from '../../../chat/state/people';
+import type { UserGroup } from '../../../chat/state/user-groups';
+import { IMPORT_ROUND } from '../../../chat/values/events';
+import { badInput, type RecordOf, shown } from '../../export/records';
+
+/** @param groupOf finds a group by its name in the import @throws ExitError */
+export function addAlertSettings(
+  state: ChatMachine,
+  person: Person,
+  { alertGroup, heartbeatSeconds }: Partial<RecordOf<'person'>>,
+  groupOf: (written: string) => UserGroup | undefined,
+): void {
+  if (person.state === 'removed') return;
+  const invalid = (what: string) => badInput(`the person ${shown(person.nick)}`, what);
+  if (alertGroup) {
+    const group = groupOf(alertGroup.name);
+    if (!isBot(person)) throw invalid('only a bot or a webhook has an alertGroup; remove it');
+    if (!group) throw invalid('its alertGroup has to be a group of the import');
+    state.table(AlertGroups).put({ author: person.number, group: group.number, severity: alertGroup.severity });
+  }
+  if (heartbeatSeconds) {
+    if (person.role !== 'webhook') throw invalid('only a webhook has heartbeatSeconds; remove them');
+    if (state.table(Heartbeats).size >= MAX_HEARTBEATS.ofAll)
+      throw invalid(`a chat has at most ${MAX_HEARTBEATS.ofAll} heartbeats; remove some`);
+    expectHeartbeat(state.newApplication(IMPORT_ROUND, state.time, state.monotonicTime), person, heartbeatSeconds);
+  }
+}
