@@ -120,7 +120,7 @@ test("a newcomer whose link has a former URL, or a relay's, logs in only at the 
   expect((await bob.chat(link.replace(/at=[^/]+/, /at=[^/]+/.exec(await invite('cy'))?.[0] ?? ''))).nick).toBe('bob');
 });
 
-test('terminals that reach only a gateway stay in through an upgrade from the latest release', async () => {
+test('terminals that reach only a gateway stay in through an upgrade from the previous release', async () => {
   await create();
   const { bin } = installRelease(cluster.folder);
   // The release's own `init` leaves the data folder empty.

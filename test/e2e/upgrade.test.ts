@@ -1,4 +1,4 @@
-/** The latest release and this build in one cluster, with real processes. */
+/** The previous release and this build in one cluster, with real processes. */
 
 import { readFileSync } from 'node:fs';
 import type { Command } from '../../src/chat/api/commands';
@@ -44,7 +44,7 @@ async function startOnCall(cluster: Cluster) {
 
 testWith(
   ['openssl'],
-  'a cluster of the latest release is upgraded one process at a time under load, with one rollback',
+  'a cluster of the previous release is upgraded one process at a time under load, with one rollback',
   async () => {
     const cluster = await Cluster.create();
     closedLater({ close: () => cluster.stop() });

@@ -1,9 +1,9 @@
-/** The program of the latest release, kept for the upgrade test. It has no web app, and uses the dependencies of this checkout. */
+/** The program of a release, kept for the upgrade test. It has no web app, and uses the dependencies of this checkout. */
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { buildSync } from 'esbuild';
-import { ROOT, VERSION } from '../../../src/lib/version';
+import { ROOT } from '../../../src/lib/version';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { FORMAT } from '../../../src/store/journal/folder';
 
@@ -14,6 +14,8 @@ interface Program {
 }
 
 const FILE = 'program.json.br';
+/** The release that this build must upgrade without a stop. */
+const PREVIOUS_RELEASE = '0.4.0';
 
 export function recordProgram(folder: string): void {
   const { outputFiles } = buildSync({
@@ -32,9 +34,9 @@ export function recordProgram(folder: string): void {
   writeFileSync(path.join(folder, FILE), brotliCompressSync(JSON.stringify(program)));
 }
 
-/** Unpacks the release that package.json names into a folder. @returns its executable, and the versions that it uses */
+/** Unpacks the previous release into a folder. @returns its executable, and the versions that it uses */
 export function installRelease(folder: string) {
-  const packed = readFileSync(path.join(ROOT, 'test/e2e/releases/recorded', VERSION, FILE));
+  const packed = readFileSync(path.join(ROOT, 'test/e2e/releases/recorded', PREVIOUS_RELEASE, FILE));
   const { protocol, format, files }: Program = JSON.parse(String(brotliDecompressSync(packed)));
   const at = (name: string) => path.join(folder, 'release', name);
   mkdirSync(at('dist/program'), { recursive: true });

@@ -2,6 +2,7 @@
 
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { DAY_MS } from '../../../src/chat/values/limits';
 import { ROOT } from '../../../src/lib/version';
 import { LOCK } from '../../../src/store/journal/folder';
 import { addPasskey } from '../../support/passkey';
@@ -12,6 +13,14 @@ import { KEYS, TeamChat } from './team-chat';
 /** A file of more than one chunk. */
 export const FILE = Buffer.from(Array.from({ length: 70_000 }, (_, at) => at % 251));
 export const GUEST_UNTIL = Date.UTC(2100, 0, 1);
+/** So long that nothing expires, however late a test opens the recorded chat. */
+export const RETENTION_MS = 36_500 * DAY_MS;
+export const CARD = {
+  color: 'green',
+  title: 'Deployed',
+  fields: [{ name: 'Version', value: '1041' }],
+  buttons: [{ label: 'Log', url: 'https://ci.example.org/1041' }],
+};
 
 /** The tokens and URLs that the team still has after the export. They work in no other chat. */
 export type Credentials = Awaited<ReturnType<typeof useChat>>;
@@ -71,6 +80,7 @@ async function useChat(chat: TeamChat) {
     rita: rita.token,
     fileUrl,
     ...(await addBots(chat, ann, bob)),
+    monitor: await goOnCall(chat, ann, bob, carol),
   };
 }
 
@@ -101,6 +111,7 @@ async function talk(ann: Api, bob: Api): Promise<string> {
   await ann.post('post', { room: '@bob', text: 'Between us' });
   await ann.post('post', { room: '@bob,carol', text: 'Among three' });
   await ann.post('set-chat-name', { name: 'Our chat' });
+  await ann.post('set-chat-retention', { ageMs: RETENTION_MS });
   await ann.post('lock', { name: 'staging' });
   await bob.post('set-profile', { name: 'Bob Müller', realName: 'Robert Müller', title: 'Head of plans' });
   await bob.post('photo', readFileSync(path.join(ROOT, 'src/web/static/icon.png')));
@@ -135,6 +146,31 @@ async function addBots(chat: TeamChat, ann: Api, bob: Api) {
   await chat.api(made.bot).post('add-consumer', { name: 'builds' });
   await chat.fetch(made.webhook, { method: 'POST', body: 'Disk is full' });
   return made;
+}
+
+/** Every call is acknowledged, so that none goes on when a test opens the chat. @returns the token of a bot with a firing alert */
+async function goOnCall(chat: TeamChat, ann: Api, bob: Api, carol: Api): Promise<string> {
+  const room = 'incidents';
+  for (const one of [ann, bob]) await one.post('join', { room });
+  await ann.post('set-group', { group: 'oncall', nicks: ['bob'] });
+  await ann.post('set-group', { group: 'leads', nicks: ['ann'] });
+  await ann.post('set-group-managers', { group: 'oncall', nicks: ['bob'] });
+  await ann.post('set-group-fallback', { group: 'oncall', fallback: 'leads', afterMinutes: 10 });
+  await carol.post('allow-urgent', { on: false });
+  await ann.post('mail-texts', { on: false });
+  await ann.post('post', { room, text: '@oncall the site is down', urgent: true });
+  await bob.post('acknowledge', { room, index: 1 });
+
+  const monitor = chat.api(secretOf(await ann.post('add-bot', { nick: 'monitor', room })));
+  await monitor.post('post', { room, cards: [CARD] });
+  for (const [key, state] of [
+    ['disk', 'firing'],
+    ['queue', 'firing'],
+    ['queue', 'resolved'],
+  ])
+    await monitor.post('alert', { room, alerts: [{ key, state }], card: { title: `The ${key} is full` } });
+  await ann.post('set-alert-group', { nick: 'monitor', group: 'oncall', severity: 'critical' });
+  return monitor.token;
 }
 
 /** A token without the balancer's address, which differs in each test. */

@@ -11,7 +11,7 @@ import { until } from '../../support/harness/until';
 import { passkeyProof } from '../../support/passkey';
 import { person } from '../../support/people';
 import { storedLayouts } from './layouts';
-import { type Credentials, FILE, GUEST_UNTIL, recordRelease } from './record';
+import { CARD, type Credentials, FILE, GUEST_UNTIL, RETENTION_MS, recordRelease } from './record';
 import { KEYS, TeamChat } from './team-chat';
 
 const RELEASES = path.join(ROOT, 'test/e2e/releases/recorded');
@@ -73,7 +73,12 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     test('a new export has all that the recorded one has', async () => {
       // An import gives the messages new numbers.
       const ignored = source === 'data-folder' ? {} : { id: 0, target: 0 };
-      const recordsOf = (text: string) => linesOf(text).map((line) => ({ ...JSON.parse(line), ...ignored }));
+      // It also rewrites the messages of firing alerts, which a later test checks.
+      const isKept = (line: string) => source === 'data-folder' || !line.includes('[FIRING');
+      const recordsOf = (text: string) =>
+        linesOf(text)
+          .filter(isKept)
+          .map((line) => ({ ...JSON.parse(line), ...ignored }));
       const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8'));
       // The first record depends on the clock, and the running chat may add notices before the last.
       expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
@@ -182,6 +187,39 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     expect(await linesIn('lobby')).toContain('alerts: Again');
     expect((await linesIn('plans')).slice(-2)).toEqual(['deploys: Again', 'cron: Again']);
   });
+
+  if (version !== '0.3.0' && version !== '0.4.0') {
+    test('an urgent message stays acknowledged, and its group can be called again', async () => {
+      const ann = chat.api(kept.ann);
+      expect((await messagesIn('incidents'))[0]).toMatchObject({ urgency: { state: 'acknowledged' } });
+      expect((await ann.get('groups?group=oncall')).rows).toMatchObject([
+        { members: [{ nick: 'bob' }], managers: [{ nick: 'bob' }], fallback: { name: 'leads', afterMinutes: 10 } },
+      ]);
+      expect(await ann.post('post', { room: 'incidents', text: '@oncall again', urgent: true })).toMatchObject({
+        urgency: { state: 'waiting' },
+      });
+    });
+
+    test("a bot's cards are kept, and its firing alert stays open unless it was imported", async () => {
+      const room = 'incidents';
+      const openAlerts = async () => (await chat.api(kept.bob).get(`alerts?room=${room}`)).rows;
+      expect((await messagesIn(room)).slice(1, 4)).toMatchObject([
+        { cards: [CARD] },
+        source === 'data-folder' ? { alert: { state: 'firing' } } : { cards: [{ color: 'gray' }] },
+        { alert: { state: 'resolved' } },
+      ]);
+      expect(await openAlerts()).toMatchObject(source === 'data-folder' ? [{ key: 'disk' }] : []);
+      await chat.api(kept.monitor).post('alert', { room, alerts: [{ key: 'disk', state: 'resolved' }] });
+      expect(await openAlerts()).toEqual([]);
+    });
+
+    test("the chat's retention, a refusal of urgent messages and the group that a bot calls are kept", async () => {
+      const ann = chat.api(kept.ann);
+      expect((await ann.get('chat-retention')).rows).toEqual([{ ageMs: RETENTION_MS }]);
+      expect((await chat.api(kept.carol).get('urgent-setting')).rows).toMatchObject([{ on: false }]);
+      expect((await ann.get('alert-settings?nick=monitor')).rows).toMatchObject([{ group: 'oncall' }]);
+    });
+  }
 
   // In the chat of 0.3.0, the team also used the features that were removed afterwards.
   if (version !== '0.3.0') return;

@@ -18,7 +18,7 @@ const GRANT_MS = 4 * HOUR_MS;
 export const MAX_EXPORTS = { member: 5, admin: 50 } as const;
 
 /** Each account has at most one grant, which its next export replaces. */
-export const ExportGrants = table('export-grants', {
+export const ExportGrants = table('exportGrants', {
   row: record({
     holder: PersonKey,
     /** The only credential of the holder that may use the grant. */
