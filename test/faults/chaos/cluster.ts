@@ -17,6 +17,11 @@ function idOf(name: string): string {
   return name.replace(/^\D+/, '');
 }
 
+/** The servers of which a problem in `synod status` says that their disk was reverted. */
+function revertedIn(problem: string): readonly string[] {
+  return [...problem.matchAll(/the disk of server (\d+) was reverted/g)].map(([, id]) => `server-${id}`);
+}
+
 export class Cluster extends RealCluster {
   readonly config = this.file;
   readonly balancers = ['balancer-1', 'balancer-2'];
@@ -25,6 +30,8 @@ export class Cluster extends RealCluster {
   gatewayUrl = '';
   /** The leader in the latest report of `synod status`. */
   leader = '';
+  /** The servers whose data folder was put back, and whose report of that has not been acknowledged yet. */
+  readonly reverted = new Set<string>();
   private problems: readonly string[] = [];
   private gatewayStarts = 0;
   /** Resolves when the gateway that was last killed has exited. */
@@ -204,14 +211,30 @@ export class Cluster extends RealCluster {
     });
   }
 
-  /** Until `synod status` finds nothing wrong. */
+  /** Until `synod status` finds nothing wrong. The report of a real revert is acknowledged; any other incident stays a problem. */
   async untilHealthy(): Promise<void> {
-    // The next report may have been asked for before this call.
-    const fresh = this.reports + 2;
-    await untilNone(() => (this.reports < fresh ? ['synod status prints nothing'] : this.problems));
+    await this.untilOnlyReverts();
+    const reported = this.problems.flatMap(revertedIn);
+    if (reported.length > 0) {
+      await this.synod('acknowledge');
+      await this.untilStatus(() => this.problems);
+      for (const server of reported) this.reverted.delete(server);
+    }
     // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
     const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
     if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
+  }
+
+  private untilOnlyReverts(): Promise<void> {
+    const isExpected = (servers: readonly string[]) =>
+      servers.length > 0 && servers.every((one) => this.reverted.has(one));
+    return this.untilStatus(() => this.problems.filter((one) => !isExpected(revertedIn(one))));
+  }
+
+  private untilStatus(wrong: () => readonly string[]): Promise<void> {
+    // The next report may have been asked for before this call.
+    const fresh = this.reports + 2;
+    return untilNone(() => (this.reports < fresh ? ['synod status prints nothing'] : wrong()));
   }
 
   private async freePair(): Promise<number> {

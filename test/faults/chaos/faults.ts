@@ -195,6 +195,7 @@ async function restore(scene: Scene): Promise<void> {
     await scene.cluster.untilHealthy();
     await last(scene);
   }
+  scene.cluster.reverted.add(scene.victim);
   await whileDead(scene, async (data) => {
     await empty(data);
     await cp(copy, data, { recursive: true });
