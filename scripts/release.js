@@ -1,7 +1,7 @@
 /** `npm run release [FOLDER]`: packs the program with its locked libraries into synod-VERSION.tar.gz, which needs only Node. Needs GNU tar. */
 'use strict';
 const { execFileSync } = require('node:child_process');
-const { renameSync, rmSync } = require('node:fs');
+const { mkdirSync, renameSync, rmSync } = require('node:fs');
 const path = require('node:path');
 const { releaseFiles } = require('../dist/cli/install/release');
 const { version } = require('../package.json');
@@ -14,6 +14,7 @@ const neutral = ['--owner=0', '--group=0', '--numeric-owner', '--mode=u=rwX,go=r
 const layout = ['--dereference', '--hard-dereference', `--transform=s,^,synod-${version}/,`];
 
 try {
+  mkdirSync(path.dirname(file), { recursive: true });
   execFileSync('tar', ['-czf', partial, ...neutral, ...layout, '-C', root, ...releaseFiles(root)], {
     stdio: 'inherit',
   });
