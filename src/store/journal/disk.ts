@@ -55,6 +55,11 @@ export async function using<Result>(file: DiskFile, use: (file: DiskFile) => Pro
   }
 }
 
+/** The result of a call, or undefined if its file does not exist. Listing the folder first would miss a deletion in between. */
+export function unlessMissing<Result>(call: Promise<Result>): Promise<Result | undefined> {
+  return call.catch((error) => (errorCode(error) === 'ENOENT' ? undefined : Promise.reject(error)));
+}
+
 export function isUnreadable(error: unknown): boolean {
   const { errno = 0 } = error as NodeJS.ErrnoException;
   return UNREADABLE_CODES.includes(errorCode(error)) || UNREADABLE_NUMBERS.includes(errno);

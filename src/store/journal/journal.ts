@@ -14,7 +14,7 @@ import { errorCode } from '../../lib/files';
 import type { Round } from '../../paxos/ballot';
 import type { DurableWrite, StoredState } from '../../paxos/effects';
 import type { AcceptedValue } from '../../paxos/messages';
-import { type Disk, type DiskFile, isUnreadable, readAround, using } from './disk';
+import { type Disk, type DiskFile, isUnreadable, readAround, unlessMissing, using } from './disk';
 import {
   encodeFrame,
   encodeValues,
@@ -284,8 +284,12 @@ export class Journal {
     const others = this.free.filter((part) => part !== old);
     this.free = others.filter((part) => !isLarge(part)).slice(-MAX_FREE);
     for (const part of others) if (!this.free.includes(part)) await this.disk.remove(`${JOURNAL}/${part.name}`);
-    if (old) await this.disk.rename(`${JOURNAL}/${old.name}`, `${JOURNAL}/${next.name}`);
-    return this.switchTo(next, !old);
+    return (old && (await unlessMissing(this.recycle(old, next)))) ?? this.switchTo(next, true);
+  }
+
+  private async recycle(old: Part, next: Part): Promise<Part> {
+    await this.disk.rename(`${JOURNAL}/${old.name}`, `${JOURNAL}/${next.name}`);
+    return this.switchTo(next, false);
   }
 
   private newPart(first: number): Part {

@@ -10,7 +10,7 @@
  * It is written to two slots alternately, so that one slot is always intact. The checksums of the frames verify the seed.
  */
 import { crc32 } from 'node:zlib';
-import { type Disk, type DiskFile, readAround, using } from './disk';
+import { type Disk, type DiskFile, readAround, unlessMissing, using } from './disk';
 import { SEED_BYTES } from './frames';
 
 export const LAST_WRITE_MARKER = 'last-write';
@@ -41,8 +41,8 @@ export class LastWriteMarker {
 
   /** @returns undefined if the marker file is missing or damaged @throws system errors */
   static async open(disk: Disk): Promise<LastWriteMarker | undefined> {
-    if (!(await disk.list('')).includes(LAST_WRITE_MARKER)) return undefined;
-    const file = await disk.open(LAST_WRITE_MARKER, false);
+    const file = await unlessMissing(disk.open(LAST_WRITE_MARKER, false));
+    if (!file) return undefined;
     const newest = await newestSlot(file);
     if (newest) return new LastWriteMarker(file, newest.number, newest.slot, newest.seed);
     await file.close();
@@ -51,8 +51,8 @@ export class LastWriteMarker {
 
   /** Whether `open` would find a marker. @throws system errors */
   static async isIntact(disk: Disk): Promise<boolean> {
-    if (!(await disk.list('')).includes(LAST_WRITE_MARKER)) return false;
-    return (await using(await disk.open(LAST_WRITE_MARKER, false), newestSlot)) !== undefined;
+    const file = await unlessMissing(disk.open(LAST_WRITE_MARKER, false));
+    return file !== undefined && (await using(file, newestSlot)) !== undefined;
   }
 
   /** Updates the marker in the background, because a busy disk may delay the write. The next `sync` throws any error. */
