@@ -21,13 +21,21 @@ export async function hunt(names: readonly string[], options: Hunt): Promise<{ f
   const { threads = availableParallelism(), ...seeds } = options;
   const waiting = [...names];
   const [found, missed]: [string[], string[]] = [[], []];
+  const unchanged = new Map<number, Promise<unknown>>();
+  // A seed that also fails without the planted bug has found another one.
+  const passesUnchanged = async (seed: number) => {
+    if (!unchanged.has(seed)) unchanged.set(seed, runSeeds({ from: seed, count: 1, plan: {} }));
+    if ((await unchanged.get(seed)) === undefined) return true;
+    console.log(`seed ${seed} fails without a planted bug: npm run simulate -- --seed ${seed}`);
+    return false;
+  };
   // A thread for each bug, not all threads for one: a new thread's first seeds take several times as long.
   const huntSome = async () => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       const run = await runSeeds({ ...seeds, plan: {}, mutant, threads: 1 });
       if (!run && seeds.signal?.aborted) return;
       const message = run?.violation?.message ?? '';
-      const isFound = run !== undefined && !BROKEN.test(message);
+      const isFound = run !== undefined && !BROKEN.test(message) && (await passesUnchanged(run.seed));
       (isFound ? found : missed).push(mutant);
       const verdict = isFound ? `${run.seed - seeds.from + 1} seeds` : run ? 'BROKEN' : 'NOT FOUND';
       console.log(`${mutant.padEnd(44)} ${verdict.padEnd(11)} ${message.split('\n')[0]}`);

@@ -78,7 +78,9 @@ async function sendRequest<Wants extends Job['wants']>(
 /** A run that exhausts memory or never ends counts as a violation. */
 async function orEndless(run: Promise<RunResult>, seed: number, worker: Worker): Promise<RunResult> {
   // Waiting for a processor does not count, because CI runs the simulator at the lowest priority.
-  const spentMs = () => process.cpuUsage().user / 1000 + worker.performance.eventLoopUtilization().idle;
+  // The process's time is that of all its threads, so it is divided among them.
+  const busyMs = () => process.cpuUsage().user / 1000 / availableParallelism();
+  const spentMs = () => busyMs() + worker.performance.eventLoopUtilization().idle;
   const endMs = spentMs() + ENDLESS_MS;
   let timer: NodeJS.Timeout | undefined;
   const endless = new Promise<RunResult>((resolve) => {
