@@ -12,11 +12,11 @@ import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { withBackup } from '../../../../src/tools/backup/folder';
 import { type Manifest, type Point, Points } from '../../../../src/tools/backup/points';
 import type { ReadOptions } from '../../../../src/tools/backup/reading';
-import { PATIENCE_MS } from '../../../support/harness/until';
 import { say, World } from '../../chat/world';
 import { createTestTransport } from '../../protocol/transport/limits';
 import { LocalCluster } from '../../server/local-cluster';
 import { backupOf, damage, messagesIn, mixturesOf, newFolder } from './folders';
+import { requestOutsideElections } from './requester';
 
 const DAY_MS = 86_400_000;
 const codec = createPeerCodec('test');
@@ -57,7 +57,7 @@ async function backUp(folder: string, { change = (answer) => answer, writes = In
       const requester = transport.connectRequester(rep);
       requesters.push(requester);
       const sendRequest = async (payload: Uint8Array) => {
-        const bytes = await requester.sendRequest(payload, PATIENCE_MS);
+        const bytes = await requestOutsideElections(requester, payload);
         return bytes?.length ? codec.encodePeer(change(codec.decodePeer(bytes) as PeerEnvelope, id)) : bytes;
       };
       return [id, { sendRequest }];

@@ -9,11 +9,11 @@ import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wir
 import { History } from '../../../../src/store/history/history';
 import { withBackup } from '../../../../src/tools/backup/folder';
 import { copyCluster } from '../../../../src/tools/backup/from-cluster';
-import { PATIENCE_MS } from '../../../support/harness/until';
 import { say, World } from '../../chat/world';
 import { createTestTransport } from '../../protocol/transport/limits';
 import { LocalCluster } from '../../server/local-cluster';
 import { backupOf, damage, load, messagesIn, mixturesOf, newFolder } from './folders';
+import { requestOutsideElections } from './requester';
 
 type Message = PeerEnvelope['message'];
 /** Stands between the backup and a server. undefined: no answer. */
@@ -56,7 +56,7 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
       let last: PeerEnvelope;
       const sendRequest = async (payload: Uint8Array) => {
         const pass = async (repeats = 10): Promise<Message> => {
-          const bytes = await requester.sendRequest(payload, PATIENCE_MS);
+          const bytes = await requestOutsideElections(requester, payload);
           if (bytes?.length === 0 && repeats > 0) return pass(repeats - 1);
           if (!bytes?.length) throw new Error(`server ${id} does not answer`);
           last = codec.decodePeer(bytes) as PeerEnvelope;

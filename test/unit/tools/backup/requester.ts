@@ -1,0 +1,22 @@
+/** Requests of a backup to a server in the test's own process. */
+
+import type { Requester } from '../../../../src/protocol/transport/transport';
+import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
+import { PATIENCE_MS, until } from '../../../support/harness/until';
+
+const codec = createPeerCodec('test');
+
+/**
+ * Sends a request, and repeats one for the status during an election. A busy machine can cause an election at any time, and the
+ * tests shorten the pauses in which a backup would wait for its end.
+ */
+export async function requestOutsideElections(requester: Requester, payload: Uint8Array) {
+  let bytes: Uint8Array | undefined;
+  await until('the server has a leader', async () => {
+    bytes = await requester.sendRequest(payload, PATIENCE_MS);
+    if (!bytes?.length) return true;
+    const { message } = codec.decodePeer(bytes) as PeerEnvelope;
+    return message.type !== 'StatusReply' || message.status.leader !== 0;
+  });
+  return bytes;
+}
