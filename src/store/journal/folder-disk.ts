@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { attempt } from '../../lib/attempt';
 import { makeFolder, syncDirectory } from '../../lib/directories';
 import { errorCode } from '../../lib/files';
-import { type Disk, type DiskFile, PAGE_BYTES } from './disk';
+import { type Disk, type DiskFile, PAGE_BYTES, unlessMissing } from './disk';
 
 // The callback API is faster than the file handles of `node:fs/promises`.
 const open = promisify(fs.open);
@@ -96,8 +96,11 @@ class FolderFile implements DiskFile {
   }
 
   async writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
-    this.durable ??= await open(this.path, fs.constants.O_WRONLY | fs.constants.O_DSYNC);
-    await writeAll(this.durable, offset, buffers);
+    this.durable ??= await unlessMissing(open(this.path, fs.constants.O_WRONLY | fs.constants.O_DSYNC));
+    if (this.durable !== undefined) return writeAll(this.durable, offset, buffers);
+    // The file was deleted after it was opened. That must not fail here, because a deletion a moment later does not either.
+    await this.write(offset, buffers);
+    await this.sync();
   }
 
   sync(): Promise<void> {

@@ -265,7 +265,7 @@ export class Journal {
     const frames = accepted.map((value, at) =>
       Buffer.concat(encodeFrame(part, part.first + at, metadata, encodeValues([value], this.logEnd))),
     );
-    await this.listFolder();
+    await this.ensureFolder();
     await this.disk.remove(UNFINISHED);
     await using(await this.disk.open(UNFINISHED, true), (file) => file.writeDurably(0, frames));
     await this.disk.rename(UNFINISHED, `${JOURNAL}/${part.name}`);
@@ -278,9 +278,9 @@ export class Journal {
   /** Switches to the next journal file, recycling an unused one if possible. */
   private async nextPart(number: number): Promise<Part> {
     const next = this.newPart(number);
-    const present = await this.listFolder();
+    await this.ensureFolder();
     const isLarge = ({ size }: Part) => size > 2 * this.options.journalFileBytes;
-    const old = this.free.find((part) => !isLarge(part) && present.includes(part.name));
+    const old = this.free.find((part) => !isLarge(part));
     const others = this.free.filter((part) => part !== old);
     this.free = others.filter((part) => !isLarge(part)).slice(-MAX_FREE);
     for (const part of others) if (!this.free.includes(part)) await this.disk.remove(`${JOURNAL}/${part.name}`);
@@ -309,11 +309,9 @@ export class Journal {
     return part;
   }
 
-  /** The names in the journal's folder, which is created again if it was deleted while the server ran. */
-  private async listFolder(): Promise<readonly string[]> {
-    const names = await this.disk.list(JOURNAL);
-    if (names.length === 0) await this.disk.makeFolder(JOURNAL);
-    return names;
+  /** Creates the journal's folder again if it was deleted while the server ran. */
+  private async ensureFolder(): Promise<void> {
+    if ((await this.disk.list(JOURNAL)).length === 0) await this.disk.makeFolder(JOURNAL);
   }
 
   /** Whether a committed round is missing. Until it is fetched, the damaged frames may have the last trace of it. */

@@ -1,14 +1,18 @@
 /** A file of the journal is deleted while the server runs, at each possible moment. */
 
-import type { Disk } from '../../../../src/store/journal/disk';
+import { type Disk, using } from '../../../../src/store/journal/disk';
+import { FolderDisk } from '../../../../src/store/journal/folder-disk';
 import { Journal } from '../../../../src/store/journal/journal';
 import { LAST_WRITE_MARKER } from '../../../../src/store/journal/last-write-marker';
 import { MemoryDisk } from '../../../../src/store/journal/memory-disk';
 import { hardState, value } from '../../../support/contract/storage';
-import { IDENTITY } from './identity';
+import { Folders, IDENTITY } from './folders';
 
 const OPTIONS = { identity: IDENTITY, place: 'disk', journalFileBytes: 1000, randomBytes: () => Buffer.from('seed') };
 const ROUNDS = 8;
+
+const folders = new Folders();
+afterAll(() => folders.remove());
 
 /** Deletes the files that `choose` returns, just before one call that opens or renames a file. */
 class LosingDisk extends MemoryDisk {
@@ -52,4 +56,14 @@ test.each([
     if (!(await journal.isIntact(true))) await journal.rewrite();
     expect((await new Journal(disk, OPTIONS).load())?.accepted).toMatchObject([{ round: ROUNDS - 1 }]);
   }
+});
+
+test('a real file that is deleted between its opening and its first durable write takes the write', async () => {
+  const disk = new FolderDisk(folders.next());
+  await disk.makeFolder('');
+  await using(await disk.open('file', true), async (file) => {
+    await disk.remove('file');
+    await file.writeDurably(0, [Buffer.from('vote')]);
+    expect(String(await file.read(0, 4))).toBe('vote');
+  });
 });
