@@ -46,7 +46,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield* groupsOf(chat);
   yield* roomsOf(chat);
   const history = new History(segments, chat.position);
-  yield* picturesOf(chat, history, backup);
+  yield* settingsAndPhotosOf(chat, history, backup);
   const linked = await linkedPositions(chat, segments, backup);
   const calling = chat.table(UrgentMessages).find('state', 'waiting');
   const waitingSince = new Map(calling.map((row) => [messageKey(row), row.postedAt]));
@@ -148,7 +148,7 @@ async function* chunksOf({ number, chunks }: StoredFile, history: History, backu
 }
 
 /** The chat's name, icon and settings, and the photos. A picture of which a chunk was lost is left out. */
-async function* picturesOf(chat: ChatMachine, history: History, backup: Backup): AsyncIterable<WrittenRecord> {
+async function* settingsAndPhotosOf(chat: ChatMachine, history: History, backup: Backup): AsyncIterable<WrittenRecord> {
   const dataOf = async (file: StoredFile | undefined) => {
     if (!file) return undefined;
     const chunks: Buffer[] = [];

@@ -25,6 +25,7 @@ export function addAlertSettings(
   }
   if (heartbeatSeconds) {
     if (person.role !== 'webhook') throw invalid('only a webhook has heartbeatSeconds; remove them');
+    // The limit for one owner is not checked: a valid chat exceeds it after a webhook has lost its own budget.
     if (state.table(Heartbeats).size >= MAX_HEARTBEATS.ofAll)
       throw invalid(`a chat has at most ${MAX_HEARTBEATS.ofAll} heartbeats; remove some`);
     expectHeartbeat(state.newApplication(IMPORT_ROUND, state.time, state.monotonicTime), person, heartbeatSeconds);

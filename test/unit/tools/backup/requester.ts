@@ -7,8 +7,8 @@ import { PATIENCE_MS, until } from '../../../support/harness/until';
 const codec = createPeerCodec('test');
 
 /**
- * Sends a request, and repeats one for the status during an election. A busy machine can cause an election at any time, and the
- * tests shorten the pauses in which a backup would wait for its end.
+ * Sends a request, and repeats one for the status during an election. A backup waits for the end of an election, but the tests
+ * shorten its pauses too much for that.
  */
 export async function requestOutsideElections(requester: Requester, payload: Uint8Array) {
   let bytes: Uint8Array | undefined;

@@ -1,6 +1,6 @@
 /** Cards and alerts in exports and imports. */
 
-import { Heartbeats } from '../../../../src/chat/features/alerts/heartbeats';
+import { Heartbeats, MAX_HEARTBEATS } from '../../../../src/chat/features/alerts/heartbeats';
 import { AlertCards } from '../../../../src/chat/state/alerts';
 import { textOfAlert } from '../../../../src/chat/values/alerts';
 import { keyFor } from '../../../support/people';
@@ -103,4 +103,10 @@ test.each([
 ])('the alert settings %j end the import', async (settings, error) => {
   const all = jsonl({ type: 'person', nick: 'ci', ...settings }, { type: 'group', name: 'oncall' });
   await expect(imported({ all })).rejects.toThrow(error);
+});
+
+test('more heartbeats than a chat can have end the import', async () => {
+  const webhook = { type: 'person', role: 'webhook', heartbeatSeconds: 300 };
+  const webhooks = Array.from({ length: MAX_HEARTBEATS.ofAll + 1 }, (_, at) => ({ ...webhook, nick: `job${at}` }));
+  await expect(imported({ all: jsonl(...webhooks) })).rejects.toThrow(/at most 2000 heartbeats/);
 });
