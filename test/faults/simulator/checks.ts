@@ -134,6 +134,8 @@ export class Checks {
   private readonly repeats = new Repeats();
   /** The number of members' admin actions in the audit room. */
   private audited = 0;
+  /** The last round with a `checkpoint` entry, or -1. */
+  private checkpointRequestedIn = -1;
   /** Cached until the next round is chosen. */
   private referenceImage: ChatImage | undefined;
   /** The members of each generation. */
@@ -557,6 +559,11 @@ export class Checks {
     seen.committed = log.committed;
   }
 
+  private onCheckpointRequested(round: number): void {
+    this.checkpointRequestedIn = round;
+    this.paths.take('a snapshot that nobody had replaced by a new one');
+  }
+
   private choose(id: number, round: number, value: Uint8Array, ballot: Ballot): void {
     if (round !== this.chosen.length) {
       throw new Violation('no hole', `server ${id} committed round ${round}, nobody ${this.chosen.length}`);
@@ -581,7 +588,7 @@ export class Checks {
       for (const entry of batch.entries) {
         if (entry.type === 'version') this.onVersion(entry.version);
         if (entry.type === 'incident') this.onIncident(entry);
-        if (entry.type === 'checkpoint') this.paths.take('a snapshot that nobody had replaced by a new one');
+        if (entry.type === 'checkpoint') this.onCheckpointRequested(round);
       }
       const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
@@ -664,9 +671,13 @@ export class Checks {
   }
 
   /** Checks that the server's digest equals the reference's after the same rounds. */
-  private onApplied({ id, core }: Watched, { applier, context, replica }: CoreInternals, seen: Seen): void {
+  private onApplied({ id, core }: Watched, opened: CoreInternals, seen: Seen): void {
+    const { applier, context, replica, checkpoints } = opened;
     const { applied } = applier;
     this.count += 1;
+    // A skipped checkpoint has no lasting effect, because the next regular one soon replaces the damaged snapshot too.
+    if (applied > this.checkpointRequestedIn && checkpoints.round <= this.checkpointRequestedIn)
+      throw new Violation('checkpoints', `server ${id} skips the one of round ${this.checkpointRequestedIn}`);
     if (applied < seen.applied) {
       throw new Violation('applied in order', `server ${id} went back from ${seen.applied} to ${applied}`);
     }

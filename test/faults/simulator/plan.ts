@@ -75,6 +75,7 @@ export const CONDITIONS = [
   'versions',
   'gateways',
   'old-answers',
+  'reorder-often',
   'urgent',
   'alerts',
   ...ROT,
@@ -159,6 +160,8 @@ export interface PlanOptions {
 /** Sizes as they are drawn: most clusters have three servers. */
 const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
 const MAX_FAULTS = 40;
+/** The faults that `reorder-often` adds. A client reads a page only briefly, so a single fault rarely lets a delivery overtake one. */
+const REORDERINGS = 20;
 /** The probability that a seed enables a kind of fault. */
 const SHARE_ON = 0.45;
 /**
@@ -180,6 +183,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   versions: 0.2,
   gateways: 0.5,
   'old-answers': 0.15,
+  'reorder-often': 0.1,
   urgent: 0.1,
   alerts: 0.08,
   'rotten-journal': 0.2,
@@ -200,6 +204,7 @@ const OWN_STREAMS: Partial<Record<Condition, number>> = {
   'lost-directory': 92,
   urgent: 96,
   alerts: 98,
+  'reorder-often': 113,
 };
 
 /** How many rounds a leader has under way. */
@@ -272,6 +277,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   };
   const kinds = OTHER_FAULTS.filter((kind) => wanted.has(kind));
   const count = kinds.length === 0 ? 0 : randomInt(random, 3, MAX_FAULTS);
+  const ofReordering = streamOf(seed, 111);
+  const reorderings = wanted.has('reorder-often') ? REORDERINGS : 0;
   const faults = [
     ...Array.from({ length: count }, () => faultOf(random, kinds, durationMs)),
     ...kinds.filter((kind) => TARGETED.includes(kind)).map((kind) => faultOf(random, [kind], durationMs)),
@@ -279,6 +286,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     ...AIMED_DAMAGE.filter((kind) => wanted.has(kind)).flatMap((kind) =>
       [1, 2].map(() => faultOf(ofDamage, [kind], durationMs)),
     ),
+    ...Array.from({ length: reorderings }, () => faultOf(ofReordering, ['reorder'], durationMs)),
   ];
   return { ...plan, snapshotBytes: snapshotBytesOf(plan), faults: faults.sort((a, b) => a.atMs - b.atMs) };
 }
