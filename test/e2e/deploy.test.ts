@@ -137,12 +137,20 @@ test('a user that init or deploy was given logs in with sudo, also in later depl
   ]);
 });
 
-test("all hosts get the root of the first host's local CA, outside of the service's folder", async () => {
+testWith(['openssl'], "all hosts get the root of the local CA, outside of the service's folder", async () => {
   await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('local')]);
-  const { status, log } = deploy('*cat*local/root*) echo root of $host;;', 'local');
-  expect([status, readFileSync(at('local/tls/root.crt'), 'utf8')]).toEqual([0, 'root of a\n']);
+  const { status, log } = deploy('', 'local', 'a.example.org', 'c.example.org');
+  expect([status, statSync(at('local/tls/root.key')).mode & 0o777]).toEqual([0, 0o600]);
   const sent = log.flatMap((line, index) => (line.endsWith('gets root.crt') ? log[index - 1] : []));
-  expect(sent).toEqual(['b', 'c'].map((host) => expect.stringMatching(`^${host} .*/synod-incoming/tls$`)));
+  expect(sent).toEqual(['a', 'c'].map((host) => expect.stringMatching(`^${host} .*/synod-incoming/tls$`)));
+  expect(readFileSync(at('local/tls/root.cnf'), 'utf8')).toContain('DNS:b.example.org');
+});
+
+test("a host whose Caddy has a local CA is refused if the operator's folder lacks its key", async () => {
+  await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('other-ca')]);
+  const hasOtherKey = `*boot_id*) exit $(echo "$script" | sed -n 's,.*local/root.key.* ,,p');;`;
+  const { status, stderr } = deploy(hasOtherKey, 'other-ca');
+  expect([status, stderr]).toEqual([1, expect.stringContaining('a.example.org: its Caddy has another local CA')]);
 });
 
 testWith(

@@ -1,6 +1,6 @@
-/** The folder `tls` beside the configuration. It has the files that Caddy needs for one's own certificate, or for its local CA. */
+/** The folder `tls` beside the configuration, and one's own certificate in it. local-ca.ts keeps its files there too. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import path from 'node:path';
 import { ConfigError } from '../../config/problems';
@@ -10,16 +10,9 @@ import { toDate } from '../../lib/format';
 import { systemClock } from '../../lib/machine';
 
 export const OWN_FILES = ['cert.pem', 'key.pem'] as const;
-export const ROOT_FILES = ['root.crt', 'root.key'] as const;
 
 export function tlsPath({ file }: ClusterConfig, name = ''): string {
   return path.join(path.dirname(file), 'tls', name);
-}
-
-/** The local CA's root certificate, once `synod deploy` has fetched it from the first host. */
-export function localRootOf(config: ClusterConfig): string | undefined {
-  const file = tlsPath(config, ROOT_FILES[0]);
-  return config.certificates === 'local' && existsSync(file) ? readFileSync(file, 'utf8') : undefined;
 }
 
 /** @param names the names and IP addresses that Caddy will serve @throws ConfigError */

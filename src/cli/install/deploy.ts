@@ -5,15 +5,13 @@
  */
 
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { readMailPassword } from '../../config/keys/gateway-secret';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
-import { OWNER_ONLY } from '../../config/keys/text-file';
 import { type ClusterConfig, hostOf, isBucket } from '../../config/schema';
-import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
@@ -25,7 +23,7 @@ import { type ConfigFlags, configOf, print } from '../common/context';
 import { usageError } from '../common/errors';
 import { forgetMemberChanges } from '../data/backup';
 import { sitesOf } from '../hosts/caddyfile';
-import { checkOwnCertificate, localRootOf, OWN_FILES, ROOT_FILES, tlsPath } from '../hosts/certificates';
+import { checkOwnCertificate, OWN_FILES, tlsPath } from '../hosts/certificates';
 import {
   FILE,
   fillHostFolder,
@@ -37,6 +35,7 @@ import {
   THIS_HOST_FILE,
 } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
+import { issueLocalRoot, localRootOf, ROOT_FILES, rootKeyHashOf } from '../hosts/local-ca';
 import { recoverSetup, recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
 import { inviteFirstAdmin } from '../run/first-admin';
 import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy } from './probes';
@@ -132,8 +131,7 @@ export async function checkHosts(config: ClusterConfig, hosts: readonly string[]
   if (__filename.endsWith('.ts')) throw new ExitError(EXIT.failure, `${ROOT}: has changed; run npm run build`);
   backupFolderOf(config);
   const files = releaseFiles(ROOT);
-  const sites = hosts.flatMap((host) => sitesOf(config, host)?.all ?? []);
-  if (config.certificates === 'own') checkOwnCertificate(config, [...new Set(sites.map((site) => bare(hostOf(site))))]);
+  if (config.certificates === 'own') checkOwnCertificate(config, servedNames(config, hosts));
   const shells = shellsOf(config, hosts);
   const machines = new Map<string, string>();
   for (const shell of shells) {
@@ -149,6 +147,12 @@ export async function checkHosts(config: ClusterConfig, hosts: readonly string[]
   const others = hostsIn(config).filter((host) => !hosts.includes(host));
   await checkPorts(config, [...shells, ...shellsOf(config, others).filter(isRunning)]);
   for (const shell of shells) stagePackage(shell, files, flags);
+}
+
+/** The names and IP addresses for which these hosts need certificates. */
+function servedNames(config: ClusterConfig, hosts: readonly string[]): readonly string[] {
+  const sites = hosts.flatMap((host) => sitesOf(config, host)?.all ?? []);
+  return [...new Set(sites.map((site) => bare(hostOf(site))))];
 }
 
 function refuseServiceFolder(config: ClusterConfig): void {
@@ -217,10 +221,11 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
       'command -v caddy || [ -L /etc/systemd/system/caddy.service ] || { apt-get update; apt-get install -s caddy cron; }',
       'has no Caddy, and apt cannot get it; install it',
     ],
-    localRootOf(config) !== undefined && [
-      `[ ! -e ${CADDY_CA}/root.crt ] || echo ${shellWord(localRootOf(config)?.trim() ?? '')} | cmp - ${CADDY_CA}/root.crt`,
-      `its Caddy has another local CA; if no other site needs that, delete ${CADDY_CA} and Caddy's certificates there`,
-    ],
+    hasCaddyfile &&
+      config.certificates === 'local' && [
+        `[ ! -e ${CADDY_CA}/root.key ] || sha256sum ${CADDY_CA}/root.key | grep ${rootKeyHashOf(config)}`,
+        `its Caddy has another local CA in ${CADDY_CA}; if that is this chat's, copy its root.key to ${tlsPath(config)}. Otherwise delete it and Caddy's certificates, unless another site needs them`,
+      ],
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
     recovery !== undefined && [
@@ -278,6 +283,8 @@ export async function deployNewcomers(config: ClusterConfig, hosts: readonly str
 }
 
 async function install(config: ClusterConfig, shell: Shell): Promise<void> {
+  const hasLocalCa = config.certificates === 'local' && usesCaddy(config, shell);
+  if (hasLocalCa) issueLocalRoot(config, servedNames(config, hostsIn(config)));
   print(`${shell.host}: installing`);
   const folder = await fillHostFolder(config, shell.host);
   const lacks = (file: string) => shell.attempt(`[ -e ${file} ]`).status === 1;
@@ -298,7 +305,7 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
   if (config.certificates === 'own') shell.send(tlsPath(config), OWN_FILES, `${STAGE}/tls`);
-  if (localRootOf(config)) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
+  if (hasLocalCa) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
   try {
     shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
   } catch (error) {
@@ -307,8 +314,6 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
     throw error;
   }
   dataFolders.forEach(markAsSent);
-  if (config.certificates === 'local' && !localRootOf(config) && usesCaddy(config, shell))
-    fetchLocalRoot(config, shell);
 }
 
 /** If the host is installed again after it was lost, it must not begin the chat a second time. */
@@ -321,14 +326,6 @@ function markAsSent(dataFolder: string): void {
 function dataFoldersFor(config: ClusterConfig, host: string): readonly string[] {
   const folders = config.servers.map(({ dataDir }) => path.join(hostFolderOf(config, host), path.basename(dataDir)));
   return folders.filter((folder) => existsSync(folder));
-}
-
-/** Saves the root that the first host's Caddy has made, so that all other hosts get the same. */
-function fetchLocalRoot(config: ClusterConfig, shell: Shell): void {
-  makeFolder(tlsPath(config), BY_UMASK);
-  // The certificate comes last, because it marks the pair as complete.
-  for (const name of ROOT_FILES.toReversed())
-    writeFileSync(tlsPath(config, name), `${shell.run(`cat ${CADDY_CA}/${name}`)}\n`, { mode: OWNER_ONLY });
 }
 
 function isRunning(shell: Shell): boolean {

@@ -7,9 +7,10 @@ import { type ClusterConfig, hostOf, portOf } from '../../config/schema';
 import { shellWord } from '../../lib/format';
 import { ownName } from '../../lib/processes';
 import { canBeCertified, forwardsChallenges, httpsPortOf } from '../hosts/caddyfile';
-import { OWN_FILES, ROOT_FILES, tlsPath } from '../hosts/certificates';
+import { OWN_FILES, tlsPath } from '../hosts/certificates';
 import { folderOf, hostsIn } from '../hosts/host-folders';
 import { bare } from '../hosts/host-names';
+import { ROOT_FILES } from '../hosts/local-ca';
 
 /** The steps for a cluster on this host that has no web app. */
 export function localSteps(config: ClusterConfig): readonly string[] {
@@ -106,7 +107,7 @@ function certificateSteps(config: ClusterConfig, url: string): readonly string[]
     return [`The certificates come from ${certificates}. The hosts must trust that server.`];
   return [
     `The certificate for ${hostOf(url)} comes from Caddy's local CA; --certificates chooses another source.`,
-    `deploy saves its root as ${tlsPath(config, ROOT_FILES[0])}. Import that as a trusted authority in each browser or system, and name it in NODE_EXTRA_CA_CERTS for terminals.`,
+    `deploy issues its root as ${tlsPath(config, ROOT_FILES[0])}. Import that as a trusted authority in each browser or system, and name it in NODE_EXTRA_CA_CERTS for terminals.`,
   ];
 }
 

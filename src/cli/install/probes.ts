@@ -11,8 +11,8 @@ import { shellWord } from '../../lib/format';
 import { ROOT } from '../../lib/version';
 import { print } from '../common/context';
 import { forwardsChallenges, httpsPortOf, sitesOf } from '../hosts/caddyfile';
-import { localRootOf } from '../hosts/certificates';
 import { bare } from '../hosts/host-names';
+import { localRootOf } from '../hosts/local-ca';
 import type { Shell } from './ssh';
 
 /** The Node that the unit finds, whatever the login's path has. */

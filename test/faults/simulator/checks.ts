@@ -675,7 +675,7 @@ export class Checks {
     const { applier, context, replica, checkpoints } = opened;
     const { applied } = applier;
     this.count += 1;
-    // A skipped checkpoint has no lasting effect, because the next regular one soon replaces the damaged snapshot too.
+    // A requested checkpoint must begin. No other check would notice, because the next regular one replaces the damaged snapshot too.
     if (applied > this.checkpointRequestedIn && checkpoints.round <= this.checkpointRequestedIn)
       throw new Violation('checkpoints', `server ${id} skips the one of round ${this.checkpointRequestedIn}`);
     if (applied < seen.applied) {

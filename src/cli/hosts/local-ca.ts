@@ -1,0 +1,91 @@
+/**
+ * The root of Caddy's local CA. Every host has its key, and everybody's browser trusts it. So it has name constraints
+ * (RFC 5280, 4.2.1.10), which Caddy's own root lacks: whoever takes over a host cannot forge other sites with it.
+ */
+import { spawnSync } from 'node:child_process';
+import { createHash, generateKeyPairSync } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { isIP, isIPv4 } from 'node:net';
+import { createSecretFile } from '../../config/keys/text-file';
+import type { ClusterConfig } from '../../config/schema';
+import { BY_UMASK, makeFolder } from '../../lib/directories';
+import { EXIT, ExitError } from '../../lib/exit';
+import { print } from '../common/context';
+import { tlsPath } from './certificates';
+
+export const ROOT_FILES = ['root.crt', 'root.key'] as const;
+const [CERTIFICATE, KEY] = ROOT_FILES;
+/** The OpenSSL configuration from which the certificate was made. It tells which names that permits. */
+const REQUEST = 'root.cnf';
+const VALID_DAYS = 3650;
+/** A kind of name that no constraint mentions is not constrained at all, so both kinds get one that nobody can use. */
+const UNUSABLE_NAMES = ['invalid', '0.0.0.0'];
+
+/** The root certificate in PEM, once `synod deploy` has issued it. */
+export function localRootOf(config: ClusterConfig): string | undefined {
+  return config.certificates === 'local' ? readTlsFile(config, CERTIFICATE) : undefined;
+}
+
+/** The SHA-256 of the file with the root's key, in hexadecimal. Without that file, it is the hash of nothing. */
+export function rootKeyHashOf(config: ClusterConfig): string {
+  return createHash('sha256')
+    .update(readTlsFile(config, KEY) ?? '')
+    .digest('hex');
+}
+
+/**
+ * Issues the root, unless it permits these names already. A new certificate keeps the key and the subject, so browsers that
+ * trust the old one go on accepting the old names.
+ * @param names DNS names, which also permit those below them, and IP addresses
+ * @throws ExitError if OpenSSL is missing or fails
+ */
+export function issueLocalRoot(config: ClusterConfig, names: readonly string[]): void {
+  const topmost = names.filter((name) => !names.some((other) => name.endsWith(`.${other}`)));
+  const wasIssued = ROOT_FILES.every((name) => existsSync(tlsPath(config, name)));
+  const permitted = wasIssued ? readTlsFile(config, REQUEST)?.split(/, |\n/) : [];
+  const lacking = topmost.filter((name) => !permitted?.includes(constraintOf(name)));
+  if (lacking.length === 0) return;
+  makeFolder(tlsPath(config), BY_UMASK);
+  if (!existsSync(tlsPath(config, KEY))) createSecretFile(tlsPath(config, KEY), newKey());
+  const next = `${REQUEST}.next`;
+  writeFileSync(tlsPath(config, next), requestOf(`Synod local CA ${rootKeyHashOf(config).slice(0, 8)}`, topmost));
+  const words = `req -x509 -new -sha256 -days ${VALID_DAYS} -config ${next} -key ${KEY} -out ${CERTIFICATE}`.split(' ');
+  const { status, error, stderr } = spawnSync('openssl', words, { cwd: tlsPath(config), encoding: 'utf8' });
+  const file = tlsPath(config, CERTIFICATE);
+  if (error) throw new ExitError(EXIT.failure, `${file}: cannot be made without openssl; install it on this machine`);
+  if (status !== 0) throw new ExitError(EXIT.failure, `${file}: openssl cannot make it: ${stderr.split('\n')[0]}`);
+  renameSync(tlsPath(config, next), tlsPath(config, REQUEST));
+  if (wasIssued) print(`${file} is new. Browsers and terminals refuse ${lacking.join(', ')} until they trust it.`);
+}
+
+function readTlsFile(config: ClusterConfig, name: string): string | undefined {
+  const file = tlsPath(config, name);
+  return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
+}
+
+function newKey(): string | Buffer {
+  return generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' });
+}
+
+/** In the format of x509v3_config(5). The path has room for Caddy's intermediate certificate. */
+function requestOf(subject: string, names: readonly string[]): string {
+  return `[req]
+prompt = no
+string_mask = utf8only
+distinguished_name = subject
+x509_extensions = extensions
+[subject]
+CN = ${subject}
+[extensions]
+basicConstraints = critical, CA:true, pathlen:1
+keyUsage = critical, keyCertSign, cRLSign
+extendedKeyUsage = serverAuth
+subjectKeyIdentifier = hash
+nameConstraints = critical, ${[...UNUSABLE_NAMES, ...names].map(constraintOf).join(', ')}
+`;
+}
+
+function constraintOf(name: string): string {
+  if (!isIP(name)) return `permitted;DNS:${name}`;
+  return `permitted;IP:${name}/${isIPv4(name) ? '255.255.255.255' : 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff'}`;
+}
