@@ -1,6 +1,16 @@
 /** `synod deploy`, against an ssh that only records what it is asked to run. */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { synod } from '../support/harness/cluster';
@@ -146,11 +156,18 @@ testWith(['openssl'], "all hosts get the root of the local CA, outside of the se
   expect(readFileSync(at('local/tls/root.cnf'), 'utf8')).toContain('DNS:b.example.org');
 });
 
-test("a host whose Caddy has a local CA is refused if the operator's folder lacks its key", async () => {
-  await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('other-ca')]);
-  const hasOtherKey = `*boot_id*) exit $(echo "$script" | sed -n 's,.*local/root.key.* ,,p');;`;
-  const { status, stderr } = deploy(hasOtherKey, 'other-ca');
-  expect([status, stderr]).toEqual([1, expect.stringContaining('a.example.org: its Caddy has another local CA')]);
+testWith(['openssl'], "a host whose Caddy has another local CA than the operator's folder is refused", async () => {
+  await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('lost')]);
+  // The checks of the CA really run, against a folder on this machine.
+  const checks = `echo "$script" | grep authorities/local | sed 's,/var/lib/caddy[a-z/.]*/local,${at('ca')},g' | sh`;
+  const refusal = () => deploy(`*boot_id*) ${checks} && echo $host;;`, 'lost').stderr;
+  expect(refusal()).toBe('');
+  renameSync(at('lost/tls'), at('ca'));
+  expect(refusal()).toContain('has a local CA whose key is not here');
+  cpSync(at('ca/root.key'), at('lost/tls/root.key'));
+  expect(refusal()).toBe('');
+  spawnSync('openssl', 'req -x509 -key root.key -subj /CN=Caddy -out root.crt'.split(' '), { cwd: at('ca') });
+  expect(refusal()).toContain('its Caddy has a local CA of its own');
 });
 
 testWith(

@@ -72,7 +72,7 @@ testWith(
 
 testWith(['openssl'], "the root stays the same when a host leaves, or one below the chat's name is added", async () => {
   const root = rootFor('chat.corp.internal', 'a.corp.internal', '10.0.0.2', 'fd00::3');
-  expect(rootFor('chat.corp.internal', 'd.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
+  expect(rootFor('d.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
   expect(print).not.toHaveBeenCalled();
 });
 
@@ -91,4 +91,12 @@ testWith(['openssl'], "the root's key cannot sign for a name or an IP address th
   expect(['DNS:chat.corp.internal', ...others].filter(isValid)).toEqual(['DNS:chat.corp.internal']);
   rootFor('10.0.0.2', 'fd00::3');
   expect(['IP:10.0.0.2', 'IP:fd00::3', ...others].filter(isValid)).toEqual(['IP:10.0.0.2', 'IP:fd00::3']);
+});
+
+testWith(['openssl'], 'a name without a dot permits no name below it, until a host has one', async () => {
+  const names = ['DNS:chat', 'DNS:a.chat'];
+  rootFor('chat');
+  expect(names.filter(isValid)).toEqual(['DNS:chat']);
+  rootFor('chat', 'a.chat');
+  expect(names.filter(isValid)).toEqual(names);
 });

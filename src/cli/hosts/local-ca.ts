@@ -1,6 +1,6 @@
 /**
  * The root of Caddy's local CA. Every host has its key, and everybody's browser trusts it. So it has name constraints
- * (RFC 5280, 4.2.1.10), which Caddy's own root lacks: whoever takes over a host cannot forge other sites with it.
+ * (RFC 5280, 4.2.1.10), which Caddy's own root lacks: browsers refuse other sites that are signed with it.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash, generateKeyPairSync } from 'node:crypto';
@@ -14,6 +14,8 @@ import { print } from '../common/context';
 import { tlsPath } from './certificates';
 
 export const ROOT_FILES = ['root.crt', 'root.key'] as const;
+/** The subject of each root begins with this. */
+export const ROOT_NAME = 'Synod local CA';
 const [CERTIFICATE, KEY] = ROOT_FILES;
 /** The OpenSSL configuration from which the certificate was made. It tells which names that permits. */
 const REQUEST = 'root.cnf';
@@ -40,15 +42,14 @@ export function rootKeyHashOf(config: ClusterConfig): string {
  * @throws ExitError if OpenSSL is missing or fails
  */
 export function issueLocalRoot(config: ClusterConfig, names: readonly string[]): void {
-  const topmost = names.filter((name) => !names.some((other) => name.endsWith(`.${other}`)));
   const wasIssued = ROOT_FILES.every((name) => existsSync(tlsPath(config, name)));
-  const permitted = wasIssued ? readTlsFile(config, REQUEST)?.split(/, |\n/) : [];
-  const lacking = topmost.filter((name) => !permitted?.includes(constraintOf(name)));
+  const constraints = (wasIssued && readTlsFile(config, REQUEST)?.split(/, |\n/)) || [];
+  const lacking = names.filter((name) => !permits(constraints, name));
   if (lacking.length === 0) return;
   makeFolder(tlsPath(config), BY_UMASK);
   if (!existsSync(tlsPath(config, KEY))) createSecretFile(tlsPath(config, KEY), newKey());
   const next = `${REQUEST}.next`;
-  writeFileSync(tlsPath(config, next), requestOf(`Synod local CA ${rootKeyHashOf(config).slice(0, 8)}`, topmost));
+  writeFileSync(tlsPath(config, next), requestOf(`${ROOT_NAME} ${rootKeyHashOf(config).slice(0, 8)}`, names));
   const words = `req -x509 -new -sha256 -days ${VALID_DAYS} -config ${next} -key ${KEY} -out ${CERTIFICATE}`.split(' ');
   const { status, error, stderr } = spawnSync('openssl', words, { cwd: tlsPath(config), encoding: 'utf8' });
   const file = tlsPath(config, CERTIFICATE);
@@ -81,11 +82,28 @@ basicConstraints = critical, CA:true, pathlen:1
 keyUsage = critical, keyCertSign, cRLSign
 extendedKeyUsage = serverAuth
 subjectKeyIdentifier = hash
-nameConstraints = critical, ${[...UNUSABLE_NAMES, ...names].map(constraintOf).join(', ')}
+nameConstraints = critical, ${constraintsOf(names).join(', ')}
 `;
 }
 
-function constraintOf(name: string): string {
+function constraintsOf(names: readonly string[]): readonly string[] {
+  // A name such as `chat` may also be a top-level domain, so nothing below it is permitted unless a host is there.
+  const dotless = names.filter((name) => !/[.:]/.test(name) && !names.some((other) => other.endsWith(`.${name}`)));
+  return [...[...UNUSABLE_NAMES, ...names].map(permitted), ...dotless.map(excludedBelow)];
+}
+
+function permits(constraints: readonly string[], name: string): boolean {
+  const labels = name.split('.');
+  const above = labels.slice(1).map((_, index) => labels.slice(index + 1).join('.'));
+  const isPermitted = [name, ...above].some((one) => constraints.includes(permitted(one)));
+  return isPermitted && !above.some((one) => constraints.includes(excludedBelow(one)));
+}
+
+function permitted(name: string): string {
   if (!isIP(name)) return `permitted;DNS:${name}`;
   return `permitted;IP:${name}/${isIPv4(name) ? '255.255.255.255' : 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff'}`;
+}
+
+function excludedBelow(name: string): string {
+  return `excluded;DNS:.${name}`;
 }

@@ -35,7 +35,7 @@ import {
   THIS_HOST_FILE,
 } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
-import { issueLocalRoot, localRootOf, ROOT_FILES, rootKeyHashOf } from '../hosts/local-ca';
+import { issueLocalRoot, localRootOf, ROOT_FILES, ROOT_NAME, rootKeyHashOf } from '../hosts/local-ca';
 import { recoverSetup, recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
 import { inviteFirstAdmin } from '../run/first-admin';
 import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy } from './probes';
@@ -59,6 +59,7 @@ const PACKAGE = '/usr/local/lib/node_modules/synod';
 /** Where a new package waits until all hosts have passed their checks. */
 const NEXT_PACKAGE = `${PACKAGE}.next`;
 const CADDY_CA = '/var/lib/caddy/.local/share/caddy/pki/authorities/local';
+const IS_CADDY_MASKED = '[ -L /etc/systemd/system/caddy.service ]';
 /** As `engines` in package.json. */
 export const NODE_VERSIONS = /^v(20\.(19|[2-9][0-9])|22\.(1[2-9]|[2-9][0-9])|2[3-9]|[3-9][0-9])\./;
 /** The exit status with which a host reports its first failed requirement; later ones count up from it. */
@@ -218,14 +219,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ],
     ['command -v ss', 'has no ss; install iproute2'],
     hasCaddyfile && [
-      'command -v caddy || [ -L /etc/systemd/system/caddy.service ] || { apt-get update; apt-get install -s caddy cron; }',
+      `command -v caddy || ${IS_CADDY_MASKED} || { apt-get update; apt-get install -s caddy cron; }`,
       'has no Caddy, and apt cannot get it; install it',
     ],
-    hasCaddyfile &&
-      config.certificates === 'local' && [
-        `[ ! -e ${CADDY_CA}/root.key ] || sha256sum ${CADDY_CA}/root.key | grep ${rootKeyHashOf(config)}`,
-        `its Caddy has another local CA in ${CADDY_CA}; if that is this chat's, copy its root.key to ${tlsPath(config)}. Otherwise delete it and Caddy's certificates, unless another site needs them`,
-      ],
+    ...(hasCaddyfile && config.certificates === 'local' ? localCaRequirementsOf(config) : []),
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
     recovery !== undefined && [
@@ -249,11 +246,28 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   return all.filter((one) => one !== false);
 }
 
+/** Caddy keeps the certificates that it has issued, so they must stay valid under the root that the host gets. */
+function localCaRequirementsOf(config: ClusterConfig): readonly Requirement[] {
+  const [certificate, key] = ROOT_FILES;
+  const hasNone = `${IS_CADDY_MASKED} || [ ! -e ${CADDY_CA}/${key} ]`;
+  return [
+    [
+      `${hasNone} || grep -v ^- ${CADDY_CA}/${certificate} | base64 -d | grep -a '${ROOT_NAME}'`,
+      `its Caddy has a local CA of its own; if no other site needs that, delete ${CADDY_CA} and Caddy's certificates there`,
+    ],
+    [
+      `${hasNone} || sha256sum ${CADDY_CA}/${key} | grep ${rootKeyHashOf(config)}`,
+      `has a local CA whose key is not here; copy ${CADDY_CA}/${key} to ${tlsPath(config, key)}, or delete that CA and Caddy's certificates there`,
+    ],
+  ];
+}
+
 /** Deploys to hosts that have passed `checkHosts`. @throws ExitError, ConfigError */
 export async function deployTo(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   const { restore } = flags;
   await updateAddresses(config);
   const shells = shellsOf(config, hosts);
+  updateLocalRoot(config, shells);
   if (restore !== undefined)
     for (const shell of shells) shell.run('if [ -e /etc/systemd/system/synod.service ]; then systemctl stop synod; fi');
   const running = shells.filter(isRunning);
@@ -276,15 +290,21 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
  * Running servers and balancers find the new servers in their configuration by themselves. @throws ExitError, ConfigError
  */
 export async function deployNewcomers(config: ClusterConfig, hosts: readonly string[]): Promise<void> {
-  for (const shell of shellsOf(config, hosts)) {
+  const shells = shellsOf(config, hosts);
+  updateLocalRoot(config, shells);
+  for (const shell of shells) {
     await install(config, shell);
     shell.run('systemctl start --no-block synod');
   }
 }
 
+/** The root permits the names of all hosts, also of those that are not deployed now. */
+function updateLocalRoot(config: ClusterConfig, shells: readonly Shell[]): void {
+  if (config.certificates === 'local' && shells.some((shell) => usesCaddy(config, shell)))
+    issueLocalRoot(config, servedNames(config, hostsIn(config)));
+}
+
 async function install(config: ClusterConfig, shell: Shell): Promise<void> {
-  const hasLocalCa = config.certificates === 'local' && usesCaddy(config, shell);
-  if (hasLocalCa) issueLocalRoot(config, servedNames(config, hostsIn(config)));
   print(`${shell.host}: installing`);
   const folder = await fillHostFolder(config, shell.host);
   const lacks = (file: string) => shell.attempt(`[ -e ${file} ]`).status === 1;
@@ -305,7 +325,7 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
   if (config.certificates === 'own') shell.send(tlsPath(config), OWN_FILES, `${STAGE}/tls`);
-  if (hasLocalCa) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
+  if (localRootOf(config)) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
   try {
     shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
   } catch (error) {

@@ -107,7 +107,7 @@ function certificateSteps(config: ClusterConfig, url: string): readonly string[]
     return [`The certificates come from ${certificates}. The hosts must trust that server.`];
   return [
     `The certificate for ${hostOf(url)} comes from Caddy's local CA; --certificates chooses another source.`,
-    `deploy issues its root as ${tlsPath(config, ROOT_FILES[0])}. Import that as a trusted authority in each browser or system, and name it in NODE_EXTRA_CA_CERTS for terminals.`,
+    `deploy issues its root as ${tlsPath(config, ROOT_FILES[0])}. Import that as a trusted authority in each browser, and name it in NODE_EXTRA_CA_CERTS for terminals.`,
   ];
 }
 
