@@ -121,16 +121,20 @@ export class Fetching {
   tick(): void {
     const lateMs = this.context.nowMs() - this.timeouts(2);
     for (const transfer of this.transfers) {
-      const { peer, requestedAtMs } = transfer;
-      if (requestedAtMs === undefined || requestedAtMs > lateMs) continue;
-      transfer.requestedAtMs = undefined;
-      this.onNoData(transfer);
-      if (transfer.peer !== 0) continue;
-      this.sources.backOff(peer, this.context.nowMs(), this.timeouts(BACKOFF_TIMEOUTS));
-      transfer.silent.add(peer);
-      this.endIfGone(transfer);
+      if (transfer.requestedAtMs !== undefined && transfer.requestedAtMs <= lateMs) this.onTimeout(transfer);
+      // Also without a timeout, because the last peer that was still to be asked may have left the cluster.
+      if (transfer.peer === 0 && this.transfers.includes(transfer)) this.endIfGone(transfer);
     }
     this.sendRequests();
+  }
+
+  private onTimeout(transfer: Transfer): void {
+    const { peer } = transfer;
+    transfer.requestedAtMs = undefined;
+    this.onNoData(transfer);
+    if (transfer.peer !== 0) return;
+    this.sources.backOff(peer, this.context.nowMs(), this.timeouts(BACKOFF_TIMEOUTS));
+    transfer.silent.add(peer);
   }
 
   /** Starts queued transfers, up to one per peer. Each first checks whether its file is already on disk. */
@@ -195,9 +199,9 @@ export class Fetching {
 
   private endIfGone(transfer: Transfer): void {
     const { file, without, silent } = transfer;
-    if (without.size === 0 || new Set([...without, ...silent]).size < this.sources.count) return;
+    if (without.size === 0 || !this.sources.areAllIn([...without, ...silent])) return;
     this.end(transfer);
-    this.onGone(file, without.size === this.sources.count);
+    this.onGone(file, this.sources.areAllIn([...without]));
   }
 
   /** Handles a timeout or a busy reply. Lets another peer take over if this one has sent nothing yet, or nothing for too long. */
@@ -228,7 +232,7 @@ export class Fetching {
         // Wait for the previous peer's chunks to be written, or they could overwrite those of the next peer.
         if (writing > 0) continue;
         const others = this.transfers.filter(isIncomplete).map(({ peer }) => peer);
-        const hasUntried = new Set([...without, ...wrong, ...silent]).size < this.sources.count;
+        const hasUntried = !this.sources.areAllIn([...without, ...wrong, ...silent]);
         transfer.peer = this.sources.next(nowMs, [...without, ...others, ...(hasUntried ? wrong : [])]) ?? 0;
       }
       if (transfer.peer === 0 || !this.sources.isFree(transfer.peer, nowMs)) continue;
@@ -259,6 +263,11 @@ export class Sources {
 
   get count(): number {
     return this.freeAtMs.size;
+  }
+
+  /** Whether each present peer is among these. Counting would not tell, because the members may have changed. */
+  areAllIn(peers: readonly number[]): boolean {
+    return [...this.freeAtMs.keys()].every((peer) => peers.includes(peer));
   }
 
   /** The least recently used peer that is not in backoff. @param busy peers to exclude */

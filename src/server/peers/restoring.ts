@@ -13,7 +13,6 @@
  */
 
 import { areSameLog } from '../../chat/values/log-id';
-import { addCount } from '../../lib/multimap';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import { isSegment } from '../../store/history/copying';
@@ -43,8 +42,8 @@ interface Job {
   snapshot: Snapshot | undefined;
   /** The files that have not arrived yet: parts of the snapshot until it is opened, and then its segments. */
   readonly missing: Set<string>;
-  /** How often all peers have failed to supply a segment whole. */
-  readonly refusals: Map<string, number>;
+  /** The segments that all peers have failed to supply whole. */
+  readonly refused: Set<string>;
 }
 
 /** A damaged file that is being fetched again. */
@@ -116,6 +115,7 @@ export class Restoring {
   }
 
   tick(): void {
+    if (this.sources.count === 0 && this.damaged.size > 0) this.onAlone();
     const { job } = this;
     this.fetching.tick();
     if (!this.active) this.requestAgain();
@@ -154,7 +154,7 @@ export class Restoring {
       isSecondPass: false,
       ...nothing,
       missing: new Set(),
-      refusals: new Map(),
+      refused: new Set(),
     };
     return this.job;
   }
@@ -172,6 +172,17 @@ export class Restoring {
     this.fetching.stop();
     const requested = [...this.damaged.values()].filter(({ againAtMs }) => againAtMs === undefined);
     this.fetching.add(requested.map(({ file }) => file));
+  }
+
+  /** Ends all repairs, because the last peer has left the cluster. */
+  private onAlone(): void {
+    const names = [...this.damaged.keys()];
+    this.damaged.clear();
+    this.stop();
+    for (const name of names) {
+      if (this.checkpoints.find(name)) this.giveUp(name);
+      else this.onRepaired(name);
+    }
   }
 
   private requestAgain(): void {
@@ -194,7 +205,7 @@ export class Restoring {
       const isReplaced = !snapshot.segments.some((segment) => segment.name === name);
       if (isReplaced) this.incidents.onRepair(`found ${name} damaged, and has fetched a newer file`);
     }
-    for (const file of snapshot.segments) if (isGivenUp(job, file)) this.repair(file);
+    for (const file of snapshot.segments) if (job.refused.has(file.name)) this.repair(file);
   }
 
   private onFetched(file: FileInfo): void {
@@ -202,6 +213,7 @@ export class Restoring {
       this.onRepaired(file.name);
       this.incidents.onRepair(`found ${file.name} damaged, and has repaired it from the others`);
     }
+    this.job?.refused.delete(file.name);
     if (this.job) this.onArrived(this.job, file);
   }
 
@@ -239,6 +251,12 @@ export class Restoring {
         // This snapshot needs the damaged file that we failed to fetch. Ask again later, unless all peers said they lack it.
         return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
       }
+      // Pass over each peer's snapshot once if it needs a refused segment, because another peer's may do without.
+      const needsRefused = snapshot.segments.some(({ name }) => job.refused.has(name) && !this.fetched.has(name));
+      if (needsRefused && !job.useless.has(job.offeredBy)) {
+        job.file = undefined;
+        return this.onUseless(job, job.offeredBy);
+      }
       job.snapshot = snapshot;
       job.missing.clear();
       // Most segments came with the previous snapshot. While they were hashed again, this snapshot could become outdated too.
@@ -255,9 +273,14 @@ export class Restoring {
     const damage = this.damaged.get(file.name);
     if (damage) this.onRefused(damage, isCertain);
     if (!job || !(job.file?.name === file.name || job.missing.has(file.name))) return;
-    if (isCertain && this.active && isSegment(file)) addCount(job.refusals, file.name, 1);
-    // Catch up with what is left of the segment, or this server would never vote again.
-    if (isGivenUp(job, file)) return this.onArrived(job, file);
+    if (isCertain && this.active && isSegment(file)) {
+      // Once is no proof: a peer may have replaced the segment, and only that peer's snapshot shows it. So all are asked first.
+      const isLost = job.refused.has(file.name) && this.sources.areAllIn([...job.useless]);
+      // Catch up with what is left of the segment, or this server would never vote again.
+      if (isLost) return this.onArrived(job, file);
+      job.refused.add(file.name);
+      job.useless.clear();
+    }
     this.forgetFiles();
     job.file = undefined;
     job.snapshot = undefined;
@@ -290,7 +313,7 @@ export class Restoring {
   private onUseless(job: Job, peer: number): void {
     this.backOff(job, peer);
     job.useless.add(peer);
-    if (job.committed !== undefined || job.useless.size < this.sources.count) return;
+    if (job.committed !== undefined || !this.sources.areAllIn([...job.useless])) return;
     const lacking = [...this.damaged].flatMap(([name, { refusedBy }]) => (refusedBy === 'all' ? name : []));
     // One pass can miss a replacement: peer A answers that it has none, then copies B's, and B is wiped before it answers.
     if (!job.isSecondPass && lacking.some((name) => !this.context.files.isLost(name))) {
@@ -347,9 +370,4 @@ export class Restoring {
   private get backoffMs(): number {
     return BACKOFF_TIMEOUTS * this.context.options.limits.paxos.requestTimeoutMs;
   }
-}
-
-/** Whether no peer has a segment whole. Once is no proof: the peers may have just replaced it. */
-function isGivenUp({ refusals }: Job, { name }: FileInfo): boolean {
-  return (refusals.get(name) ?? 0) >= 2;
 }

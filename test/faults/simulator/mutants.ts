@@ -523,8 +523,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('waits-for-a-lost-segment-for-ever', {
     path: 'src/server/peers/restoring.ts',
-    from: '(refusals.get(name) ?? 0) >= 2',
-    to: '(refusals.get(name) ?? 0) < 0',
+    from: 'if (isLost) return this.onArrived(job, file);',
+    to: '',
   }),
   mutant('an-acknowledged-call-is-still-pushed', {
     path: 'src/server/push/next-push.ts',

@@ -18,10 +18,14 @@ interface Peers {
   readonly files: Storage;
   /** The peers' latest snapshot. */
   readonly file: KeptFile;
+  /** The snapshot of a peer that has another one than the rest. */
+  readonly fileOf?: (peer: number) => KeptFile | undefined;
   /** Whether a peer answers that it has no snapshot. */
   readonly isEmpty?: (peer: number) => boolean;
   readonly onComplete?: (name: string) => void;
   readonly isSilent?: (peer: number, name: string) => boolean;
+  /** The peers from the first request timeout on, if the members change. */
+  readonly later?: readonly number[];
 }
 
 /** Runs server 1's restore for the given number of request timeouts. @returns its log lines */
@@ -54,7 +58,7 @@ async function logOf(
     if (effect.type !== 'request') return;
     const { to, message } = effect;
     if (message.type === 'FindSnapshot') {
-      const file = peers.isEmpty?.(to) ? undefined : peers.file;
+      const file = peers.isEmpty?.(to) ? undefined : (peers.fileOf?.(to) ?? peers.file);
       restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 10, file });
     } else if (message.type === 'FetchChunk' && !peers.isSilent?.(to, message.name)) {
       const { name, offset } = message;
@@ -64,6 +68,7 @@ async function logOf(
   };
   begin(restoring);
   for (; nowMs < timeouts * LIMITS.paxos.requestTimeoutMs; nowMs += TICK_MS) {
+    if (peers.later && nowMs === LIMITS.paxos.requestTimeoutMs) restoring.sources.set(peers.later);
     restoring.tick();
     for (let effect = effects.shift(); effect; effect = effects.shift()) await perform(effect);
   }
@@ -147,4 +152,76 @@ test('if the peers move on to another snapshot, the segments that have arrived a
   expect(restored).toHaveBeenCalledTimes(1);
   // Each file is looked for on the disk, and checked when it has arrived.
   expect(checked).toEqual([file, file, segment, segment, later, later].map(({ name }) => name));
+});
+
+describe('the members change while a damaged history segment is being fetched', () => {
+  const isLost = (logs: readonly string[]) => logs.some((text) => text.includes('no other server has it'));
+  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+
+  test('the newer file is fetched if the only peer that has not refused the old one leaves', async () => {
+    const { chat } = played(roundsOf(9));
+    const files = memoryStorage();
+    const head = { round: 5, position: chat.position, size: 0, segments: [] };
+    const file = await files.keep('snapshots', 5, snapshotChunks(head, chat.beginSnapshot()));
+    const restored = jest.fn();
+    const peers = { files, file, isSilent: (peer: number) => peer === 3, later: [2] };
+    const repair = (restoring: Restoring) => {
+      restoring.sources.backOff(3, 0, 2 * LIMITS.paxos.requestTimeoutMs);
+      restoring.repair(damaged);
+    };
+    await logOf(peers, 20, repair, { chat, history: new History([damaged], 2), restored });
+    expect(restored).toHaveBeenCalledTimes(1);
+  });
+
+  test('the segment is not declared lost before a new peer has answered', async () => {
+    const isSilent = (peer: number) => peer === 4;
+    const peers = { files: memoryStorage(), file: damaged, isEmpty: () => true, isSilent, later: [3, 4] };
+    const repair = (restoring: Restoring) => {
+      restoring.sources.backOff(3, 0, LIMITS.paxos.requestTimeoutMs);
+      restoring.repair(damaged);
+    };
+    expect(isLost(await logOf(peers, 40, repair, { history: new History([damaged], 2) }))).toBe(false);
+  });
+
+  test('the segment is declared lost if no peer is left', async () => {
+    const peers = { files: memoryStorage(), file: damaged, isSilent: () => true, later: [] };
+    const history = new History([damaged], 2);
+    const logs = await logOf(peers, 20, (restoring) => restoring.repair(damaged), { history }, { find: () => damaged });
+    expect(isLost(logs)).toBe(true);
+  });
+});
+
+describe('a server of five catches up, and no peer has a segment that the first snapshot needs', () => {
+  const missing = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+
+  /** @returns the segments of the snapshot from which the server continues */
+  async function segmentsAfter(others: { readonly replacedBy?: number; readonly empty?: number }) {
+    const { chat } = played(roundsOf(9));
+    const files = memoryStorage();
+    const head = { round: 9, position: chat.position, size: 0 };
+    const file = await files.keep(
+      'snapshots',
+      9,
+      snapshotChunks({ ...head, segments: [missing] }, chat.beginSnapshot()),
+    );
+    const newer = await files.keep('snapshots', 9, snapshotChunks({ ...head, segments: [] }, chat.beginSnapshot()));
+    const fileOf = (peer: number) => (peer === others.replacedBy ? newer : undefined);
+    const peers = { files, file, fileOf, isEmpty: (peer: number) => peer === others.empty };
+    const restored = jest.fn();
+    const options = { id: 1, servers: [1, 2, 3, 4, 5], limits: LIMITS } as unknown as ServerContext['options'];
+    const context = { chat, restored, options, history: new History([], 0) };
+    await logOf(peers, 20, (restoring) => restoring.start(2), context);
+    return restored.mock.calls[0]?.[0].segments;
+  }
+
+  test.each([3, 4, 5])('it takes the snapshot of peer %i, which has replaced the segment', async (replacedBy) => {
+    expect(await segmentsAfter({ replacedBy })).toEqual([]);
+  });
+
+  test.each([undefined, 4])(
+    'it goes on without the segment if none has replaced it (empty peer: %s)',
+    async (empty) => {
+      expect(await segmentsAfter({ empty })).toEqual([missing]);
+    },
+  );
 });
