@@ -68,7 +68,7 @@ function newKey(): string | Buffer {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' });
 }
 
-/** In the format of x509v3_config(5). The path has room for Caddy's intermediate certificate. */
+/** The root's OpenSSL configuration (x509v3_config(5)). `pathlen:1` allows Caddy's intermediate certificate. */
 function requestOf(subject: string, names: readonly string[]): string {
   return `[req]
 prompt = no

@@ -195,7 +195,7 @@ describe('a server of five catches up, and no peer has a segment that the first 
   const missing = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
 
   /** @returns the segments of the snapshot from which the server continues */
-  async function segmentsAfter(others: { readonly replacedBy?: number; readonly empty?: number }) {
+  async function segmentsAfter(others: { readonly replacedBy?: number; readonly empty?: number | undefined }) {
     const { chat } = played(roundsOf(9));
     const files = memoryStorage();
     const head = { round: 9, position: chat.position, size: 0 };
