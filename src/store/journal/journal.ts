@@ -28,7 +28,7 @@ import {
   valuesOf,
 } from './frames';
 import { LAST_WRITE_MARKER, LastWriteMarker } from './last-write-marker';
-import { certainValues } from './lost-frames';
+import { certainValues, lacksRounds } from './lost-frames';
 import { failure, type StorageError, type StorageIdentity } from './storage';
 
 export const JOURNAL = 'journal';
@@ -317,8 +317,7 @@ export class Journal {
   /** Whether a committed round is missing. Until it is fetched, the damaged frames may have the last trace of it. */
   private get hasGaps(): boolean {
     const { first, state } = this.metadata;
-    for (let round = first; round < (state?.committed ?? 0); round += 1) if (!this.values.has(round)) return true;
-    return false;
+    return lacksRounds(this.values, first, state?.committed ?? 0);
   }
 
   private newSeed(): Buffer {

@@ -15,7 +15,8 @@ import { type Frame, logEndOf, type Metadata, metadataOf, valuesOf } from './fra
 
 /**
  * @param frames the readable frames from `oldest` on, in order
- * @returns the latest value of each round for which that is known; undefined if an undecided vote may be lost
+ * @returns the latest value of each round for which that is known; undefined if an undecided vote may be lost, or if a
+ * committed round is lost and the server's standing allows no gaps
  */
 export function certainValues(
   frames: readonly Frame[],
@@ -24,11 +25,13 @@ export function certainValues(
   const values = new Map<Round, AcceptedValue>();
   const unknown = new Set<Round>();
   let before: Frame | undefined;
+  let hasLostFrames = false;
   for (const frame of frames) {
     const expected = before ? before.number + 1 : oldest;
     if (frame.number !== expected) {
       const end = logEndOf(frame);
-      if (end === undefined || frame.number < expected || !mayHaveGaps(state)) return undefined;
+      if (end === undefined || frame.number < expected) return undefined;
+      hasLostFrames = true;
       const { promised } = metadataOf(frame).state;
       for (let round = Math.max(first, before ? metadataOf(before).state.committed : 0); round < end; round += 1) {
         const held = values.get(round);
@@ -43,5 +46,12 @@ export function certainValues(
     }
     before = frame;
   }
+  if (hasLostFrames && !mayHaveGaps(state) && lacksRounds(values, first, state.committed)) return undefined;
   return [...unknown].every((round) => round < state.committed) ? values : undefined;
+}
+
+/** Whether any round from `first` up to, but not including, `end` has no value. */
+export function lacksRounds(values: ReadonlyMap<Round, AcceptedValue>, first: Round, end: Round): boolean {
+  for (let round = first; round < end; round += 1) if (!values.has(round)) return true;
+  return false;
 }

@@ -86,6 +86,28 @@ test.each([
   await expect(rounds()).rejects.toMatchObject({ code: 'corrupt' });
 });
 
+test('a server that has fetched the round of a damaged write starts, even if it is recovering by then', async () => {
+  const { spoil, open, rounds } = await journalWith(inOrder(4));
+  spoil('round 1');
+  const storage = await open();
+  await storage.load();
+  await storage.write([{ accepted: [value(1, textOf(1))] }]);
+  await storage.write([{ state: { ...hardState(1, 4), standing: 'recovering' } }]);
+  expect(await rounds()).toEqual([0, 1, 2, 3]);
+});
+
+test('a recovering server refuses its journal if the write that filled an earlier gap is damaged', async () => {
+  const { spoil, open, rounds } = await journalWith(inOrder(4));
+  spoil('round 1');
+  const storage = await open();
+  await storage.load();
+  await storage.erase(0, 'mark');
+  await storage.write([{ accepted: [value(1, textOf(1))] }]);
+  await storage.write([{ state: { ...hardState(1, 4), standing: 'recovering' } }]);
+  spoil('round 1', 'journal/000000002');
+  await expect(rounds()).rejects.toMatchObject({ code: 'corrupt' });
+});
+
 test.each([{ code: 'EIO' }, { code: 'Unknown system error -117', errno: -117 }])(
   'an unreadable sector (%j) costs only the writes in it',
   async (error) => {
