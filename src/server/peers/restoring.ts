@@ -248,12 +248,12 @@ export class Restoring {
       const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
       if (refusals.includes('all') || refusals.includes('some')) {
         job.file = undefined;
-        // This snapshot needs the damaged file that we failed to fetch. Ask again later, unless all peers said they lack it.
+        // A repair cannot use a snapshot that needs the damaged file itself. Ask again later, unless all peers lack that file.
         return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
       }
-      // Pass over each peer's snapshot once if it needs a refused segment, because another peer's may do without.
-      const needsRefused = snapshot.segments.some(({ name }) => job.refused.has(name) && !this.fetched.has(name));
-      if (needsRefused && !job.useless.has(job.offeredBy)) {
+      // In a catch-up, pass over each peer's snapshot once if it needs a refused segment, because another's may do without.
+      const wouldLoseData = snapshot.segments.some(({ name }) => job.refused.has(name) && !this.fetched.has(name));
+      if (wouldLoseData && !job.useless.has(job.offeredBy)) {
         job.file = undefined;
         return this.onUseless(job, job.offeredBy);
       }
