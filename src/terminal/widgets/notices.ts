@@ -21,6 +21,8 @@ export function dropOldNotices(before: ChatModel, chat: ChatModel): ChatModel {
 
 /** The timeout runs only while the user sees the notices, and none of them asks for a confirmation. */
 export function isTimeoutRunning({ chat }: WindowState): boolean {
+  // A pane grows when a notice goes. If that happens just before PgUp, the rows that it gains are scrolled past unseen.
+  if (chat.current.scrolled || chat.thread?.scrolled) return false;
   return chat.notices.some(isBrief) && !chat.confirmation && isLooking({ ...chat, covered: !!chat.isThreadCovered });
 }
 

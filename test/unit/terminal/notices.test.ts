@@ -71,6 +71,17 @@ describe('a notice', () => {
       expect(story.notices).toEqual(['hint']);
   });
 
+  test.each([
+    ['a room', undefined],
+    ['a thread', 'M-o'],
+  ])('stays while %s is scrolled up, so that the next page begins where this one ends', (_, key) => {
+    const story = Story.online({ columns: 80, rows: 10 }).hear(message({ text: LINES.join('\n') }));
+    if (key) story.press(key);
+    const page = rows(tell(story, 'hint').press('pageup'));
+    expect([rows(wait(story)), story.notices]).toEqual([page, ['hint']]);
+    expect(wait(story.press('pagedown', 'pagedown')).notices).toEqual([]);
+  });
+
   test('that is an error survives a line that is entered at once, but not a later one', () => {
     expect(kinds(Story.online().hear(ERROR).enter('hi'))).toEqual(['error']);
     expect(
