@@ -5,6 +5,7 @@ import {
   HealthNotices,
   LastBackup,
 } from '../../../src/chat/features/alerts/health-notices';
+import { Incidents } from '../../../src/chat/features/alerts/incidents';
 import { listOwnRooms } from '../../../src/chat/features/notifications/read-markers';
 import { mayRead } from '../../../src/chat/rules/visibility';
 import { Alerts } from '../../../src/chat/state/alerts';
@@ -154,6 +155,17 @@ describe('a health notice as an alert', () => {
     const done = world.does(ALICE, { type: 'acknowledge-incidents' }, { type: 'acknowledge-incidents' });
     expect(toldTo(done, BOB)).toEqual([expect.stringMatching(/^\[RESOLVED.* Data were lost$/)]);
   });
+});
+
+test('an incident that finds its round full is left out, and counts when its server proposes it again', () => {
+  const world = chat();
+  world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 1024 } });
+  const incidents = ['1', '2'].map((id) => ({ type: 'incident', id, kind: 'loss', text: `loss ${id}` }) as const);
+  const logged = () => world.state.table(Incidents).rows().length;
+  world.apply(...incidents);
+  expect(logged()).toBe(1);
+  world.apply(...incidents);
+  expect(logged()).toBe(2);
 });
 
 test('a snapshot keeps the time of the last backup, and a duplicate backup report does not update it', () => {

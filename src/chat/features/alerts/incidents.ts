@@ -29,10 +29,11 @@ export const Incidents = table('incidents', {
   since: VERSION_0_5,
 });
 
+/** An incident tells every admin, so it must fit the round's budget. Its server proposes it until the table has it. */
 export function applyIncident(application: Application, { id, kind, text }: Incident): void {
-  const { state, monotonicTime: at } = application;
+  const { state, work, monotonicTime: at } = application;
   const incidents = state.table(Incidents);
-  if (incidents.has(id)) return;
+  if (incidents.has(id) || work.isSpent) return;
   const all = incidents.rows();
   // An acknowledged loss is kept as long as possible, because it would be reported again.
   const oldest = all.find((one) => one.kind === 'repair') ?? all.find((one) => one.isAcknowledged) ?? all[0];
