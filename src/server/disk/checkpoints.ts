@@ -86,7 +86,7 @@ export class Checkpoints {
   private cleanupAtMs = 0;
   /** The latest erasure of deleted text whose cleanup is done, meaning that all older snapshots have been removed. */
   cleanedUp = NEVER_ERASED;
-  /** Whether deleted text may still be on disk after the last cleanup, because a segment or its rewritten copy is damaged. */
+  /** Whether deleted text may still be on disk after the last cleanup, because of a damaged segment or its repair. */
   hasUnerased = false;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;

@@ -53,12 +53,14 @@ export class Fetching {
 
   /**
    * @param sources the peers and their backoff state, shared with other requesters
+   * @param isWanted whether a file is still needed. One that is not must stay off the disk, because it may have been erased
    * @param onFetched called when the file is stored and matches the hash in its name
-   * @param onGone called when no peer supplies the file; `isCertain` if all of them replied that they do not have it
+   * @param onGone called when no peer supplies the file, or it is no longer wanted; `isCertain` if all of them replied that they do not have it
    */
   constructor(
     private readonly context: ServerContext,
     private readonly sources: Sources,
+    private readonly isWanted: (name: string) => boolean,
     private readonly onFetched: (file: FileInfo) => void,
     private readonly onGone: (file: FileInfo, isCertain: boolean) => void,
   ) {}
@@ -95,7 +97,8 @@ export class Fetching {
     transfer.silent.delete(from);
     this.sources.backOff(from, this.context.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
-    if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.giveUpOnPeer(transfer);
+    if (!this.isWanted(name)) this.abandon(transfer);
+    else if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.giveUpOnPeer(transfer);
     else if (bytes.length === 0) this.onNoData(transfer);
     else {
       transfer.offset += bytes.length;
@@ -174,6 +177,7 @@ export class Fetching {
 
   private finish(transfer: Transfer): void {
     if (transfer.writing > 0 || transfer.offset < transfer.file.bytes) return;
+    if (!this.isWanted(transfer.file.name)) return this.abandon(transfer);
     transfer.writing = 1;
     this.check(transfer, () => {
       this.refused += 1;
@@ -195,6 +199,12 @@ export class Fetching {
     transfer.without.add(transfer.peer);
     this.restart(transfer);
     this.endIfGone(transfer);
+  }
+
+  private abandon(transfer: Transfer): void {
+    if (!this.transfers.includes(transfer)) return;
+    this.end(transfer);
+    this.onGone(transfer.file, false);
   }
 
   private endIfGone(transfer: Transfer): void {

@@ -76,6 +76,7 @@ export class Restoring {
     this.fetching = new Fetching(
       context,
       this.sources,
+      (name) => this.isForJob(name) || checkpoints.find(name) !== undefined,
       (file) => this.onFetched(file),
       (file, isCertain) => this.onGone(file, isCertain),
     );
@@ -140,6 +141,8 @@ export class Restoring {
       job.file = file;
       job.offeredBy = from;
       job.snapshot = undefined;
+      // The peer may have erased less than this server, so what a repair fetches must not wait for the next checkpoint's cleanup.
+      if (!this.active) this.checkpoints.hasUnerased = true;
       this.fetching.add([file]);
     }
   }
@@ -267,12 +270,16 @@ export class Restoring {
     });
   }
 
+  private isForJob(name: string): boolean {
+    return this.job !== undefined && (this.job.file?.name === name || this.job.missing.has(name));
+  }
+
   /** Handles a file that no peer supplies, typically because the peers have replaced it with a newer one. */
   private onGone(file: FileInfo, isCertain: boolean): void {
     const { job } = this;
     const damage = this.damaged.get(file.name);
     if (damage) this.onRefused(damage, isCertain);
-    if (!job || !(job.file?.name === file.name || job.missing.has(file.name))) return;
+    if (!job || !this.isForJob(file.name)) return;
     if (isCertain && this.active && isSegment(file)) {
       // Once is no proof: a peer may have replaced the segment, and only that peer's snapshot shows it. So all are asked first.
       const isLost = job.refused.has(file.name) && this.sources.areAllIn([...job.useless]);

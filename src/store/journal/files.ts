@@ -48,8 +48,8 @@ export class KeptFiles {
   private readonly received = new Map<string, { readonly hash: Hash; bytes: number }>();
   /** The latest pending call of `complete` for each file name. */
   private readonly completing = new Map<string, Promise<boolean>>();
-  /** The calls of `replace` in progress. */
-  private readonly replacements = new Set<{ readonly name: string; isWanted: boolean }>();
+  /** The calls of `receive`, `complete` and `scrub` in progress. `removeOthers` waits for them. */
+  private readonly repairs = new Set<Promise<unknown>>();
   /** The file operations in progress, which `stop` waits for. */
   private readonly running = new Set<Promise<unknown>>();
   private isStopping = false;
@@ -99,13 +99,18 @@ export class KeptFiles {
     return this.reading(name, compare).catch(falseIfDamaged);
   }
 
-  async scrub({ name, bytes }: KeptFile): Promise<'intact' | 'rewritten' | 'damaged'> {
+  scrub(file: KeptFile): Promise<'intact' | 'rewritten' | 'damaged'> {
+    return this.during(this.scrubNow(file), this.repairs);
+  }
+
+  private async scrubNow({ name, bytes }: KeptFile): Promise<'intact' | 'rewritten' | 'damaged'> {
     if (await this.hasItsHash(name, true)) return 'intact';
-    const fromCache = async () => {
+    return this.writing(async () => {
       const cached = await this.contentOf(name, bytes);
-      return cached && isContentOf(name, cached) ? cached : undefined;
-    };
-    return (await this.writing(() => this.replace(name, fromCache))) ? 'rewritten' : 'damaged';
+      if (!cached || !isContentOf(name, cached)) return 'damaged';
+      await this.replace(name, cached);
+      return 'rewritten';
+    });
   }
 
   hasItsChecksum(name: string): Promise<boolean> {
@@ -113,7 +118,7 @@ export class KeptFiles {
   }
 
   receive(name: string, offset: number, range: Uint8Array): Promise<void> {
-    return this.writing(async () => {
+    const written = this.writing(async () => {
       const path = this.checked(name) + PART;
       this.hashRange(name, offset, range);
       const open = () => this.disk.open(path, false);
@@ -125,6 +130,7 @@ export class KeptFiles {
         if (syncs(offset) < syncs(offset + range.length)) await file.sync();
       });
     });
+    return this.during(written, this.repairs);
   }
 
   complete(file: KeptFile, offsetsIn?: ChunkOffsets): Promise<boolean> {
@@ -135,7 +141,7 @@ export class KeptFiles {
     this.completing.set(file.name, done);
     const forget = () => this.completing.get(file.name) === done && this.completing.delete(file.name);
     done.then(forget, forget);
-    return done;
+    return this.during(done, this.repairs);
   }
 
   private completeNow({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets | undefined): Promise<boolean> {
@@ -168,14 +174,14 @@ export class KeptFiles {
   }
 
   /** Adds the intact chunks of the received copy to this disk's copy. @returns whether that is whole now */
-  private mend({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets): Promise<boolean> {
-    return this.replace(name, async () => {
-      const [own, received] = [await this.contentOf(name, bytes), await this.contentOf(name + PART, bytes)];
-      if (!own || !received) return received;
-      const combined = combine(own, received, sumOf(name), offsetsIn);
-      // A whole file is written even if the bytes are the same, because this disk's copy may be too long or have a bad sector.
-      return isContentOf(name, combined) || !own.equals(combined) ? combined : undefined;
-    });
+  private async mend({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets): Promise<boolean> {
+    const [own, received] = [await this.contentOf(name, bytes), await this.contentOf(name + PART, bytes)];
+    if (!received) return false;
+    const combined = own ? combine(own, received, sumOf(name), offsetsIn) : received;
+    const isWhole = isContentOf(name, combined);
+    // A whole file is written even if the bytes are the same, because this disk's copy may be too long or have a bad sector.
+    if (isWhole || !own?.equals(combined)) await this.replace(name, combined);
+    return isWhole;
   }
 
   /** What is readable of a file, filled with zeros up to its right size; undefined if it is missing. */
@@ -184,19 +190,8 @@ export class KeptFiles {
     return file && Buffer.concat([(await using(file, () => readAround(file, 0, bytes))).bytes], bytes);
   }
 
-  /** Replaces a file with what `read` returns, if anything. @returns whether that matches the name */
-  private async replace(name: string, read: () => Promise<Buffer | undefined>): Promise<boolean> {
-    const replacement = { name, isWanted: true };
-    this.replacements.add(replacement);
-    try {
-      const content = await read();
-      if (content) await this.create(kindOf(name), [content], () => name);
-      // An erasure has removed the file meanwhile, so its deleted messages must not come back.
-      if (!replacement.isWanted) await this.disk.remove(name);
-      return content !== undefined && replacement.isWanted && isContentOf(name, content);
-    } finally {
-      this.replacements.delete(replacement);
-    }
+  private async replace(name: string, content: Buffer): Promise<void> {
+    await this.create(kindOf(name), [content], () => name);
   }
 
   /** Writes a file under a temporary name, and renames it once it is durable. */
@@ -218,12 +213,13 @@ export class KeptFiles {
 
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void> {
     return this.writing(async () => {
+      // A repair that ended after the removal would bring back the messages that an erasure has deleted.
+      await Promise.allSettled(this.repairs);
       for (const path of (await this.disk.list(kind)).map((name) => `${kind}/${name}`)) {
         const name = path.endsWith(PART) ? path.slice(0, -PART.length) : path;
         const isLeftOver = UNNAMED.test(path) && !this.making.has(path);
         if (!isLeftOver && (!NAME.test(name) || names.has(name))) continue;
         this.received.delete(name);
-        for (const one of this.replacements) if (one.name === name) one.isWanted = false;
         await this.disk.remove(path);
       }
     });
@@ -268,12 +264,13 @@ export class KeptFiles {
     yield buffer.subarray(0, buffer.writeUInt32BE(last, length));
   }
 
-  private async during<Result>(work: Promise<Result>): Promise<Result> {
-    this.running.add(work);
+  /** Keeps `work` in a set until it has ended. */
+  private async during<Result>(work: Promise<Result>, set = this.running): Promise<Result> {
+    set.add(work);
     try {
       return await work;
     } finally {
-      this.running.delete(work);
+      set.delete(work);
     }
   }
 

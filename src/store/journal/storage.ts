@@ -124,7 +124,10 @@ export interface Storage {
    * until an intact copy replaces it, because most of it may still be readable
    */
   complete(file: KeptFile, offsetsIn?: ChunkOffsets): Promise<boolean>;
-  /** Removes all files of a kind that are not in `names`, including partial downloads and leftovers of a killed process. */
+  /**
+   * Removes all files of a kind that are not in `names`, including partial downloads and leftovers of a killed process. It first
+   * waits for the calls of `receive`, `complete` and `scrub` that have begun.
+   */
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void>;
   close(): Promise<void>;
 }

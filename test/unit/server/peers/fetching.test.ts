@@ -54,6 +54,7 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   const fetching = new Fetching(
     context,
     sources,
+    () => true,
     ({ name }) => fetched.push(name),
     ({ name }, isCertain) => gone.push(isCertain ? name : `${name}?`),
   );

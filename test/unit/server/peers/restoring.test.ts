@@ -23,6 +23,8 @@ interface Peers {
   /** Whether a peer answers that it has no snapshot. */
   readonly isEmpty?: (peer: number) => boolean;
   readonly onComplete?: (name: string) => void;
+  /** The files of the server itself. */
+  readonly own?: Storage;
   readonly isSilent?: (peer: number, name: string) => boolean;
   /** The peers from the first request timeout on, if the members change. */
   readonly later?: readonly number[];
@@ -37,7 +39,7 @@ async function logOf(
   checkpoints: Partial<Checkpoints> = {},
 ) {
   let nowMs = 0;
-  const own = memoryStorage();
+  const { own = memoryStorage() } = peers;
   const effects: ServerEffect[] = [];
   const send = (effect: ServerEffect) => effects.push(effect);
   const files = new FileWork(send, LIMITS.server, () => {});
@@ -45,6 +47,7 @@ async function logOf(
   const view = () => ({ standing: 'voter', committed: 5 });
   const log: ServerContext['log'] = (level, text) => send({ type: 'log', level, text });
   const context = { nowMs: () => nowMs, log, options, files, send, view, ...more } as unknown as ServerContext;
+  checkpoints.find ??= (name) => context.history?.segments.find((segment) => segment.name === name);
   const restoring = new Restoring(context, checkpoints as Checkpoints, { onRepair: () => {}, onLost: () => {} });
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
@@ -134,6 +137,28 @@ test('the retries for a lost segment do not hold up the removal of unused files'
   }
 });
 
+test.each([
+  ['before its first chunk', 0],
+  ['after its last chunk', 1],
+])('a damaged segment that an erasure removes %s is not stored again', async (_, lookupsInUse) => {
+  const [files, own] = [memoryStorage(), memoryStorage()];
+  const file = await files.keep('history', 0, [Buffer.from('deleted text')]);
+  const answers = new Array<KeptFile>(lookupsInUse).fill(file);
+  const find = () => answers.shift();
+  const history = new History([], 0);
+  await logOf({ files, file, own }, 1, (restoring) => restoring.repair(file), { history }, { find });
+  expect(await own.names('history')).toEqual([]);
+});
+
+test("a repair that has fetched a peer's snapshot asks for a cleanup, because that peer may have erased less", async () => {
+  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+  const files = memoryStorage();
+  const file = await files.keep('snapshots', 9, [Buffer.from('deleted text')]);
+  const [history, checkpoints] = [new History([damaged], 2), { hasUnerased: false }];
+  await logOf({ files, file }, 1, (restoring) => restoring.repair(damaged), { history }, checkpoints);
+  expect(checkpoints.hasUnerased).toBe(true);
+});
+
 test('if the peers move on to another snapshot, the segments that have arrived are not hashed again', async () => {
   const { chat } = played(roundsOf(9));
   const files = memoryStorage();
@@ -186,7 +211,7 @@ describe('the members change while a damaged history segment is being fetched', 
   test('the segment is declared lost if no peer is left', async () => {
     const peers = { files: memoryStorage(), file: damaged, isSilent: () => true, later: [] };
     const history = new History([damaged], 2);
-    const logs = await logOf(peers, 20, (restoring) => restoring.repair(damaged), { history }, { find: () => damaged });
+    const logs = await logOf(peers, 20, (restoring) => restoring.repair(damaged), { history });
     expect(isLost(logs)).toBe(true);
   });
 });

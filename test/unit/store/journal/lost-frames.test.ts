@@ -1,6 +1,7 @@
 /** A journal with damaged writes: what a starting server keeps of it, and how a running one mends it. */
 
 import { renameSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import type { DurableWrite } from '../../../../src/paxos/effects';
 import { memoryStorage, openDisk } from '../../../../src/store/journal/server-storage';
 import type { Storage } from '../../../../src/store/journal/storage';
@@ -177,17 +178,27 @@ test('a server whose folder was swapped for a copy leaves the journal of that co
   await folders.remove();
 });
 
-test('a file that is removed while it is mended does not come back', async () => {
+test.each([
+  ['its first chunk is written', 'name', false],
+  ['it is completed', 'sync', false],
+  ['it is mended', 'sync', true],
+])('a received file that is removed while %s does not come back', async (_, heldCall, isDamaged) => {
   const [files, other] = [new VirtualFiles(), memoryStorage()];
   const file = await other.keep('history', 0, [Buffer.from('deleted text')]);
+  let removal: Promise<void> | undefined;
   const storage: Storage = memoryStorage(
     diskOf(files, async (call) => {
-      if (call.type === 'sync' && call.path.includes('new-')) await storage.removeOthers('history', new Set());
+      if (call.type === heldCall && !removal) {
+        removal = setImmediate().then(() => storage.removeOthers('history', new Set()));
+        for (let turn = 0; turn < 5; turn += 1) await setImmediate();
+      }
       return call.run();
     }),
   );
   files.makeFolder('history');
-  await storage.receive(file.name, 0, (await other.readRange(file.name, 0, file.bytes)).fill(0, 0, 1));
-  await storage.complete(file, () => []);
+  const content = await other.readRange(file.name, 0, file.bytes);
+  await storage.receive(file.name, 0, isDamaged ? content.fill(0, 0, 1) : content);
+  if (heldCall === 'sync') await storage.complete(file, () => []);
+  await removal;
   expect(files.paths()).toEqual([]);
 });
