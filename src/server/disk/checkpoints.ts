@@ -92,7 +92,7 @@ export class Checkpoints {
   round: number;
   /** Whether files are being removed. */
   removing = false;
-  /** Suspends file removal during a restore from peers, because no local snapshot refers to the fetched files yet. */
+  /** Suspends file removal while files are fetched that no local snapshot refers to yet, or a segment is rebuilt. */
   keepsAll = false;
 
   constructor(

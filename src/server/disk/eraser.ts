@@ -22,6 +22,8 @@ export class Eraser {
   private finished = NEVER_ERASED;
   /** For each server, the position up to which it is known to have erased all deleted content. */
   readonly positions = new Map<number, number>();
+  /** Whether the marker on disk says that `finished` is complete, so that a restart would not clean up. */
+  private isMarkedComplete = false;
   private isFinishing = false;
   /** Whether `finished` has spared a last copy, and must be repeated once its incident is acknowledged. */
   private hasSpared = false;
@@ -37,7 +39,9 @@ export class Eraser {
     { snapshot, erased }: StoredServer,
   ) {
     const last = snapshot?.chat.lastErasure;
-    if (last && erased === markOf(last) && snapshot.owed.length === 0) checkpoints.cleanedUp = this.finished = last;
+    if (!last || erased !== markOf(last) || snapshot.owed.length > 0) return;
+    checkpoints.cleanedUp = this.finished = last;
+    this.isMarkedComplete = true;
   }
 
   tick(nowMs: number): void {
@@ -47,6 +51,7 @@ export class Eraser {
     const isDue = checkpoints.cleanedUp.round > finished.round || (this.hasSpared && !this.incidents.hasLastCopy);
     if (isDue) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
+    if (hasUnerased && this.isMarkedComplete && !this.isFinishing) this.withdrawMarker();
     const isErased = latest?.isErased && !hasUnerased && !this.hasSpared && latest.lastErasure.round === finished.round;
     if (isErased && this.indexer.hasErased(finished.round)) this.positions.set(context.options.id, finished.position);
   }
@@ -77,17 +82,28 @@ export class Eraser {
     this.isFinishing = true;
     const { hasLastCopy } = this.incidents;
     // An incomplete erasure stores a different marker, so that the server resumes it after a restart.
-    const mark = this.checkpoints.hasUnerased || hasLastCopy ? `in part: ${markOf(erasure)}` : markOf(erasure);
+    const isComplete = !this.checkpoints.hasUnerased && !hasLastCopy;
+    const mark = isComplete ? markOf(erasure) : `in part: ${markOf(erasure)}`;
     files.run(
       () => call('erase', erasure.round, mark, hasLastCopy),
       (isDone) => {
         this.isFinishing = false;
         if (!isDone) return;
         this.finished = erasure;
+        this.isMarkedComplete = isComplete;
         this.hasSpared = hasLastCopy;
         this.cutAtMs = undefined;
       },
     );
+  }
+
+  /** Makes the next start clean up, because a peer's files have brought deleted text back. */
+  private withdrawMarker(): void {
+    this.isMarkedComplete = false;
+    this.isFinishing = true;
+    this.context.files.runOnce(call('writeNote', 'erased'), () => {
+      this.isFinishing = false;
+    });
   }
 }
 

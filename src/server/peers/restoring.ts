@@ -76,7 +76,7 @@ export class Restoring {
     this.fetching = new Fetching(
       context,
       this.sources,
-      (name) => this.isForJob(name) || checkpoints.find(name) !== undefined,
+      (name) => this.isForJob(name) || this.fetched.has(name) || checkpoints.find(name) !== undefined,
       (file) => this.onFetched(file),
       (file, isCertain) => this.onGone(file, isCertain),
     );
@@ -141,8 +141,6 @@ export class Restoring {
       job.file = file;
       job.offeredBy = from;
       job.snapshot = undefined;
-      // The peer may have erased less than this server, so what a repair fetches must not wait for the next checkpoint's cleanup.
-      if (!this.active) this.checkpoints.hasUnerased = true;
       this.fetching.add([file]);
     }
   }
@@ -165,9 +163,13 @@ export class Restoring {
   /** Ends the job, because its snapshot is installed or no longer needed. */
   private stop(): void {
     this.job = undefined;
-    this.checkpoints.keepsAll = false;
+    this.resumeRemovalIfIdle();
     this.fetched.clear();
     this.forgetFiles();
+  }
+
+  private resumeRemovalIfIdle(): void {
+    if (!this.job && this.rebuilding.size === 0) this.checkpoints.keepsAll = false;
   }
 
   /** Cancels the job's transfers, but continues to fetch damaged files. */
@@ -260,6 +262,8 @@ export class Restoring {
         job.file = undefined;
         return this.onUseless(job, job.offeredBy);
       }
+      // The peer's segments have deleted text. If they end up unused, they must not stay until the next checkpoint.
+      if (snapshot.owed.length > 0) this.checkpoints.hasUnerased = true;
       job.snapshot = snapshot;
       job.missing.clear();
       // Most segments came with the previous snapshot. While they were hashed again, this snapshot could become outdated too.
@@ -341,8 +345,11 @@ export class Restoring {
     if (!segment || files.isLost(name)) return this.onLost(name);
     if (this.rebuilding.has(name)) return;
     this.rebuilding.add(name);
+    // If an erasure removed the segment meanwhile, the rebuilt copy would bring its deleted text back.
+    this.checkpoints.keepsAll = true;
     files.salvage(rebuildDirectory(segment), (isRebuilt) => {
       this.rebuilding.delete(name);
+      this.resumeRemovalIfIdle();
       if (!isRebuilt) return this.onLost(name);
       this.onRepaired(name);
       this.incidents.onRepair(`found ${name} damaged, and has rebuilt its directory`);

@@ -23,6 +23,7 @@ interface Peers {
   /** Whether a peer answers that it has no snapshot. */
   readonly isEmpty?: (peer: number) => boolean;
   readonly onComplete?: (name: string) => void;
+  readonly onTick?: (restoring: Restoring, nowMs: number) => Promise<void>;
   /** The files of the server itself. */
   readonly own?: Storage;
   readonly isSilent?: (peer: number, name: string) => boolean;
@@ -72,6 +73,7 @@ async function logOf(
   begin(restoring);
   for (; nowMs < timeouts * LIMITS.paxos.requestTimeoutMs; nowMs += TICK_MS) {
     if (peers.later && nowMs === LIMITS.paxos.requestTimeoutMs) restoring.sources.set(peers.later);
+    await peers.onTick?.(restoring, nowMs);
     restoring.tick();
     for (let effect = effects.shift(); effect; effect = effects.shift()) await perform(effect);
   }
@@ -150,13 +152,55 @@ test.each([
   expect(await own.names('history')).toEqual([]);
 });
 
-test("a repair that has fetched a peer's snapshot asks for a cleanup, because that peer may have erased less", async () => {
+describe.each(['repair', 'catch-up'])("a %s that fetches the segments of a peer's snapshot", (job) => {
+  const erasure = { messages: [], floors: [], authors: [], files: [], hasCopies: true };
+
+  test.each([
+    ['asks for a cleanup if that peer has not finished an erasure', [erasure]],
+    ['asks for none otherwise', []],
+  ])('%s', async (_, owed) => {
+    const { chat } = played(roundsOf(9));
+    const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+    const files = memoryStorage();
+    const segment = { ...(await files.keep('history', 0, [Buffer.from('deleted text')])), after: 0, through: 2 };
+    const head = { round: 9, position: chat.position, size: 0, segments: [segment], owed };
+    const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
+    const peers = { files, file, isSilent: (_peer: number, name: string) => name === segment.name };
+    const begin = (restoring: Restoring) => (job === 'repair' ? restoring.repair(damaged) : restoring.start(2));
+    const checkpoints = { hasUnerased: false };
+    await logOf(peers, 1, begin, { chat, history: new History([damaged], 2) }, checkpoints);
+    expect(checkpoints.hasUnerased).toBe(owed.length > 0);
+  });
+});
+
+test('no file is removed while the directory of a segment is rebuilt, which would bring an erased segment back', async () => {
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
-  const files = memoryStorage();
-  const file = await files.keep('snapshots', 9, [Buffer.from('deleted text')]);
-  const [history, checkpoints] = [new History([damaged], 2), { hasUnerased: false }];
-  await logOf({ files, file }, 1, (restoring) => restoring.repair(damaged), { history }, checkpoints);
-  expect(checkpoints.hasUnerased).toBe(true);
+  const checkpoints = { keepsAll: false };
+  const begin = (restoring: Restoring) => {
+    restoring.sources.set([]);
+    restoring.repair(damaged);
+    expect(checkpoints.keepsAll).toBe(true);
+  };
+  await logOf({ files: memoryStorage(), file: damaged }, 1, begin, { history: new History([damaged], 2) }, checkpoints);
+  expect(checkpoints.keepsAll).toBe(false);
+});
+
+test('a fetched segment that is lost again before its snapshot is installed is fetched again', async () => {
+  const { chat } = played(roundsOf(9));
+  const [files, own] = [memoryStorage(), memoryStorage()];
+  const first = { ...(await files.keep('history', 0, [Buffer.from('first')])), after: 0, through: 2 };
+  const slow = { ...(await files.keep('history', 2, [Buffer.from('slow')])), after: 2, through: 4 };
+  const head = { round: 9, position: chat.position, size: 0, segments: [first, slow] };
+  const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
+  const onTick = async (restoring: Restoring, nowMs: number) => {
+    if (nowMs !== 5 * TICK_MS) return;
+    expect(restoring.find(first.name)).toBeDefined();
+    await own.removeOthers('history', new Set());
+    restoring.repair(first);
+  };
+  const peers = { files, file, own, onTick, isSilent: (_peer: number, name: string) => name === slow.name };
+  await logOf(peers, 1, (restoring) => restoring.start(2), { chat, history: new History([], 0) });
+  expect(await own.names('history')).toEqual([first.name]);
 });
 
 test('if the peers move on to another snapshot, the segments that have arrived are not hashed again', async () => {
