@@ -20,7 +20,8 @@ test.each([
   const effects: ServerEffect[] = [];
   const send = (effect: ServerEffect) => effects.push(effect);
   const files = new FileWork(send, LIMITS.server, () => {});
-  const context = { files, chat: { unerased: { isEmpty: true } }, options: { limits: LIMITS } } as ServerContext;
+  const chat = { unerased: { isEmpty: true } };
+  const context = { files, chat, options: { limits: LIMITS } } as unknown as ServerContext;
   const checkpoints = { hasUnerased, cleanUp: () => {} } as unknown as Checkpoints;
   const snapshot = { chat: { lastErasure: { round: 7, position: 3, monotonicTime: 1000 } }, owed: [] };
   const stored = { snapshot, erased } as unknown as StoredServer;
