@@ -288,19 +288,12 @@ export class VirtualCluster {
   mayLose(slot: ServerSlot): boolean {
     if (!this.isEstablished || this.isMending) return false;
     const others = this.servers.filter((one) => one !== slot);
-    // This server may have the only copy of a file that another needs for a repair.
-    const isOnlyHere = (has: (disk: VirtualDisk) => boolean) => has(slot.disk) && !this.hasAnother(has, slot);
+    // This server may have the only copy of a file that another needs for a repair. Even a damaged copy may have the only intact
+    // chunk, and another version of a segment is no substitute, because it may be an earlier and shorter one.
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
-      .some(
-        (path) =>
-          isOnlyHere((disk) => disk.hasWhole(path)) ||
-          isOnlyHere((disk) => disk.hasVersionOf(path)) ||
-          // A damaged copy may have the only intact copy of a chunk.
-          (path.startsWith('history/') &&
-            slot.disk.files.has(path) &&
-            !this.hasAnother((disk) => disk.hasVersionOf(path), slot)),
-      );
+      .flatMap((path) => slot.disk.versionsOf(path))
+      .some((path) => !this.hasAnother((disk) => disk.hasWhole(path), slot));
     const lost = others.filter((one) => one.hasLostData || this.change?.forgot.has(one));
     return !isNeeded && mayLoseDisk(lost.length, this.f);
   }

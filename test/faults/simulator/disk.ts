@@ -218,10 +218,9 @@ export class VirtualDisk {
     return this.files.has(path) && !this.isDamaged(path);
   }
 
-  /** Whether the disk has this segment or a rewritten version of it, undamaged. A partial download does not count. */
-  hasVersionOf(path: string): boolean {
-    const segments = this.files.paths('history').filter((one) => !one.endsWith('.part'));
-    return segments.some((one) => areVersions(one, path) && this.hasWhole(one));
+  /** This file if the disk has it, and the other versions of a segment. A partial download does not count. */
+  versionsOf(path: string): readonly string[] {
+    return this.files.paths().filter((one) => one === path || (areVersions(one, path) && !one.endsWith('.part')));
   }
 
   /** Whether the file was damaged or removed, and not replaced since; or is a segment that arrived damaged. */
