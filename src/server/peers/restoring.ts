@@ -134,7 +134,7 @@ export class Restoring {
     const { job } = this;
     if (!job || job.requested?.peer !== from) return;
     job.requested = undefined;
-    if (!file || !this.isUseful(job, round, file)) this.onUseless(job, from);
+    if (!file || !this.isUseful(job, round, file)) this.onNoBetterSnapshot(job, from);
     else if (job.snapshot && (job.file?.name === file.name || logFrom <= job.snapshot.round)) {
       this.complete(job, job.snapshot, from);
     } else {
@@ -318,6 +318,13 @@ export class Restoring {
     if (committed !== undefined) return round > committed;
     const { latest } = this.checkpoints;
     return !latest || (round >= latest.round && file.name !== latest.file.name);
+  }
+
+  /** A repair needs no rounds from a peer. So a snapshot that has arrived is enough, even if its sender has lost it since. */
+  private onNoBetterSnapshot(job: Job, peer: number): void {
+    const arrived = !this.active && job.missing.size === 0 ? job.snapshot : undefined;
+    if (arrived && this.isUseful(job, arrived.round, arrived.file)) this.complete(job, arrived, peer);
+    else this.onUseless(job, peer);
   }
 
   /** Records that a peer's snapshot does not help. Gives up the files that no peer has once all peers were asked twice in vain. */

@@ -128,6 +128,22 @@ test.each([
   expect(restored).toHaveBeenCalledTimes(Number(catchesUp));
 });
 
+test('a repair uses the snapshot that it has fetched, although the only peer that had it has lost its data since', async () => {
+  const { chat } = played(roundsOf(9));
+  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+  const files = memoryStorage();
+  const segment = { ...(await files.keep('history', 0, [Buffer.from('rewritten')])), after: 0, through: 2 };
+  const head = { round: 5, position: chat.position, size: 0, segments: [segment] };
+  const file = await files.keep('snapshots', 5, snapshotChunks(head, chat.beginSnapshot()));
+  let answers = 0;
+  const isEmpty = () => ++answers > 1;
+  const restored = jest.fn();
+  const context = { chat, history: new History([damaged], 2), restored };
+  const logs = await logOf({ files, file, isEmpty }, 20, (restoring) => restoring.repair(damaged), context);
+  expect(logs.filter((text) => text.includes('no other server has it'))).toEqual([]);
+  expect(restored).toHaveBeenCalledTimes(1);
+});
+
 test('the retries for a lost segment do not hold up the removal of unused files', async () => {
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
   const peers = { files: memoryStorage(), file: damaged, isEmpty: () => true };
