@@ -193,7 +193,7 @@ export class ServerCore {
       differing: () => [...new Set([...this.divergence.differing, ...this.logs.forked])].sort((a, b) => a - b),
       erasedOn: (server) => this.eraser.positions.get(server) ?? 0,
     };
-    this.checkpoints = new Checkpoints(this.context, stored.snapshot);
+    this.checkpoints = new Checkpoints(this.context, stored.snapshot, () => this.restoring.keepsAll);
     this.incidents = new IncidentReports(this.context, this.checkpoints, stored);
     this.scrubber = new Scrubber(this.context, this.checkpoints, this.incidents, stored.scrubbed ?? '');
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());

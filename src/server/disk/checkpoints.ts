@@ -92,12 +92,12 @@ export class Checkpoints {
   round: number;
   /** Whether files are being removed. */
   removing = false;
-  /** Suspends file removal while files are fetched that no local snapshot refers to yet, or a segment is rebuilt. */
-  keepsAll = false;
 
+  /** @param keepsAll whether files must stay although no snapshot of this server refers to them */
   constructor(
     private readonly context: ServerContext,
     latest: Snapshot | undefined,
+    private readonly keepsAll: () => boolean,
   ) {
     this.kept = latest ? [keptOf(latest)] : [];
     this.size = latest?.size ?? 0;
@@ -213,7 +213,7 @@ export class Checkpoints {
 
   /** A server that has lost its snapshots or rounds may still have the segments after them, and perhaps the only intact copies. */
   private get mayRemove(): boolean {
-    return !this.keepsAll && !this.context.view().hasGaps;
+    return !this.keepsAll() && !this.context.view().hasGaps;
   }
 
   /**

@@ -93,6 +93,14 @@ export class Restoring {
     return this.job.snapshot ? Math.floor(1000 * this.fetching.share) : 0;
   }
 
+  /**
+   * Whether the removal of unused files must wait. No local snapshot refers to fetched files yet. And if an erasure removed a
+   * segment while it is rebuilt, the rebuilt copy would bring its deleted text back.
+   */
+  get keepsAll(): boolean {
+    return this.job !== undefined || this.rebuilding.size > 0;
+  }
+
   /** Looks up a file that was fetched but is not in use yet. Peers may request it, since it could be the only intact copy. */
   find(name: string): FileInfo | undefined {
     return this.fetched.get(name);
@@ -148,7 +156,6 @@ export class Restoring {
   private begin(committed: number | undefined): Job {
     const nothing = { requested: undefined, file: undefined, offeredBy: 0, snapshot: undefined };
     if (this.job) this.forgetFiles();
-    this.checkpoints.keepsAll = true;
     this.job = {
       committed,
       useless: new Set(),
@@ -163,13 +170,8 @@ export class Restoring {
   /** Ends the job, because its snapshot is installed or no longer needed. */
   private stop(): void {
     this.job = undefined;
-    this.resumeRemovalIfIdle();
     this.fetched.clear();
     this.forgetFiles();
-  }
-
-  private resumeRemovalIfIdle(): void {
-    if (!this.job && this.rebuilding.size === 0) this.checkpoints.keepsAll = false;
   }
 
   /** Cancels the job's transfers, but continues to fetch damaged files. */
@@ -352,11 +354,8 @@ export class Restoring {
     if (!segment || files.isLost(name)) return this.onLost(name);
     if (this.rebuilding.has(name)) return;
     this.rebuilding.add(name);
-    // If an erasure removed the segment meanwhile, the rebuilt copy would bring its deleted text back.
-    this.checkpoints.keepsAll = true;
     files.salvage(rebuildDirectory(segment), (isRebuilt) => {
       this.rebuilding.delete(name);
-      this.resumeRemovalIfIdle();
       if (!isRebuilt) return this.onLost(name);
       this.onRepaired(name);
       this.incidents.onRepair(`found ${name} damaged, and has rebuilt its directory`);

@@ -9,9 +9,10 @@ import { LIMITS } from '../harness';
 import { played, roundsOf } from '../rounds';
 
 test.each([
-  ['stays while the server lacks rounds that it had committed, as it may be the last copy', true, 1],
-  ['is removed otherwise', false, 0],
-])('a segment that no snapshot lists %s', async (_, hasGaps, left) => {
+  ['stays while the server lacks rounds that it had committed, as it may be the last copy', true, false, 1],
+  ["stays while a peer's snapshot is fetched, which may list it", false, true, 1],
+  ['is removed otherwise', false, false, 0],
+])('a segment that no snapshot lists %s', async (_, hasGaps, isFetching, left) => {
   const storage = memoryStorage();
   await storage.keep('history', 16, [Buffer.from('later messages')]);
   let written = Promise.resolve();
@@ -25,7 +26,8 @@ test.each([
     files: { run },
     view: () => ({ hasGaps }),
   };
-  new Checkpoints(context as unknown as ServerContext, undefined).onApplied(2, 0, 0, undefined, true);
+  const checkpoints = new Checkpoints(context as unknown as ServerContext, undefined, () => isFetching);
+  checkpoints.onApplied(2, 0, 0, undefined, true);
   await written;
   expect(await storage.names('snapshots')).toHaveLength(1);
   expect(await storage.names('history')).toHaveLength(left);

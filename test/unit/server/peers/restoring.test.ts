@@ -148,10 +148,13 @@ test('the retries for a lost segment do not hold up the removal of unused files'
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
   const peers = { files: memoryStorage(), file: damaged, isEmpty: () => true };
   for (const timeouts of [15, 21]) {
-    const checkpoints = { keepsAll: false };
-    const history = new History([damaged], 2);
-    await logOf(peers, timeouts, (restoring) => restoring.repair(damaged), { history }, checkpoints);
-    expect(checkpoints.keepsAll).toBe(false);
+    let repairing: Restoring | undefined;
+    const begin = (restoring: Restoring) => {
+      repairing = restoring;
+      restoring.repair(damaged);
+    };
+    await logOf(peers, timeouts, begin, { history: new History([damaged], 2) });
+    expect(repairing?.keepsAll).toBe(false);
   }
 });
 
@@ -191,14 +194,15 @@ describe.each(['repair', 'catch-up'])("a %s that fetches the segments of a peer'
 
 test('no file is removed while the directory of a segment is rebuilt, which would bring an erased segment back', async () => {
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
-  const checkpoints = { keepsAll: false };
+  let repairing: Restoring | undefined;
   const begin = (restoring: Restoring) => {
+    repairing = restoring;
     restoring.sources.set([]);
     restoring.repair(damaged);
-    expect(checkpoints.keepsAll).toBe(true);
+    expect(restoring.keepsAll).toBe(true);
   };
-  await logOf({ files: memoryStorage(), file: damaged }, 1, begin, { history: new History([damaged], 2) }, checkpoints);
-  expect(checkpoints.keepsAll).toBe(false);
+  await logOf({ files: memoryStorage(), file: damaged }, 1, begin, { history: new History([damaged], 2) });
+  expect(repairing?.keepsAll).toBe(false);
 });
 
 test('a fetched segment that is lost again before its snapshot is installed is fetched again', async () => {
