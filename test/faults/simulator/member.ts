@@ -5,6 +5,7 @@ import type { SharedConnection } from '../../../src/client/session/balancers';
 import { Client } from '../../../src/client/session/client';
 import { type ClientEvent, isOtherLog, type MessageEvent } from '../../../src/client/session/events';
 import { NOT_UPGRADED } from '../../../src/client/session/posts';
+import { MAX_QUERIES } from '../../../src/config/client-limits';
 import type { ClusterConfig } from '../../../src/config/schema';
 import { unreachable } from '../../../src/lib/assert';
 import { type Random, randomInt } from '../../../src/lib/prng';
@@ -92,6 +93,8 @@ export class Member {
   private readonly byId = new Map<string, Posted>();
   private readonly texts = new Set<string>();
   private readonly confirmed = new Set<string>();
+  /** The IDs of unanswered queries that read a whole conversation. */
+  private readonly reading = new Set<string>();
   private session = '';
   private said = 0;
   private ready: (() => void) | undefined;
@@ -290,6 +293,7 @@ export class Member {
   private onEvent(event: ClientEvent): void {
     if (secretsIn(event).length > 0) throw new Violation('readers', `${this.name} got a secret`);
     if (this.keptThrough !== undefined) return this.onEventAfter(event);
+    if (event.type === 'history' || event.type === 'error') this.reading.delete(event.id ?? '');
     if ('room' in event && event.room === SHORT_LIVED.room) return;
     switch (event.type) {
       case 'welcome':
@@ -383,6 +387,9 @@ export class Member {
   /** Reads a conversation with messages from before this client came. @param before an index; 0: from the end */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
+    // Every welcome asks again, although the client keeps unanswered queries. Dozens of reconnections would fill its queue.
+    if (this.reading.has(origin.id) && this.client.state.unanswered >= MAX_QUERIES / 2) return;
+    this.reading.add(origin.id);
     this.client.sendQuery({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);
   }
 
