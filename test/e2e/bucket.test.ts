@@ -1,5 +1,6 @@
 /** `synod run` with a continuous backup to a bucket. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -79,6 +80,8 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   await until('the warning', async () => (await backupChecks('mine')).includes('its last run failed'));
   bucket.refusal = [400, 'QuotaExceeded'];
   expect(await attempt('mine', ['backup'])).toMatchObject({ status: 74, stderr: expect.stringContaining('is full') });
+  bucket.refusal = [400, 'AuthorizationHeaderMalformed'];
+  expect(await attempt('mine', ['backup'])).toMatchObject({ status: 78, stderr: expect.stringContaining('=home in') });
   bucket.refusal = undefined;
   await must('mine', ['backup']);
   for (const [key, content] of bucket.objects) {
@@ -88,7 +91,7 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   }
 
   for (const [key, content] of bucket.objects)
-    if (key.includes('objects')) bucket.objects.set(key, content.subarray(0, -1));
+    if (key.includes('objects')) bucket.objects.set(key, Buffer.alloc(content.length));
   expect(await attempt('mine', ['backup', '--check'])).toMatchObject({ status: 65 });
   await until('the warning', async () =>
     (await backupChecks('mine')).includes('--check of s3://bucket/chat has not succeeded yet, and'),
@@ -122,6 +125,21 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   await until('a backup of the restored chat', () => bucket.points > points);
   expect(await must('new', ['history', '--room', 'lobby'])).toContain(SECRET);
   expect(readdirSync(folder).filter((name) => name.startsWith('synod-backup'))).toEqual([]);
+});
+
+test('objects that an interrupted upload left one byte short are written again, small and large ones', async () => {
+  await init(1440, '--servers', '1');
+  start('mine', s3);
+  await until('the first backup', () => bucket.points > 0);
+  writeFileSync(at('large.bin'), randomBytes(200_000));
+  await must('mine', ['post', '--nick', 'ann', '--file', at('large.bin')]);
+  await must('mine', ['backup']);
+  for (const [key, content] of bucket.objects) {
+    if (key.includes('points')) bucket.objects.delete(key);
+    else bucket.objects.set(key, content.subarray(0, -1));
+  }
+  await must('mine', ['backup']);
+  expect(await must('mine', ['backup', '--check'])).toContain('restored and verified 1 person');
 });
 
 test('of three hosts one writes to the bucket, and another takes over when it is gone', async () => {

@@ -39,7 +39,7 @@ export class FakeBucket {
     const { pathname, searchParams } = new URL(url, 'http://bucket');
     const key = pathname.split('/').slice(2).join('/');
     const error = (status: number, code: string) =>
-      [status, `<Error><Code>${code}</Code><Message>no</Message></Error>`] as const;
+      [status, `<Error><Code>${code}</Code><Message>no</Message><Region>home</Region></Error>`] as const;
     if (key === '') return [200, this.page(searchParams)];
     if (method === 'GET')
       return this.objects.has(key) ? [200, this.objects.get(key) as Buffer] : error(404, 'NoSuchKey');
@@ -53,7 +53,8 @@ export class FakeBucket {
     const [prefix, after] = [query.get('prefix') ?? '', query.get('continuation-token') ?? ''];
     const keys = [...this.objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
     const modified = `<LastModified>${new Date().toISOString()}</LastModified>`;
-    const contents = keys.slice(0, PAGE_KEYS).map((key) => `<Contents><Key>${key}</Key>${modified}</Contents>`);
+    const entryOf = (key: string) => `<Key>${key}</Key>${modified}<Size>${this.objects.get(key)?.length}</Size>`;
+    const contents = keys.slice(0, PAGE_KEYS).map((key) => `<Contents>${entryOf(key)}</Contents>`);
     const next = keys.length > PAGE_KEYS ? `<NextContinuationToken>${keys[PAGE_KEYS - 1]}</NextContinuationToken>` : '';
     return `<ListBucketResult>${contents.join('')}${next}</ListBucketResult>`;
   }

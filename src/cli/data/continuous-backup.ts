@@ -139,7 +139,7 @@ async function run(writer: Writer, transport: Connecting, health: Health, isSche
     checkedShare: isScheduled ? everyMinutes / scrubMinutes : Number(hasFailedTest === true),
     progress: showProgress,
   });
-  if (repaired > 0) tell(`${to}: found ${counted(repaired, 'damaged object')}, and replaced them`);
+  if (repaired > 0) tell(`${to}: replaced ${counted(repaired, 'damaged object')}`);
   if (incomplete > 0)
     tell(`${to}: lacks parts of ${counted(incomplete, 'file')} that no server could supply; see synod status`);
   const { id: server, applied: round } = tail.status;

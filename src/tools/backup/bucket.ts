@@ -13,7 +13,7 @@ import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } fro
 import { clipped } from '../../chat/values/text';
 import { type Recovery, settingsInEnvironment } from '../../config/keys/recovery-file';
 import { EXIT, ExitError } from '../../lib/exit';
-import { type Destination, POINTS } from './destination';
+import { type Destination, type Listed, POINTS } from './destination';
 
 const CONNECT_MS = 10_000;
 /** A request fails when its connection has been silent for this long. It is tried three times. */
@@ -21,6 +21,10 @@ const SILENT_MS = 20_000;
 const MAX_QUOTED_UNITS = 200;
 /** Other keys under the prefix are not ours, and are never removed. */
 const OWN_KEY = /^(points\/[\dTZ.-]+|objects\/[\da-f]{64})$/;
+/** An age file for one X25519 key has a header and a nonce, and then chunks of 64 KiB with a tag each. */
+const AGE_HEAD_BYTES = 184;
+const AGE_TAG_BYTES = 16;
+const AGE_CHUNK_BYTES = 65_536 + AGE_TAG_BYTES;
 
 export function newIdentity(): Promise<string> {
   return generateX25519Identity();
@@ -74,14 +78,15 @@ export class Bucket implements Destination {
     return `objects/${createHmac('sha256', this.recovery.identity).update(name).digest('hex')}`;
   }
 
-  list(): Promise<Map<string, number>> {
+  list(): Promise<Map<string, Listed>> {
     const { client, bucket, prefix } = this;
     return this.trying(async () => {
-      const stored = new Map<string, number>();
+      const stored = new Map<string, Listed>();
       for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: prefix })) {
-        for (const { Key = '', LastModified } of Contents) {
+        for (const { Key = '', LastModified, Size = 0 } of Contents) {
           const key = Key.slice(prefix.length);
-          if (OWN_KEY.test(key)) stored.set(key, LastModified?.getTime() ?? 0);
+          if (OWN_KEY.test(key))
+            stored.set(key, { writtenMs: LastModified?.getTime() ?? 0, bytes: contentBytesOf(Size) });
         }
       }
       return stored;
@@ -139,6 +144,10 @@ export class Bucket implements Destination {
       return [EXIT.config, `the answer (HTTP ${status}) is not that of an S3 server; check AWS_ENDPOINT_URL`];
     const answer = clipped(`HTTP ${status} ${name}: ${message}`.replace(/[^!-~]+/g, ' '), MAX_QUOTED_UNITS);
     if (name === 'NoSuchBucket') return [EXIT.config, 'there is no such bucket; create it, or correct backup.to'];
+    // Garage and MinIO name their region in the error, which AWS's library does not follow.
+    const region = /^[\w-]{1,64}$/.exec((error as { Region?: string }).Region ?? '')?.[0] ?? 'REGION';
+    if (name === 'AuthorizationHeaderMalformed')
+      return [EXIT.config, `the signature is refused (${answer}); set AWS_REGION=${region} in ${this.origin}`];
     if (status === 507 || /quota|storage.?full|cap.exceeded/i.test(name + message))
       return [EXIT.disk, `the bucket is full (${answer}); raise its quota, or lower backup.keepDays`];
     if (status === 401 || status === 403)
@@ -148,4 +157,9 @@ export class Bucket implements Destination {
       `the request failed (${answer}); check the bucket's server, its free space, and AWS_ENDPOINT_URL`,
     ];
   }
+}
+
+function contentBytesOf(encryptedBytes: number): number {
+  const chunked = encryptedBytes - AGE_HEAD_BYTES;
+  return Math.max(0, chunked - AGE_TAG_BYTES * Math.ceil(chunked / AGE_CHUNK_BYTES));
 }

@@ -123,26 +123,28 @@ class Upload {
   /** @returns the object's name */
   private async put(kind: string, content: Uint8Array): Promise<string> {
     const name = nameOf(kind, content);
-    if (!(await this.isStored(name))) await this.points.write(name, content);
+    if (!(await this.isStored(name, content.length))) await this.points.write(name, content);
     return name;
   }
 
   /** If no server has a whole copy of a segment, its intact blocks are stored under another name. @returns the object's name */
   private async putFile(file: KeptFile, source: Source, others: readonly Source[]): Promise<string> {
-    if (await this.isStored(file.name)) return file.name;
+    if (await this.isStored(file.name, file.bytes)) return file.name;
     const memory = memoryStorage();
     if (!isSegment(file)) await source.fetch(file, memory);
     else for (const server of [source, ...others]) if (await server.fetchIfIntact(file, memory)) break;
     const content = await memory.readRange(file.name, 0, file.bytes).catch(() => new Uint8Array());
     const name = isContentOf(file.name, content) ? file.name : file.name + DAMAGED;
-    if (name === file.name || !this.points.has(name)) await this.points.write(name, content);
+    if (name === file.name || !this.points.has(name, content.length)) await this.points.write(name, content);
     return name;
   }
 
-  private async isStored(name: string): Promise<boolean> {
+  /** An object that is listed with fewer than `bytes` is always read back: an interrupted upload may have left it. */
+  private async isStored(name: string, bytes = 0): Promise<boolean> {
     const { points, options } = this;
     if (!points.has(name)) return false;
-    if (freshRandom(options.machine).next() >= options.checkedShare || (await points.read(name))) return true;
+    const isTrusted = points.has(name, bytes) && freshRandom(options.machine).next() >= options.checkedShare;
+    if (isTrusted || (await points.read(name))) return true;
     points.forget(name);
     this.repaired += 1;
     return false;

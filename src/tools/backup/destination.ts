@@ -13,17 +13,24 @@ export const INDEXES = 'indexes';
 export const ROUNDS = 'rounds';
 const FOLDERS: readonly string[] = [...KINDS, POINTS, INDEXES, ROUNDS];
 
+export interface Listed {
+  /** In milliseconds since 1970. */
+  readonly writtenMs: number;
+  /** The length of the content, before any encryption. */
+  readonly bytes: number;
+}
+
 /** Each method throws an `ExitError` if the destination cannot be used. */
 export interface Destination {
   /** The address, for messages. */
   readonly place: string;
   /** The key under which an object is stored. That of a point is its name. */
   keyOf(name: string): string;
-  /** The keys of all objects, and when each was written, in milliseconds since 1970. */
-  list(): Promise<Map<string, number>>;
+  /** All objects, by their keys. */
+  list(): Promise<Map<string, Listed>>;
   /** @returns undefined if the object is missing or unreadable */
   read(name: string): Promise<Uint8Array | undefined>;
-  /** Writes an object atomically, and resolves once it is durable. */
+  /** Writes an object, and resolves once it is durable. If it fails, some S3 servers keep a part of it. */
   write(name: string, content: Uint8Array): Promise<void>;
   remove(key: string): Promise<void>;
 }
@@ -42,12 +49,16 @@ export class FolderDestination implements Destination {
     return name;
   }
 
-  list(): Promise<Map<string, number>> {
+  list(): Promise<Map<string, Listed>> {
     return this.trying('cannot be read', () => {
       const names = FOLDERS.flatMap((kind) => entriesOf(this.pathOf(kind)).map((name) => `${kind}/${name}`));
-      // Another writer may remove a file meanwhile.
-      const timeOf = (name: string) => statSync(this.pathOf(name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-      return new Map(names.map((name) => [name, timeOf(name)]));
+      const stored = new Map<string, Listed>();
+      for (const name of names) {
+        // Another writer may remove a file meanwhile.
+        const stats = statSync(this.pathOf(name), { throwIfNoEntry: false });
+        if (stats) stored.set(name, { writtenMs: stats.mtimeMs, bytes: stats.size });
+      }
+      return stored;
     });
   }
 

@@ -14,7 +14,7 @@ import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { hashOfContent, isContentOf } from '../../store/journal/files';
 import { FORMAT } from '../../store/journal/folder';
-import { type Destination, INDEXES, POINTS } from './destination';
+import { type Destination, INDEXES, type Listed, POINTS } from './destination';
 
 const HOUR_MS = 3_600_000;
 /** For this long a point stays after the next one, and an object that no point names. A copy of the backup may take as long. */
@@ -88,7 +88,7 @@ export class Points {
 
   private constructor(
     readonly destination: Destination,
-    private readonly stored: Map<string, number>,
+    private readonly stored: Map<string, Listed>,
   ) {}
 
   static async open(destination: Destination): Promise<Points> {
@@ -106,8 +106,10 @@ export class Points {
     this.stored.delete(this.destination.keyOf(name));
   }
 
-  has(name: string): boolean {
-    return this.stored.has(this.destination.keyOf(name));
+  /** Whether the object is listed, with at least this many bytes. */
+  has(name: string, bytes = 0): boolean {
+    const listed = this.stored.get(this.destination.keyOf(name));
+    return listed !== undefined && listed.bytes >= bytes;
   }
 
   /** @returns undefined if the object is missing, or does not match its name */
@@ -118,7 +120,7 @@ export class Points {
 
   async write(name: string, content: Uint8Array): Promise<void> {
     await this.destination.write(name, content);
-    this.stored.set(this.destination.keyOf(name), Number.POSITIVE_INFINITY);
+    this.stored.set(this.destination.keyOf(name), { writtenMs: Number.POSITIVE_INFINITY, bytes: content.length });
     this.writtenBytes += content.length;
   }
 
@@ -193,7 +195,7 @@ export class Points {
     // A point that cannot be read right now may need any object.
     if (!isAllKnown) return needed;
     // A younger object may belong to a point that another host is writing.
-    for (const [key, writtenMs] of stored)
+    for (const [key, { writtenMs }] of stored)
       if (!needed.has(key) && writtenMs < nowMs - GRACE_MS) await destination.remove(key);
     return needed;
   }

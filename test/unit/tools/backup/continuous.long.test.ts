@@ -1,6 +1,6 @@
 /** Continuous backups of real servers in this process, into a folder. */
 
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 import { importedLogId } from '../../../../src/chat/values/log-id';
 import type { Client } from '../../../../src/client/session/client';
@@ -213,6 +213,20 @@ test('a missing object is written again at once, and a damaged one when it is re
   expect((await backUp(folder)).repaired).toBe(0);
   await expect(textsIn(folder)).rejects.toThrow('is missing or damaged');
   expect((await backUp(folder, { checkedShare: 1 })).repaired).toBe(1);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test.each(['history', 'snapshots', 'rounds'])('a truncated object in %s is written again at once', async (kind) => {
+  const folder = newFolder();
+  await post(1);
+  await settled(folder);
+  // As after a run whose last write was interrupted: no point names the objects yet.
+  rmSync(path.join(folder, 'points'), { recursive: true });
+  for (const name of readdirSync(path.join(folder, kind))) {
+    const file = path.join(folder, kind, name);
+    truncateSync(file, statSync(file).size - 1);
+  }
+  await backUp(folder);
   expect(await textsIn(folder)).toEqual(posted);
 });
 
