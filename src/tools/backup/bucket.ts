@@ -131,10 +131,9 @@ export class Bucket implements Destination {
 
   private explain(error: NodeJS.ErrnoException): [status: number, problem: string] {
     const { name, code = name, message } = error;
-    if (name === 'CredentialsProviderError') {
-      const where = `in the environment, or in ${this.recovery.file}`;
+    const where = `in the environment, or in ${this.recovery.file}`;
+    if (name === 'CredentialsProviderError')
       return [EXIT.config, `no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY ${where}`];
-    }
     const status = (error as Partial<S3ServiceException>).$metadata?.httpStatusCode;
     if (status === undefined) {
       const server = this.endpoint ?? 'Amazon S3';
@@ -147,7 +146,7 @@ export class Bucket implements Destination {
     // Garage and MinIO name their region in the error, which AWS's library does not follow.
     const region = /^[\w-]{1,64}$/.exec((error as { Region?: string }).Region ?? '')?.[0] ?? 'REGION';
     if (name === 'AuthorizationHeaderMalformed')
-      return [EXIT.config, `the signature is refused (${answer}); set AWS_REGION=${region} in ${this.origin}`];
+      return [EXIT.config, `the signature is refused (${answer}); set AWS_REGION=${region} ${where}`];
     if (status === 507 || /quota|storage.?full|cap.exceeded/i.test(name + message))
       return [EXIT.disk, `the bucket is full (${answer}); raise its quota, or lower backup.keepDays`];
     if (status === 401 || status === 403)

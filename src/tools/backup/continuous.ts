@@ -139,7 +139,7 @@ class Upload {
     return name;
   }
 
-  /** An object that is listed with fewer than `bytes` is always read back: an interrupted upload may have left it. */
+  /** @param bytes the length, if known. A shorter object is always read back: an interrupted upload may have left it. */
   private async isStored(name: string, bytes = 0): Promise<boolean> {
     const { points, options } = this;
     if (!points.has(name)) return false;
