@@ -185,12 +185,17 @@ export class HostFaults {
     return `${host.name} runs at ${host.rate.toFixed(2)}, ${host.wallShiftMs.toFixed(0)} ms off`;
   }
 
-  /** Sets one clock off by days. The log must have a time already, to tell which of two clocks is wrong. */
+  /**
+   * Sets one clock off by days. To tell which of two clocks is wrong, a leader needs the time of a committed round, also after a
+   * restart. So each server must have stored one, unless it has lost its data and fetches the log first.
+   */
   skewClockByDays(fault: Fault): string | undefined {
     const { host } = this.context.victim(fault);
     const { isEstablished, checks } = this.cluster;
     const isOther = this.farOff !== undefined && this.farOff !== host;
-    if (!isEstablished || checks.chosen.length === 0 || this.cluster.f < 1 || isOther) return undefined;
+    const lacksTime = ({ disk, hasLostData }: ServerSlot) => !hasLostData && !disk.durable.state?.committed;
+    const isTimeKnown = this.hasDisks ? !this.cluster.servers.some(lacksTime) : checks.chosen.length > 0;
+    if (!isEstablished || !isTimeKnown || this.cluster.f < 1 || isOther) return undefined;
     this.farOff = host;
     host.wallShiftMs = (fault.how < 0.5 ? 1 : -1) * (2 + 60 * fault.severity) * DAY_MS;
     return `${host.name} is ${(host.wallShiftMs / DAY_MS).toFixed(0)} days off`;

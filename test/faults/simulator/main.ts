@@ -50,7 +50,8 @@ const flags = new Command('simulate')
   .opts<Flags>();
 
 run().then(
-  (status) => process.exit(status),
+  // A pipe takes a long trace slowly, and exiting at once would cut it off.
+  (status) => process.stdout.write('', () => process.exit(status)),
   (error: Error) => {
     process.stderr.write(`simulate: ${error.stack}\n`);
     process.exit(EXIT.invariant);

@@ -257,3 +257,20 @@ test('a new leader adopts a later monotonic time from a round of the previous le
   clock.onApplied({ time: START_MS, monotonicTime: later });
   expect(clock.now.monotonicTime).toBe(later);
 });
+
+test.each([9 * DAY_MS, -9 * DAY_MS])(
+  'with no time in the log and two clocks %d ms apart, a leader takes the earlier, and nothing expires when a third corrects it',
+  (aheadMs) => {
+    let nowMs = START_MS;
+    const { clock } = new Server(1, [1, 2, 3], () => nowMs, new ChatMachine());
+    clock.onHeard(2, nowMs + aheadMs);
+    clock.onLeader(true);
+    const earlier = START_MS + Math.min(0, aheadMs);
+    expect(clock.now).toEqual({ time: earlier, monotonicTime: earlier });
+    for (; nowMs < START_MS + 2 * HOUR_MS; nowMs += STEP_MS) {
+      clock.onHeard(3, nowMs);
+      clock.tick();
+    }
+    expect(clock.now).toEqual({ time: nowMs, monotonicTime: earlier + 2 * HOUR_MS });
+  },
+);
