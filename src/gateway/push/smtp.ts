@@ -10,6 +10,15 @@ import type { MailServer, Sent } from './mailer';
 const TIMEOUT_MS = 20_000;
 /** For a whole mail, because a server may answer byte by byte. */
 const DEADLINE_MS = 60_000;
+/**
+ * Answers that refuse this gateway, whoever the mail is for. Postfix and Exim give them only after `RCPT TO`, and only their
+ * text tells them from a refused recipient.
+ */
+const GATEWAY_REFUSALS = [
+  /^530\b/,
+  /^\d{3} [\d.]+ (<\S*>: )?(Client host|Helo command|Sender address) rejected/,
+  /^550 Sender verify failed$/m,
+];
 
 export interface SmtpOptions {
   readonly url: string;
@@ -50,9 +59,10 @@ export class Smtp implements MailServer {
       this.refusal = '';
       return { result: 'accepted', problem: '' };
     } catch (error) {
-      const { code, command, responseCode = 500 } = error as NodemailerError;
+      const { code, command, response = '', responseCode = 500 } = error as NodemailerError;
       const problem = this.describe(error as NodemailerError, to);
-      this.refusal = command === 'MAIL FROM' ? problem : '';
+      const isGatewayRefused = code === 'EENVELOPE' && GATEWAY_REFUSALS.some((answer) => answer.test(response));
+      this.refusal = command === 'MAIL FROM' || isGatewayRefused ? problem : '';
       if (this.refusal || (code !== 'EENVELOPE' && code !== 'EMESSAGE')) return { result: 'unreachable', problem };
       return { result: responseCode < 500 ? 'deferred' : 'refused', problem };
     }

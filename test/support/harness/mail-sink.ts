@@ -34,6 +34,8 @@ export class MailSink {
   readonly passwords: string[] = [];
   /** The code with which recipients are refused; 0 accepts them. */
   refusal = 0;
+  /** The text of that refusal, if it is not about the recipient. */
+  refusalText: string | undefined;
   private readonly smtp: InstanceType<typeof SMTPServer>;
 
   private constructor({ password, withoutTls }: SinkOptions) {
@@ -46,7 +48,7 @@ export class MailSink {
         done(given === password ? null : refused(535, `${given} is wrong`), { user: 'chat' });
       },
       onRcptTo: ({ address }: { address: string }, _: unknown, done: Done) =>
-        done(this.refusal ? refused(this.refusal, `<${address}>: not here`) : null),
+        done(this.refusal ? refused(this.refusal, this.refusalText ?? `<${address}>: not here`) : null),
       onData: async (data: Readable, { envelope }: { envelope: { rcptTo: { address: string }[] } }, done: Done) => {
         const to = envelope.rcptTo.map(({ address }) => address);
         this.mails.push({ to, ...parse(await readText(data)) });

@@ -43,6 +43,32 @@ test('a server that refuses the sender counts as failing, although it lets a che
   expect([result, problem, await smtp.check()]).toEqual(['unreachable', expect.stringContaining('530'), problem]);
 });
 
+// The last answer is from RFC 4954, the others are those of Postfix 3.7 and Exim 4.96.
+test.each([
+  [554, '5.7.1 <chat@example.org>: Sender address rejected: Access denied'],
+  [554, '5.7.1 <unknown[192.0.2.7]>: Client host rejected: Access denied'],
+  [450, '4.7.25 Client host rejected: cannot find your hostname, [192.0.2.7]'],
+  [554, '5.7.1 <[192.0.2.7]>: Helo command rejected: Access denied'],
+  [550, 'Sender verify failed'],
+  [530, '5.7.0 Authentication required'],
+])('a server that answers the recipient with "%d %s" counts as failing until it takes a mail', async (code, text) => {
+  const { sink, smtp } = await connected({ withoutTls: true });
+  [sink.refusal, sink.refusalText] = [code, text];
+  const { result, problem } = await smtp.send(MAIL);
+  expect([result, problem, await smtp.check()]).toEqual(['unreachable', expect.stringContaining(`${code}`), problem]);
+  sink.refusal = 0;
+  expect([(await smtp.send(MAIL)).result, await smtp.check()]).toEqual(['accepted', '']);
+});
+
+test.each([
+  '5.7.1 <bob@example.org>: Relay access denied',
+  '5.1.1 <bob@example.org>: Recipient address rejected: host mx.example.org said: 554 5.7.1 Client host rejected',
+])('the refusal "%s" may concern one recipient, so the server does not count as failing', async (text) => {
+  const { sink, smtp } = await connected({ withoutTls: true });
+  [sink.refusal, sink.refusalText] = [550, text];
+  expect([(await smtp.send(MAIL)).result, await smtp.check()]).toEqual(['refused', '']);
+});
+
 test('a wrong password is reported without the answer, which quotes it', async () => {
   const { sink, smtp } = await connected({ password: PASSWORD, withoutTls: true }, 'hunter3');
   const problem = `127.0.0.1:${sink.port} refuses the login (535)`;
