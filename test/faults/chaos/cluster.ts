@@ -216,6 +216,7 @@ export class Cluster extends RealCluster {
     await this.untilOnlyReverts();
     const reported = this.problems.flatMap(revertedIn);
     if (reported.length > 0) {
+      await this.untilLogged(reported);
       await this.synod('acknowledge');
       await this.untilStatus(() => this.problems);
       for (const server of reported) this.reverted.delete(server);
@@ -223,6 +224,12 @@ export class Cluster extends RealCluster {
     // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
     const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
     if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
+  }
+
+  /** The status shows an incident at once, but it can be acknowledged only in the log. Until then, its server keeps it in a file. */
+  private untilLogged(servers: readonly string[]): Promise<void> {
+    const hasUnlogged = (server: string) => existsSync(path.join(this.dataOf(server), 'incidents'));
+    return untilNone(() => servers.filter(hasUnlogged).map((server) => `the incident of ${server} is not in the log`));
   }
 
   private untilOnlyReverts(): Promise<void> {
