@@ -351,7 +351,10 @@ testPage(
     expect(await shown(page, '.banner:not(.offer)')).toBe('');
     change('main.js', ';window.isNext = true');
     change('service-worker.js', '');
-    await cluster.restartGateway('SIGTERM');
+    // The network leaves a request unanswered while the gateway is down, which must not hold up later ones.
+    await cluster.restartGateway('SIGTERM', () =>
+      Promise.all([page.waitForRequest(/version$/), page.evaluate(`dispatchEvent(new Event('visibilitychange'))`)]),
+    );
     await sees(page, 'A new version', STATUS);
     await inspect(page, 'new-version');
     await Promise.all([page.waitForEvent('load'), press(page, 'Reload')]);

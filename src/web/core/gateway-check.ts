@@ -2,6 +2,9 @@
 
 /** Max random delay before the version check. It spreads the load when all browsers reconnect at once after an update. */
 const SPREAD_MS = 3000;
+const PROBE_TIMEOUT_MS = 10_000;
+/** The pause before an unanswered version check is repeated doubles between these bounds. */
+const RETRY_MS = { min: 5000, max: 300_000 };
 /** WebSockets count as blocked after this many failures in a row while HTTP works. One failure may just be a gateway starting up. */
 const FAILURES = 2;
 
@@ -17,6 +20,7 @@ export class GatewayCheck {
   saveForReload = () => true;
   private failures = 0;
   private isTyping = false;
+  private probeTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly onChange: () => void) {
     addEventListener('visibilitychange', () => document.hidden || this.probe());
@@ -39,7 +43,13 @@ export class GatewayCheck {
   onOpened(): void {
     this.failures = 0;
     this.onChange();
-    setTimeout(() => this.probe(), SPREAD_MS * Math.random());
+    this.probeUntilAnswered(SPREAD_MS * Math.random());
+  }
+
+  private probeUntilAnswered(delayMs: number): void {
+    const retryMs = Math.min(Math.max(2 * delayMs, RETRY_MS.min), RETRY_MS.max);
+    clearTimeout(this.probeTimer);
+    this.probeTimer = setTimeout(async () => (await this.probe()) || this.probeUntilAnswered(retryMs), delayMs);
   }
 
   /** Call when a WebSocket failed before it opened. @param isOpen whether one to another gateway is open */
@@ -50,7 +60,8 @@ export class GatewayCheck {
 
   /** Fetches the version and updates `isOutdated`. @returns whether the gateway responded */
   private async probe(): Promise<boolean> {
-    const version = await fetch('version')
+    // Chromium holds a cacheable request for 20 s while an earlier one for the same URL is unanswered.
+    const version = await fetch('version', { cache: 'no-store', signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })
       .then((answer) => answer.text())
       .catch(() => '');
     // Accept only a well-formed version: a proxy or a captive portal may respond in the gateway's place.

@@ -1,0 +1,51 @@
+/** The check for a new version, on a network that loses requests. */
+
+// This module needs a browser's types, which the tests are not compiled with.
+const { GatewayCheck } = require('../../../src/web/core/gateway-check');
+
+const NEW_VERSION = 'n'.repeat(43);
+const realFetch = fetch;
+const fetched = jest.fn<Promise<Response>, [string, RequestInit?]>();
+
+beforeEach(() => {
+  jest.useFakeTimers();
+  // Node's own does not use the timers that Jest replaces.
+  jest.spyOn(AbortSignal, 'timeout').mockImplementation((delayMs) => {
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(), delayMs);
+    return controller.signal;
+  });
+  fetched.mockReset().mockImplementation(async () => ({ text: async () => NEW_VERSION }) as Response);
+  const document = { documentElement: { dataset: { version: 'o'.repeat(43) } } };
+  Object.assign(globalThis, { document, navigator: {}, addEventListener() {}, fetch: fetched });
+});
+
+afterEach(() => {
+  jest.useRealTimers();
+  jest.restoreAllMocks();
+  globalThis.fetch = realFetch;
+});
+
+test.each<[string, Parameters<typeof fetched.mockImplementationOnce>[0]]>([
+  ['fails', () => Promise.reject(new TypeError('Failed to fetch'))],
+  ['is answered by a proxy', async () => ({ text: async () => 'Bad Gateway' }) as Response],
+  ['is never answered', (_, init) => new Promise((_, reject) => init?.signal?.addEventListener('abort', reject))],
+])('if the request after a reconnection %s, another one finds the new version', async (_, first) => {
+  fetched.mockImplementationOnce(first);
+  const check = new GatewayCheck(() => {});
+  check.onOpened();
+  await jest.advanceTimersByTimeAsync(3_600_000);
+  expect([check.isOutdated, fetched.mock.calls.length]).toEqual([true, 2]);
+});
+
+test('while its own host is gone, a page that reconnects often to another one asks only a few times in an hour', async () => {
+  fetched.mockRejectedValue(new TypeError('Failed to fetch'));
+  const check = new GatewayCheck(() => {});
+  for (let count = 0; count < 10; count += 1) {
+    check.onOpened();
+    await jest.advanceTimersByTimeAsync(5000);
+  }
+  fetched.mockClear();
+  await jest.advanceTimersByTimeAsync(3_600_000);
+  expect(fetched.mock.calls.length).toBeLessThan(20);
+});
