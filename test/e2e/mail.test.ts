@@ -41,3 +41,26 @@ test('a gateway with a mail server takes over, mails a code, an invitation and a
   expect([status, stdout]).toEqual([1, expect.stringMatching(/problem +channels +no mail is sent: .*ECONNREFUSED/)]);
   expect(cluster.showLogs() + stdout).not.toContain(password);
 });
+
+// The answers of Postfix 3.7 and Exim 4.96.
+test.each([
+  [454, '4.7.1 <bob@example.org>: Relay access denied'],
+  [550, 'relay not permitted'],
+])('an urgent mail that one host is refused with "%d %s" is sent by another', async (code, text) => {
+  const [first, second] = [closedLater(await MailSink.start()), closedLater(await MailSink.start())];
+  const cluster = await Cluster.create({ servers: 1 });
+  closedLater({ close: () => cluster.stop() });
+  cluster.configure((written) => Object.assign(written, { mail: first.config }));
+  cluster.startAll();
+  await cluster.untilServing();
+  await cluster.startGateway();
+  const [ann, bob] = [cluster.client('ann'), cluster.client('bob')];
+  await Promise.all([ann.joined(), bob.joined()]);
+  await first.confirm(bob, 'bob@example.org');
+  cluster.configure((written) => Object.assign(written, { mail: second.config }));
+  cluster.start('second gateway', ['gateway', '--port', String(await freePorts(1))]);
+
+  [first.refusal, first.refusalText] = [code, text];
+  await ann.command('/urgent @bob the disk is full');
+  expect((await second.mailTo('bob@example.org', /Urgent/i)).text).toContain('the disk is full');
+});
