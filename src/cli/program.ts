@@ -436,7 +436,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     .option('--json', 'print one JSON object per line')
     .action(async (flags) => onEnd(await (await import('./install/doctor')).doctor(flags)));
   sessionCommand(program, 'acknowledge', 'take the losses and reverts of disks off the status; for admins').action(
-    async (flags) => (await import('./chat/admin-session')).postAsAdmin(flags, { type: 'acknowledge-incidents' }),
+    async (flags) => (await import('./maintain/acknowledge')).acknowledge(flags),
   );
   clusterCommand(program, 'members', 'list, add, remove or replace the hosts of a running cluster')
     .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))

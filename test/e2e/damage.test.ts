@@ -64,9 +64,13 @@ test('after a repair of the journal, later messages are there, and the loss fail
   expect(await cluster.history()).toMatch(/the first message\n.*a later message\n$/);
   for (const words of [['status', '--check'], ['doctor']])
     expect(await run(...words)).toMatchObject({ status: 1, stdout: expect.stringContaining('has lost 1 round') });
-  await until('the loss is acknowledged', async () => {
-    await run('acknowledge');
-    return (await run('status', '--check')).status === 0;
+  await until('the loss is acknowledged', async () =>
+    /^acknowledged: .*has lost 1 round/m.test((await run('acknowledge')).stdout),
+  );
+  expect((await run('status', '--check')).status).toBe(0);
+  expect(await run('acknowledge')).toMatchObject({
+    stdout: '',
+    stderr: expect.stringContaining('no incident is open'),
   });
 });
 

@@ -1,0 +1,18 @@
+/** `synod acknowledge`: takes the disks' incidents off the status, and says which. */
+
+import { INCIDENT_PREFIX } from '../../chat/values/incidents';
+import { asAdmin } from '../chat/admin-session';
+import type { SessionFlags } from '../chat/user-session';
+import { print, tell } from '../common/context';
+
+export function acknowledge(flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done, query }) => {
+    const { rows } = await query('health');
+    const incidents = rows.flatMap(({ alerts }) => alerts).filter((text) => text.startsWith(INCIDENT_PREFIX));
+    // The status also shows incidents that a server has not yet got into the log.
+    if (incidents.length === 0)
+      return tell('no incident is open in the log; if the status shows one, try again once its server has caught up');
+    await done(session.post({ type: 'acknowledge-incidents' }));
+    print(...incidents.map((text) => `acknowledged: ${text.slice(INCIDENT_PREFIX.length)}`));
+  });
+}
