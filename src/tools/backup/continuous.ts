@@ -135,15 +135,17 @@ class Upload {
     else for (const server of [source, ...others]) if (await server.fetchIfIntact(file, memory)) break;
     const content = await memory.readRange(file.name, 0, file.bytes).catch(() => new Uint8Array());
     const name = isContentOf(file.name, content) ? file.name : file.name + DAMAGED;
-    if (name === file.name || !this.points.has(name, content.length)) await this.points.write(name, content);
+    const isKept = name !== file.name && (this.points.sizeOf(name) ?? -1) >= content.length;
+    if (!isKept) await this.points.write(name, content);
     return name;
   }
 
   /** @param bytes the length, if known. A shorter object is always read back: an interrupted upload may have left it. */
   private async isStored(name: string, bytes = 0): Promise<boolean> {
     const { points, options } = this;
-    if (!points.has(name)) return false;
-    const isTrusted = points.has(name, bytes) && freshRandom(options.machine).next() >= options.checkedShare;
+    const listedBytes = points.sizeOf(name);
+    if (listedBytes === undefined) return false;
+    const isTrusted = listedBytes >= bytes && freshRandom(options.machine).next() >= options.checkedShare;
     if (isTrusted || (await points.read(name))) return true;
     points.forget(name);
     this.repaired += 1;

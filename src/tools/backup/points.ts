@@ -106,10 +106,13 @@ export class Points {
     this.stored.delete(this.destination.keyOf(name));
   }
 
-  /** Whether the object is listed, with at least this many bytes. */
-  has(name: string, bytes = 0): boolean {
-    const listed = this.stored.get(this.destination.keyOf(name));
-    return listed !== undefined && listed.bytes >= bytes;
+  has(name: string): boolean {
+    return this.sizeOf(name) !== undefined;
+  }
+
+  /** @returns the listed size in bytes, which encryption may have increased; undefined if the object is not listed */
+  sizeOf(name: string): number | undefined {
+    return this.stored.get(this.destination.keyOf(name))?.bytes;
   }
 
   /** @returns undefined if the object is missing, or does not match its name */
