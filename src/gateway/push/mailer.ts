@@ -15,12 +15,11 @@ import { type MailMessage, mailMessage } from './mail-message';
 
 export type Sent = Pick<CommandOf<'mailed'>, 'result' | 'problem'>;
 
-/** No method rejects. */
+/** Neither method rejects. */
 export interface MailServer {
-  /** Connects and logs in. @returns why that fails, or why the server has refused this gateway's last mail, or '' */
+  /** Connects and logs in. @returns why that fails, or '' */
   check(): Promise<string>;
   send(message: MailMessage): Promise<Sent>;
-  forgetRefusal(): void;
 }
 
 export interface MailerOptions {
@@ -32,8 +31,6 @@ export interface MailerOptions {
 }
 
 const CHECK_MS = { working: 5 * MINUTE_MS, failing: MINUTE_MS };
-/** How Postfix, Exim, Sendmail and Exchange say that this host may not send to the recipient's domain. Another host may be allowed to. */
-const RELAY_DENIED = /relay access denied|relay not permitted|relaying denied|unable to relay/i;
 
 export class Mailer {
   /** The IDs of the mails in flight. */
@@ -68,8 +65,6 @@ export class Mailer {
   onAnswer(session: ChatSession, { sender, hasMailer, problem: reported, mails }: MailsAnswer): void {
     const { problem } = this;
     for (const mail of mails) void this.mail(session, mail);
-    // Only a mail shows whether a refusal still holds. So after its next check, a replaced sender is willing to take over again.
-    if (sender === 'another') this.options.server.forgetRefusal();
     const isNews = problem !== reported && (sender === 'you' || problem === '');
     if (sender !== 'nobody' && (!hasMailer || isNews)) void session.post({ type: 'send-mail', problem });
   }
@@ -82,7 +77,7 @@ export class Mailer {
     if (this.isClosed) return;
     this.alarm.within(CHECK_MS[problem ? 'failing' : 'working']);
     if (problem === this.problem) return;
-    if (problem === '') this.options.log.info('mail can be tried again');
+    if (problem === '') this.options.log.info('the mail server works again');
     else if (this.problem === '') this.options.log.warn(`no mail is sent: ${problem}`);
     this.problem = problem;
     this.pollSoon();
@@ -107,11 +102,9 @@ export class Mailer {
     const message = isWanted && mailMessage(mail, baseLink(), code);
     if (!message) return { result: 'skipped', problem: '' };
     const sent = await server.send(message);
-    // Not for letters, whose address any member can choose, nor for unread messages, which would be retried for a day.
-    const isForAnotherHost = kind === 'call' && RELAY_DENIED.test(sent.problem);
-    this.setProblem(sent.result === 'unreachable' || isForAnotherHost ? sent.problem : '');
+    this.setProblem(sent.result === 'unreachable' ? sent.problem : '');
     if (sent.problem !== this.problem && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a mail for ${mail.invitee || mail.nick} was not sent: ${sent.problem}`);
-    return isForAnotherHost ? { ...sent, result: 'deferred' } : sent;
+    return sent;
   }
 }

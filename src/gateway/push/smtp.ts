@@ -29,7 +29,7 @@ export interface SmtpOptions {
 
 export class Smtp implements MailServer {
   private readonly url: URL;
-  /** Why the server takes no mail from this sender. A check ends before that would show, so it does not clear this. */
+  /** Why the server takes no mail from this sender. A check ends before that would show, so only a mail clears it. */
   private refusal = '';
 
   constructor(private readonly options: SmtpOptions) {
@@ -66,10 +66,6 @@ export class Smtp implements MailServer {
       if (this.refusal || (code !== 'EENVELOPE' && code !== 'EMESSAGE')) return { result: 'unreachable', problem };
       return { result: responseCode < 500 ? 'deferred' : 'refused', problem };
     }
-  }
-
-  forgetRefusal(): void {
-    this.refusal = '';
   }
 
   private async transport() {

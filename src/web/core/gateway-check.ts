@@ -49,7 +49,10 @@ export class GatewayCheck {
   private probeUntilAnswered(delayMs: number): void {
     const retryMs = Math.min(Math.max(2 * delayMs, RETRY_MS.min), RETRY_MS.max);
     clearTimeout(this.probeTimer);
-    this.probeTimer = setTimeout(async () => (await this.probe()) || this.probeUntilAnswered(retryMs), delayMs);
+    const timer = setTimeout(async () => {
+      if (!(await this.probe()) && this.probeTimer === timer) this.probeUntilAnswered(retryMs);
+    }, delayMs);
+    this.probeTimer = timer;
   }
 
   /** Call when a WebSocket failed before it opened. @param isOpen whether one to another gateway is open */

@@ -1,5 +1,7 @@
 /** The check for a new version, on a network that loses requests. */
 
+import { deferred } from '../../../src/lib/deferred';
+
 // This module needs a browser's types, which the tests are not compiled with.
 const { GatewayCheck } = require('../../../src/web/core/gateway-check');
 
@@ -36,6 +38,19 @@ test.each<[string, Parameters<typeof fetched.mockImplementationOnce>[0]]>([
   check.onOpened();
   await jest.advanceTimersByTimeAsync(3_600_000);
   expect([check.isOutdated, fetched.mock.calls.length]).toEqual([true, 2]);
+});
+
+test('an earlier request that fails after a reconnection does not put off the next one', async () => {
+  const hanging = deferred<Response>();
+  fetched.mockReturnValueOnce(hanging.promise);
+  const check = new GatewayCheck(() => {});
+  check.onOpened();
+  await jest.advanceTimersByTimeAsync(3000);
+  jest.spyOn(Math, 'random').mockReturnValue(0.5);
+  check.onOpened();
+  hanging.resolve({ text: async () => 'Gateway Timeout' } as Response);
+  await jest.advanceTimersByTimeAsync(3000);
+  expect(check.isOutdated).toBe(true);
 });
 
 test('while its own host is gone, a page that reconnects often to another one asks only a few times in an hour', async () => {
