@@ -42,25 +42,30 @@ test('a gateway with a mail server takes over, mails a code, an invitation and a
   expect(cluster.showLogs() + stdout).not.toContain(password);
 });
 
-// The answers of Postfix 3.7 and Exim 4.96.
-test.each([
-  [454, '4.7.1 <bob@example.org>: Relay access denied'],
-  [550, 'relay not permitted'],
-])('an urgent mail that one host is refused with "%d %s" is sent by another', async (code, text) => {
-  const [first, second] = [closedLater(await MailSink.start()), closedLater(await MailSink.start())];
-  const cluster = await Cluster.create({ servers: 1 });
+test('an urgent mail that two hosts may not relay is shown as a problem, and sent by a third', async () => {
+  const [denying, allowing] = [closedLater(await MailSink.start()), closedLater(await MailSink.start())];
+  const cluster = await Cluster.create({ servers: 1, closed: true });
   closedLater({ close: () => cluster.stop() });
-  cluster.configure((written) => Object.assign(written, { mail: first.config }));
+  const startGateway = async (name: string, { config: mail }: MailSink) => {
+    cluster.configure((written) => Object.assign(written, { mail }));
+    cluster.start(name, ['gateway', '--port', String(await freePorts(1))]);
+  };
   cluster.startAll();
   await cluster.untilServing();
-  await cluster.startGateway();
-  const [ann, bob] = [cluster.client('ann'), cluster.client('bob')];
-  await Promise.all([ann.joined(), bob.joined()]);
-  await first.confirm(bob, 'bob@example.org');
-  cluster.configure((written) => Object.assign(written, { mail: second.config }));
-  cluster.start('second gateway', ['gateway', '--port', String(await freePorts(1))]);
+  await startGateway('first gateway', denying);
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const bob = cluster.client('bob', (await synod(['invite', 'bob', '--config', cluster.config])).stdout.trim());
+  await bob.joined();
+  await denying.confirm(bob, 'bob@example.org');
 
-  [first.refusal, first.refusalText] = [code, text];
+  [denying.refusal, denying.refusalText] = [550, 'relay not permitted'];
   await ann.command('/urgent @bob the disk is full');
-  expect((await second.mailTo('bob@example.org', /Urgent/i)).text).toContain('the disk is full');
+  await cluster.untilLogged('first gateway', /no mail is sent/);
+  await startGateway('second gateway', denying);
+  await cluster.untilLogged('second gateway', /no mail is sent/);
+  expect((await synod(['doctor', '--config', cluster.config])).stdout).toMatch(/channels .*relay not permitted/);
+
+  await startGateway('third gateway', allowing);
+  expect((await allowing.mailTo('bob@example.org', /Urgent/)).text).toContain('the disk is full');
 });

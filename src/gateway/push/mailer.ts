@@ -13,13 +13,18 @@ import { SECRET_CHARS } from '../../protocol/wire/proof';
 import type { DueMail, MailsAnswer } from '../../protocol/wire/pushes';
 import { type MailMessage, mailMessage } from './mail-message';
 
-export type Sent = Pick<CommandOf<'mailed'>, 'result' | 'problem'>;
+type Sent = Pick<CommandOf<'mailed'>, 'result' | 'problem'>;
+
+export interface SendOutcome extends Sent {
+  /** Whether the server has refused this host or its sender address, so that another gateway may succeed. */
+  readonly isGatewayRefused?: boolean;
+}
 
 /** Neither method rejects. */
 export interface MailServer {
   /** Connects and logs in. @returns why that fails, or '' */
   check(): Promise<string>;
-  send(message: MailMessage): Promise<Sent>;
+  send(message: MailMessage): Promise<SendOutcome>;
 }
 
 export interface MailerOptions {
@@ -31,6 +36,11 @@ export interface MailerOptions {
 }
 
 const CHECK_MS = { working: 5 * MINUTE_MS, failing: MINUTE_MS };
+/**
+ * How long a refused gateway counts as failing, unless a later mail is answered otherwise. A check ends before a refusal would show, and
+ * a gateway that was replaced gets no mail. This is longer than the pause between a notification's attempts.
+ */
+const REFUSED_MS = 15 * MINUTE_MS;
 
 export class Mailer {
   /** The IDs of the mails in flight. */
@@ -38,6 +48,7 @@ export class Mailer {
   private isEnabled = false;
   private isClosed = false;
   private problem = '';
+  private refusal = { problem: '', untilMs: 0 };
   private readonly alarm: Alarm;
   private readonly warnings = new Throttle(MINUTE_MS);
 
@@ -70,14 +81,17 @@ export class Mailer {
   }
 
   private async check(): Promise<void> {
-    this.setProblem(await this.options.server.check());
+    const { server, machine } = this.options;
+    const problem = await server.check();
+    const isRefused = machine.clock.monotonicMs() < this.refusal.untilMs;
+    this.setProblem(problem || (isRefused ? this.refusal.problem : ''));
   }
 
   private setProblem(problem: string): void {
     if (this.isClosed) return;
     this.alarm.within(CHECK_MS[problem ? 'failing' : 'working']);
     if (problem === this.problem) return;
-    if (problem === '') this.options.log.info('the mail server works again');
+    if (problem === '') this.options.log.info('mail can be tried again');
     else if (this.problem === '') this.options.log.warn(`no mail is sent: ${problem}`);
     this.problem = problem;
     this.pollSoon();
@@ -101,8 +115,9 @@ export class Mailer {
       code === '' || (await session.post({ type: 'mail-code', id, hash: hashOfCode(code) })).type === 'ack';
     const message = isWanted && mailMessage(mail, baseLink(), code);
     if (!message) return { result: 'skipped', problem: '' };
-    const sent = await server.send(message);
-    this.setProblem(sent.result === 'unreachable' ? sent.problem : '');
+    const { isGatewayRefused, ...sent } = await server.send(message);
+    this.refusal = { problem: isGatewayRefused ? sent.problem : '', untilMs: machine.clock.monotonicMs() + REFUSED_MS };
+    this.setProblem(sent.result === 'unreachable' ? sent.problem : this.refusal.problem);
     if (sent.problem !== this.problem && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a mail for ${mail.invitee || mail.nick} was not sent: ${sent.problem}`);
     return sent;

@@ -4,7 +4,7 @@ import type { NodemailerError } from 'nodemailer';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
 import { isLoopback } from '../net/client-addresses';
 import type { MailMessage } from './mail-message';
-import type { MailServer, Sent } from './mailer';
+import type { MailServer, SendOutcome } from './mailer';
 
 /** For the connection, and for each answer. */
 const TIMEOUT_MS = 20_000;
@@ -19,6 +19,12 @@ const GATEWAY_REFUSALS = [
   /^\d{3} [\d.]+ (<\S*>: )?(Client host|Helo command|Sender address) rejected/,
   /^550 Sender verify failed$/m,
 ];
+/**
+ * How Postfix, Exim, Sendmail and Exchange say that this host may not send to the recipient's domain. That may be so for all hosts, so
+ * it refuses the gateway only for an urgent mail: its address is verified, and it must not be dropped if another host could send it.
+ */
+const RELAY_DENIED =
+  /^\d{3} ([\d.]+ )?(<\S*>(:|\.{3}) |SMTP; )?(Relay access denied|relay not permitted|Relaying denied|Unable to relay)/;
 
 export interface SmtpOptions {
   readonly url: string;
@@ -29,8 +35,6 @@ export interface SmtpOptions {
 
 export class Smtp implements MailServer {
   private readonly url: URL;
-  /** Why the server takes no mail from this sender. A check ends before that would show, so only a mail clears it. */
-  private refusal = '';
 
   constructor(private readonly options: SmtpOptions) {
     this.url = new URL(options.url);
@@ -39,13 +43,13 @@ export class Smtp implements MailServer {
   async check(): Promise<string> {
     try {
       await (await this.transport()).verify();
-      return this.refusal;
+      return '';
     } catch (error) {
       return this.describe(error as NodemailerError);
     }
   }
 
-  async send({ to, subject, text, id, thread }: MailMessage): Promise<Sent> {
+  async send({ to, subject, text, id, thread }: MailMessage): Promise<SendOutcome> {
     const { from } = this.options;
     const idOf = (name: string) => `<${name}@${from.replace(/.*@|>/g, '')}>`;
     try {
@@ -56,14 +60,14 @@ export class Smtp implements MailServer {
         headers: { 'Auto-Submitted': 'auto-generated', 'X-Auto-Response-Suppress': 'All' },
         signal: AbortSignal.timeout(DEADLINE_MS),
       });
-      this.refusal = '';
       return { result: 'accepted', problem: '' };
     } catch (error) {
       const { code, command, response = '', responseCode = 500 } = error as NodemailerError;
       const problem = this.describe(error as NodemailerError, to);
-      const isGatewayRefused = code === 'EENVELOPE' && GATEWAY_REFUSALS.some((answer) => answer.test(response));
-      this.refusal = command === 'MAIL FROM' || isGatewayRefused ? problem : '';
-      if (this.refusal || (code !== 'EENVELOPE' && code !== 'EMESSAGE')) return { result: 'unreachable', problem };
+      if (code !== 'EENVELOPE' && code !== 'EMESSAGE') return { result: 'unreachable', problem };
+      const refusals = thread ? [...GATEWAY_REFUSALS, RELAY_DENIED] : GATEWAY_REFUSALS;
+      if (command === 'MAIL FROM' || (code === 'EENVELOPE' && refusals.some((answer) => answer.test(response))))
+        return { result: 'deferred', problem, isGatewayRefused: true };
       return { result: responseCode < 500 ? 'deferred' : 'refused', problem };
     }
   }

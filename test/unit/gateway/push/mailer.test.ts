@@ -1,70 +1,58 @@
-/** When a gateway whose mail server refuses it offers to send mail again. */
+/** What a gateway reports after its mail server has refused it, and when it offers to send mail again. */
 import type { Command } from '../../../../src/chat/api/commands';
+import { MINUTE_MS } from '../../../../src/chat/values/limits';
 import type { ChatSession } from '../../../../src/client/session/chat-session';
-import { Mailer } from '../../../../src/gateway/push/mailer';
-import { Smtp } from '../../../../src/gateway/push/smtp';
+import { Mailer, type MailServer } from '../../../../src/gateway/push/mailer';
 import type { Logger } from '../../../../src/lib/log';
 import { systemClock, systemTimers } from '../../../../src/lib/machine';
 import type { DueMail, MailsAnswer } from '../../../../src/protocol/wire/pushes';
-import { MailSink } from '../../../support/harness/mail-sink';
-import { closeAll, closedLater } from '../../../support/harness/programs';
-import { until } from '../../../support/harness/until';
 
-afterEach(closeAll);
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
 
+const REFUSAL = 'answers 554 Client host rejected';
 const LETTER: DueMail = {
   ...{ id: 1, kind: 'confirmation', to: 'bob@example.org', nick: 'bob' },
   ...{ time: 0, messages: [], ended: [], invitee: '', room: '' },
 };
 
-/** A gateway that has just been refused with this answer. Its checks run only when the test calls `check`. */
-async function refusedWith(answer: string) {
-  const sink = closedLater(await MailSink.start({ withoutTls: true }));
-  const server = new Smtp({ ...sink.config, readPassword: () => '' });
-  const checked = jest.spyOn(server, 'check');
-  let onAlarm = () => {};
-  const after = (_: number, act: () => void) => {
-    onAlarm = act;
-    return () => {};
+/** A gateway whose checks pass, and whose first mail is refused. */
+function gateway() {
+  const send = jest.fn<ReturnType<MailServer['send']>, []>();
+  send.mockResolvedValue({ result: 'accepted', problem: '' });
+  send.mockResolvedValueOnce({ result: 'deferred', problem: REFUSAL, isGatewayRefused: true });
+  const options = {
+    server: { check: async () => '', send },
+    machine: { clock: { ...systemClock, monotonicMs: () => jest.now() }, timers: systemTimers },
+    log: { info() {}, warn() {} } as unknown as Logger,
+    baseLink: () => 'https://chat.example.org/#',
+    derive: () => new Uint8Array(32),
   };
-  const machine = { clock: systemClock, timers: { ...systemTimers, after } };
-  const log = { info() {}, warn() {} } as unknown as Logger;
-  const [baseLink, derive] = [() => 'https://chat.example.org/#', () => new Uint8Array(32)];
-  const mailer = new Mailer({ server, machine, log, baseLink, derive }, () => {});
-  const posted: Command[] = [];
-  const session = { post: async (command: Command) => posted.push(command) && { type: 'ack' } };
-  /** @returns what the gateway posts at once */
-  const hear = (sender: MailsAnswer['sender'], problem: string, mails: readonly DueMail[] = []) => {
-    posted.length = 0;
+  const mailer = new Mailer(options, () => {});
+  /** @returns what the gateway posts for this answer, which it gets after some minutes */
+  return async (minutes: number, sender: MailsAnswer['sender'], problem: string, ...mails: readonly DueMail[]) => {
+    await jest.advanceTimersByTimeAsync(minutes * MINUTE_MS);
+    const posted: Command[] = [];
+    const session = { post: async (command: Command) => posted.push(command) && { type: 'ack' } };
     mailer.onAnswer(session as unknown as ChatSession, { sender, problem, mails, hasMailer: true } as MailsAnswer);
-    return [...posted];
+    await jest.advanceTimersByTimeAsync(0);
+    return posted;
   };
-  const check = async () => {
-    onAlarm();
-    await checked.mock.results.at(-1)?.value;
-  };
-  [sink.refusal, sink.refusalText] = [554, answer];
-  hear('you', '', [LETTER]);
-  await until('the letter has failed', async () => mailer.busy.size === 0);
-  return { hear, check };
 }
 
-const HOST_REJECTED = '5.7.1 <unknown[192.0.2.7]>: Client host rejected: Access denied';
-
-test('a refused gateway that stays the sender reports the refusal, also after a check', async () => {
-  const { hear, check } = await refusedWith(HOST_REJECTED);
-  await check();
-  expect(hear('you', '')).toEqual([{ type: 'send-mail', problem: expect.stringContaining('Client host rejected') }]);
+test('a refused sender reports the refusal although its checks pass, until a mail is accepted', async () => {
+  const hear = gateway();
+  const mailed = { type: 'mailed', id: 1, ended: [], result: 'deferred', problem: REFUSAL };
+  expect(await hear(0, 'you', '', LETTER)).toContainEqual(mailed);
+  expect(await hear(5, 'you', '')).toEqual([{ type: 'send-mail', problem: REFUSAL }]);
+  await hear(0, 'you', REFUSAL, LETTER);
+  expect(await hear(2, 'you', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
 });
 
-test('a refused gateway takes over from a failing successor, but only after its next check', async () => {
-  const { hear, check } = await refusedWith(HOST_REJECTED);
-  expect(hear('another', 'no route')).toEqual([]);
-  await check();
-  expect([hear('another', ''), hear('another', 'no route')]).toEqual([[], [{ type: 'send-mail', problem: '' }]]);
-});
-
-test('a code that may not be relayed is no problem of the gateway, because a member can ask for one to any address', async () => {
-  const { hear } = await refusedWith('5.7.1 <bob@example.org>: Relay access denied');
-  expect(hear('you', '')).toEqual([]);
+test('a refused gateway takes over from a failing successor, but not in the first 15 minutes', async () => {
+  const hear = gateway();
+  await hear(0, 'you', '', LETTER);
+  expect(await hear(14, 'another', REFUSAL)).toEqual([]);
+  expect(await hear(2, 'another', '')).toEqual([]);
+  expect(await hear(0, 'another', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
 });

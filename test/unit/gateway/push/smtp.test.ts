@@ -9,6 +9,12 @@ afterEach(closeAll);
 const MAIL = { to: 'bob@example.org', subject: 'Urgent', text: 'wake up\n', id: '1.2', thread: '1' };
 const PASSWORD = 'hunter2';
 
+const gatewayRefusal = (code: number) => ({
+  result: 'deferred',
+  problem: expect.stringContaining(`${code}`),
+  isGatewayRefused: true,
+});
+
 async function connected(options: SinkOptions = {}, password = PASSWORD, host = '127.0.0.1') {
   const sink = closedLater(await MailSink.start(options));
   const url = `smtp://${options.password ? 'chat@' : ''}${host}:${sink.port}`;
@@ -36,11 +42,10 @@ test.each([
   expect(await smtp.send(MAIL)).toEqual({ result, problem: `127.0.0.1:${sink.port} answers ${code} ADDRESS not here` });
 });
 
-test('a server that refuses the sender counts as failing, although it lets a check connect', async () => {
+test('a server that lets a check connect, but refuses the sender of a mail, refuses the gateway', async () => {
   const sink = closedLater(await MailSink.start({ password: PASSWORD, withoutTls: true }));
   const smtp = new Smtp({ ...sink.config, readPassword: () => '' });
-  const { result, problem } = await smtp.send(MAIL);
-  expect([result, problem, await smtp.check()]).toEqual(['unreachable', expect.stringContaining('530'), problem]);
+  expect([await smtp.check(), await smtp.send(MAIL)]).toEqual(['', gatewayRefusal(530)]);
 });
 
 // The last answer is from RFC 4954, the others are those of Postfix 3.7 and Exim 4.96.
@@ -51,23 +56,33 @@ test.each([
   [554, '5.7.1 <[192.0.2.7]>: Helo command rejected: Access denied'],
   [550, 'Sender verify failed'],
   [530, '5.7.0 Authentication required'],
-])('a server that answers the recipient with "%d %s" counts as failing until it takes a mail', async (code, text) => {
+])('a server that answers the recipient with "%d %s" refuses the gateway', async (code, text) => {
   const { sink, smtp } = await connected({ withoutTls: true });
   [sink.refusal, sink.refusalText] = [code, text];
-  const { result, problem } = await smtp.send(MAIL);
-  expect([result, problem, await smtp.check()]).toEqual(['unreachable', expect.stringContaining(`${code}`), problem]);
-  sink.refusal = 0;
-  expect([(await smtp.send(MAIL)).result, await smtp.check()]).toEqual(['accepted', '']);
+  expect(await smtp.send({ ...MAIL, thread: '' })).toEqual(gatewayRefusal(code));
 });
 
 test.each([
-  '5.7.1 <bob@example.org>: Relay access denied',
-  '5.1.1 <bob@example.org>: Recipient address rejected: host mx.example.org said: 554 5.7.1 Client host rejected',
-])('the refusal "%s" may concern one recipient, so the server does not count as failing', async (text) => {
+  [454, '4.7.1 <bob@example.org>: Relay access denied'],
+  [550, 'relay not permitted'],
+  [550, '5.7.1 <bob@example.org>... Relaying denied'],
+  [550, '5.7.54 SMTP; Unable to relay recipient in non-accepted domain'],
+])('the answer "%d %s" refuses the gateway only for an urgent mail', async (code, text) => {
   const { sink, smtp } = await connected({ withoutTls: true });
-  [sink.refusal, sink.refusalText] = [550, text];
-  expect([(await smtp.send(MAIL)).result, await smtp.check()]).toEqual(['refused', '']);
+  [sink.refusal, sink.refusalText] = [code, text];
+  expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code));
+  expect(await smtp.send({ ...MAIL, thread: '' })).not.toHaveProperty('isGatewayRefused');
 });
+
+test.each(['554 5.7.1 Client host rejected', '550 relay not permitted'])(
+  'the quoted answer "%s" of a recipient\'s own server refuses only the recipient',
+  async (quoted) => {
+    const text = `5.1.1 <bob@example.org>: Recipient address rejected: host mx.example.org said: ${quoted}`;
+    const { sink, smtp } = await connected({ withoutTls: true });
+    [sink.refusal, sink.refusalText] = [550, text];
+    expect(await smtp.send(MAIL)).toEqual({ result: 'refused', problem: expect.any(String) });
+  },
+);
 
 test('a wrong password is reported without the answer, which quotes it', async () => {
   const { sink, smtp } = await connected({ password: PASSWORD, withoutTls: true }, 'hunter3');
