@@ -38,9 +38,9 @@ export interface MailerOptions {
 const CHECK_MS = { working: 5 * MINUTE_MS, failing: MINUTE_MS };
 /**
  * How long a refused gateway counts as failing, unless a later mail is answered otherwise. A check ends before a refusal would show, and
- * a gateway that was replaced gets no mail. This is longer than the pause between a notification's attempts.
+ * a gateway that was replaced gets no mail. In this time four other gateways can each try an urgent mail.
  */
-const REFUSED_MS = 15 * MINUTE_MS;
+const REFUSED_MS = 2 * MINUTE_MS;
 
 export class Mailer {
   /** The IDs of the mails in flight. */

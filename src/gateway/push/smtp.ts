@@ -65,9 +65,9 @@ export class Smtp implements MailServer {
       const { code, command, response = '', responseCode = 500 } = error as NodemailerError;
       const problem = this.describe(error as NodemailerError, to);
       if (code !== 'EENVELOPE' && code !== 'EMESSAGE') return { result: 'unreachable', problem };
-      const refusals = thread ? [...GATEWAY_REFUSALS, RELAY_DENIED] : GATEWAY_REFUSALS;
-      if (command === 'MAIL FROM' || (code === 'EENVELOPE' && refusals.some((answer) => answer.test(response))))
-        return { result: 'deferred', problem, isGatewayRefused: true };
+      if (command === 'MAIL FROM' || (code === 'EENVELOPE' && GATEWAY_REFUSALS.some((answer) => answer.test(response))))
+        return { result: 'unreachable', problem, isGatewayRefused: true };
+      if (thread && RELAY_DENIED.test(response)) return { result: 'deferred', problem, isGatewayRefused: true };
       return { result: responseCode < 500 ? 'deferred' : 'refused', problem };
     }
   }

@@ -356,6 +356,14 @@ describe('the admins are shown', () => {
     expect(story.problems()).toEqual([]);
   });
 
+  test('a mail that a gateway could not hand over, also after the gateway counts as working, and no address is blamed', () => {
+    const story = onCall(Story.withMailbox()).does(ANN, urgent('@oncall'));
+    story.mails('unreachable');
+    expect(story.problems()).toEqual([expect.stringMatching(/^the latest mail was not sent/)]);
+    story.passMinutes(0.1).mails();
+    expect(story.problems()).toEqual([]);
+  });
+
   test('a group that only an open window reaches, although a sender is not warned of it', () => {
     const story = new Story().does(ANN, { type: 'set-group', group: 'oncall', nicks: ['bob'] });
     expect([story.problems(), story.unreachable()]).toEqual([[`${NOBODY} once they close the chat`], []]);

@@ -20,7 +20,7 @@ const LETTER: DueMail = {
 function gateway() {
   const send = jest.fn<ReturnType<MailServer['send']>, []>();
   send.mockResolvedValue({ result: 'accepted', problem: '' });
-  send.mockResolvedValueOnce({ result: 'deferred', problem: REFUSAL, isGatewayRefused: true });
+  send.mockResolvedValueOnce({ result: 'unreachable', problem: REFUSAL, isGatewayRefused: true });
   const options = {
     server: { check: async () => '', send },
     machine: { clock: { ...systemClock, monotonicMs: () => jest.now() }, timers: systemTimers },
@@ -42,17 +42,17 @@ function gateway() {
 
 test('a refused sender reports the refusal although its checks pass, until a mail is accepted', async () => {
   const hear = gateway();
-  const mailed = { type: 'mailed', id: 1, ended: [], result: 'deferred', problem: REFUSAL };
+  const mailed = { type: 'mailed', id: 1, ended: [], result: 'unreachable', problem: REFUSAL };
   expect(await hear(0, 'you', '', LETTER)).toContainEqual(mailed);
-  expect(await hear(5, 'you', '')).toEqual([{ type: 'send-mail', problem: REFUSAL }]);
+  expect(await hear(1.5, 'you', '')).toEqual([{ type: 'send-mail', problem: REFUSAL }]);
   await hear(0, 'you', REFUSAL, LETTER);
-  expect(await hear(2, 'you', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
+  expect(await hear(0.6, 'you', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
 });
 
-test('a refused gateway takes over from a failing successor, but not in the first 15 minutes', async () => {
+test('a refused gateway takes over from a failing successor, but not in the first two minutes', async () => {
   const hear = gateway();
   await hear(0, 'you', '', LETTER);
-  expect(await hear(14, 'another', REFUSAL)).toEqual([]);
-  expect(await hear(2, 'another', '')).toEqual([]);
+  expect(await hear(1.9, 'another', REFUSAL)).toEqual([]);
+  expect(await hear(0.2, 'another', '')).toEqual([]);
   expect(await hear(0, 'another', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
 });

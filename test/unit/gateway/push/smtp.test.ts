@@ -9,8 +9,8 @@ afterEach(closeAll);
 const MAIL = { to: 'bob@example.org', subject: 'Urgent', text: 'wake up\n', id: '1.2', thread: '1' };
 const PASSWORD = 'hunter2';
 
-const gatewayRefusal = (code: number) => ({
-  result: 'deferred',
+const gatewayRefusal = (code: number, result = 'unreachable') => ({
+  result,
   problem: expect.stringContaining(`${code}`),
   isGatewayRefused: true,
 });
@@ -70,7 +70,7 @@ test.each([
 ])('the answer "%d %s" refuses the gateway only for an urgent mail', async (code, text) => {
   const { sink, smtp } = await connected({ withoutTls: true });
   [sink.refusal, sink.refusalText] = [code, text];
-  expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code));
+  expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code, 'deferred'));
   expect(await smtp.send({ ...MAIL, thread: '' })).not.toHaveProperty('isGatewayRefused');
 });
 
