@@ -9,7 +9,7 @@ export function acknowledge(flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'command', async ({ session, done, query }) => {
     const { rows } = await query('health');
     const incidents = rows.flatMap(({ alerts }) => alerts).filter((text) => text.startsWith(INCIDENT_PREFIX));
-    // The status also shows incidents that a server has not yet got into the log.
+    // `synod status` shows an incident before the log has it, but only a logged one can be acknowledged.
     if (incidents.length === 0)
       return tell('no incident is open in the log; if the status shows one, try again once its server has caught up');
     await done(session.post({ type: 'acknowledge-incidents' }));

@@ -3,7 +3,7 @@
 /** Max random delay before the version check. It spreads the load when all browsers reconnect at once after an update. */
 const SPREAD_MS = 3000;
 const PROBE_TIMEOUT_MS = 10_000;
-/** The pause before an unanswered version check is repeated doubles between these bounds. */
+/** An unanswered version check is repeated with exponential backoff, within these bounds. */
 const RETRY_MS = { min: 5000, max: 300_000 };
 /** WebSockets count as blocked after this many failures in a row while HTTP works. One failure may just be a gateway starting up. */
 const FAILURES = 2;
