@@ -130,7 +130,7 @@ const SERVER_CONSTANTS = [
   // The layouts of the replicated state, and the forms of `--json` input.
   ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'Subscription'],
   ...['Subscriber', 'PushNotification', 'NEW_NOTIFICATION', 'NOTIFIED_MESSAGE', 'Letter', 'MailService'],
-  ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'JSON_FORMS'],
+  ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
 ];
 
 /** The fields of a command must stay an object, also if a constant has them. */
