@@ -118,6 +118,10 @@ export class Mailer {
     const { isGatewayRefused, ...sent } = await server.send(message);
     this.refusal = { problem: isGatewayRefused ? sent.problem : '', untilMs: machine.clock.monotonicMs() + REFUSED_MS };
     this.setProblem(sent.result === 'unreachable' ? sent.problem : this.refusal.problem);
+    // The log keeps no problem of an `unreachable` mail, and any other result blames the address. A report about no mail makes it keep
+    // the refusal, which admins then see although later checks pass.
+    if (isGatewayRefused)
+      void session.post({ type: 'mailed', id: 0, ended: [], result: 'refused', problem: sent.problem });
     if (sent.problem !== this.problem && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a mail for ${mail.invitee || mail.nick} was not sent: ${sent.problem}`);
     return sent;

@@ -356,10 +356,10 @@ describe('the admins are shown', () => {
     expect(story.problems()).toEqual([]);
   });
 
-  test('a mail that a gateway could not hand over, also after the gateway counts as working, and no address is blamed', () => {
+  test('the refusal of a gateway until a mail is accepted, and no failing address for it', () => {
     const story = onCall(Story.withMailbox()).does(ANN, urgent('@oncall'));
-    story.mails('unreachable');
-    expect(story.problems()).toEqual([expect.stringMatching(/^the latest mail was not sent/)]);
+    story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' }).mails('unreachable');
+    expect(story.problems()).toEqual(['the latest mail was not sent: no']);
     story.passMinutes(0.1).mails();
     expect(story.problems()).toEqual([]);
   });

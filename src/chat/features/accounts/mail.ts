@@ -170,12 +170,13 @@ const mailed = gatewayCommand(
   (application, { id, result, problem, ended, time }, session): Result => {
     const { state } = application;
     if (presentMailer(state) !== session) return refuse('not-push-sender');
-    if (result !== 'skipped') state.table(MailService).merge({ refusal: problem });
+    const wasAnswered = result !== 'skipped' && result !== 'unreachable';
+    if (wasAnswered) state.table(MailService).merge({ refusal: problem });
     const letter = state.table(Letters).get(String(id));
     if (letter?.status === 'waiting') endLetter(application, letter, result === 'accepted', problem);
     const { person } = state.table(Pushes).first('subscription', id) ?? {};
     if (!person) return;
-    if (result !== 'skipped' && result !== 'unreachable') state.table(Mailboxes).merge({ person, refusal: problem });
+    if (wasAnswered) state.table(Mailboxes).merge({ person, refusal: problem });
     const test = mailboxOf(state, person)?.notifications.find((one) => isTest(state, person, one));
     const isOfTest = test !== undefined && ended.includes(test.position);
     if (isOfTest) recordTest(application, person, id, result === 'skipped' ? 'its notice was deleted' : problem);

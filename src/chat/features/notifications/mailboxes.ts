@@ -69,7 +69,7 @@ export const MailService = {
       /** The gateway that has last offered to send mail, and why it cannot use its mail server. */
       session: textTo(16),
       problem: Problem,
-      /** Why the latest mail was not sent. */
+      /** Why the mail server refused the latest mail. */
       refusal: Problem,
       /** When the admins may next be told of a problem, on the log's monotonic clock. */
       tellAgainAt: count,

@@ -43,7 +43,9 @@ function gateway() {
 test('a refused sender reports the refusal although its checks pass, until a mail is accepted', async () => {
   const hear = gateway();
   const mailed = { type: 'mailed', id: 1, ended: [], result: 'unreachable', problem: REFUSAL };
-  expect(await hear(0, 'you', '', LETTER)).toContainEqual(mailed);
+  expect(await hear(0, 'you', '', LETTER)).toEqual(
+    expect.arrayContaining([mailed, { ...mailed, id: 0, result: 'refused' }]),
+  );
   expect(await hear(1.5, 'you', '')).toEqual([{ type: 'send-mail', problem: REFUSAL }]);
   await hear(0, 'you', REFUSAL, LETTER);
   expect(await hear(0.6, 'you', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
