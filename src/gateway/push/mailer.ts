@@ -41,6 +41,8 @@ const CHECK_MS = { working: 5 * MINUTE_MS, failing: MINUTE_MS };
  * a gateway that was replaced gets no mail. In this time four other gateways can each try an urgent mail.
  */
 const REFUSED_MS = 2 * MINUTE_MS;
+/** No mailbox or letter has this ID. */
+const NO_MAIL_ID = 0;
 
 export class Mailer {
   /** The IDs of the mails in flight. */
@@ -118,10 +120,10 @@ export class Mailer {
     const { isGatewayRefused, ...sent } = await server.send(message);
     this.refusal = { problem: isGatewayRefused ? sent.problem : '', untilMs: machine.clock.monotonicMs() + REFUSED_MS };
     this.setProblem(sent.result === 'unreachable' ? sent.problem : this.refusal.problem);
-    // The log keeps no problem of an `unreachable` mail, and any other result blames the address. A report about no mail makes it keep
-    // the refusal, which admins then see although later checks pass.
-    if (isGatewayRefused)
-      void session.post({ type: 'mailed', id: 0, ended: [], result: 'refused', problem: sent.problem });
+    // Admins must see a refusal even after later checks pass, but the servers do not record why a mail was `unreachable`.
+    // So the refusal gets a report of its own. With the mail's ID, that would mark the recipient's address as failing.
+    if (isGatewayRefused && sent.result === 'unreachable')
+      void session.post({ type: 'mailed', id: NO_MAIL_ID, ended: [], result: 'refused', problem: sent.problem });
     if (sent.problem !== this.problem && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a mail for ${mail.invitee || mail.nick} was not sent: ${sent.problem}`);
     return sent;
