@@ -8,11 +8,11 @@ import { decodeClient, decodeToClient } from '../../src/protocol/wire/frames';
 import { until } from '../support/harness/until';
 
 export class Gate {
-  isOpen = false;
   flights = 0;
   /** The types of the messages that the client has received. */
   readonly received: string[] = [];
   private readonly held: { readonly type: string; readonly send: () => void }[] = [];
+  private isHeld = (_type: string) => true;
   private codec = createClientCodec('');
 
   onSent([route = Buffer.of(), payload = Buffer.of()]: Frames, send: () => void): void {
@@ -20,7 +20,7 @@ export class Gate {
     const request = frame?.type === 'data' ? this.codec.decodeRequest(payload) : frame;
     const type = request && 'type' in request ? request.type : '';
     // Without its keepalives, a client on a slow machine would give up the connection.
-    if (this.isOpen || ['ping', 'info-request'].includes(type)) send();
+    if (!this.isHeld(type) || ['ping', 'info-request'].includes(type)) send();
     else this.held.push({ type, send });
   }
 
@@ -45,9 +45,17 @@ export class Gate {
     }
   }
 
-  open(): void {
-    this.isOpen = true;
-    for (const { send } of this.held.splice(0)) send();
+  /** @param except a type of message that is still held */
+  open(except?: string): void {
+    this.isHeld = (type) => type === except;
+    for (const one of this.held.splice(0)) {
+      if (this.isHeld(one.type)) this.held.push(one);
+      else one.send();
+    }
+  }
+
+  close(): void {
+    this.isHeld = () => true;
   }
 
   count(type: string): number {

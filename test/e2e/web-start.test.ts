@@ -7,7 +7,7 @@ import type { JsonClient } from '../support/harness/json-client';
 import { freePorts } from '../support/harness/ports';
 import { closedLater } from '../support/harness/programs';
 import { until } from '../support/harness/until';
-import { cluster, enter, invite, ports, sees, sharedCluster } from './browser';
+import { cluster, enter, invite, ports, say, sees, sharedCluster, shown } from './browser';
 import { Gate } from './gate';
 
 /** TCP, TLS and the upgrade to a WebSocket. */
@@ -34,8 +34,11 @@ function forward(change = (page: string) => page): RequestListener {
   };
 }
 
-/** A person who has used the web app before, behind a proxy whose behaviour the test sets. Their tab is closed. */
-async function returningUser() {
+/**
+ * A person who has used the web app before, behind a proxy whose behaviour the test sets. Their tab is closed.
+ * @param unsent a message that they wrote last, and that did not reach the gateway. The next start then resumes the session.
+ */
+async function returningUser(unsent?: string) {
   const proxy = { onRequest: forward(), gate: new Gate() };
   proxy.gate.open();
   const server = createServer((request, response) => proxy.onRequest(request, response));
@@ -63,6 +66,14 @@ async function returningUser() {
   await post(`saved ${people}`);
   await sees(page, `saved ${people}`);
   await until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
+  if (unsent) {
+    proxy.gate.close();
+    await say(page, unsent);
+    await sees(page, unsent);
+  }
+  await page.goto(`${url}version`);
+  // A tab that closes while a read marker is on its way leaves a session to resume, too.
+  if (!unsent) await page.evaluate(`for (const key in localStorage) if (/^outbox/.test(key)) delete localStorage[key]`);
   await page.goto('about:blank');
   return { page, proxy, start: (link = '') => page.goto(url + link, { waitUntil: 'commit' }) };
 }
@@ -70,6 +81,11 @@ async function returningUser() {
 async function post(text: string): Promise<void> {
   ann.post(text, text);
   await ann.until((event) => event.text === text, text);
+}
+
+/** Posts more than a screen has room for. */
+async function postMany(text: string): Promise<void> {
+  for (let at = 1; at <= 20; at += 1) await post(`${text} ${at}\nsecond line\nthird line`);
 }
 
 const draftIn = (page: Page) => page.inputValue('.room textarea');
@@ -109,6 +125,41 @@ testPage(
     }
   },
 );
+
+testPage('saved messages stay until the history arrives, also if a resumed session replays messages', async () => {
+  const { page, proxy, start } = await returningUser('unsent');
+  await post('missed');
+  proxy.gate = new Gate();
+  await start();
+  proxy.gate.open('history');
+  await proxy.gate.holds('history');
+  await sees(page, 'missed', '.message');
+  const saved = `saved ${people}`;
+  expect((await shown(page, '.room .text')).split('\n').filter((text) => text === saved)).toEqual([saved]);
+  expect(await page.locator('.past').count()).toBeGreaterThan(0);
+  proxy.gate.open();
+  await page.locator('.past').first().waitFor({ state: 'detached' });
+  await ann.until((event) => event.text === 'unsent', 'the unsent message');
+});
+
+for (const [session, unsent] of [['new'], ['resumed', 'written last']])
+  testPage(`after scrolling in saved messages, those that a ${session} session has missed stay unread`, async () => {
+    await postMany(`read before the ${session} session`);
+    const { page, proxy, start } = await returningUser(unsent);
+    await postMany(`missed by the ${session} session`);
+    proxy.gate = new Gate();
+    await start();
+    await sees(page, `saved ${people}`, '.past');
+    await until('the scrolling', async () => {
+      await page.evaluate("document.querySelector('.room .messages').scrollTop = 0");
+      return page.locator('.to-end').isVisible();
+    });
+    proxy.gate.open('history');
+    await sees(page, /\d+ unread/, '.to-end');
+    proxy.gate.open();
+    await page.locator('.past').first().waitFor({ state: 'detached' });
+    await sees(page, /First unread|\d+ unread/, '.room .conversation');
+  });
 
 testPage(
   "a start from the cache goes on to a new version and to a proxy's login page by itself, and keeps the draft",

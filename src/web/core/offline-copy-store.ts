@@ -3,6 +3,7 @@ import { queryOf } from '../../chat/api/queries';
 import { isConversation } from '../../chat/values/names';
 import { type ClientEvent, isAccessRevoked } from '../../client/session/events';
 import { systemClock } from '../../lib/machine';
+import type { Purpose } from '../../ui/effects';
 import type { RoomEntry, RoomModel } from '../../ui/room-model';
 import { findRoom, roomsOf } from '../../ui/rooms';
 import type { Chat } from './chat';
@@ -20,12 +21,13 @@ const CHANGES = ['welcome', 'message', 'history', 'sidebar-rows'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
 
 export class OfflineCopyStore {
-  private isShown = false;
+  /** The screen has the copy's messages from before this time, in milliseconds since the epoch; 0 if it has none. */
+  private shownBefore = 0;
   private saving: ReturnType<typeof setTimeout> | undefined;
   /** The retention of rooms, by their key: 0 for no limit, and undefined until the answer has arrived. */
   private readonly retentions = new Map<number, number | undefined>();
 
-  constructor(private readonly chat: Pick<Chat, 'model' | 'act' | 'client' | 'requests'>) {
+  constructor(private readonly chat: Pick<Chat, 'model' | 'act' | 'redraw' | 'client' | 'requests'>) {
     setInterval(() => this.dropExpired(), SWEEP_MS);
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }
@@ -33,7 +35,7 @@ export class OfflineCopyStore {
   show(): void {
     const seen = this.dropExpired();
     if (!seen) return;
-    this.isShown = true;
+    this.shownBefore = Number.POSITIVE_INFINITY;
     this.chat.act((model) => withOfflineCopy(model, seen));
   }
 
@@ -41,7 +43,7 @@ export class OfflineCopyStore {
   private dropExpired(): OfflineCopy | undefined {
     const seen = load<OfflineCopy>(NAME);
     const isOver = (entry: RoomEntry) => isExpired(entry, systemClock.wallMs());
-    if (this.isShown && roomsOf(this.chat.model).some(({ entries }) => [...entries].some(isOver)))
+    if (this.shownBefore > 0 && roomsOf(this.chat.model).some(({ entries }) => [...entries].some(isOver)))
       this.chat.act((model) => withoutOfflineCopy(model, isOver));
     if (!seen?.rooms.some(({ entries }) => entries.some(isOver))) return seen;
     const rooms = seen.rooms.map((room) => ({ ...room, entries: room.entries.filter((entry) => !isOver(entry)) }));
@@ -77,7 +79,9 @@ export class OfflineCopyStore {
 
   /** Call this before the event is passed to the model. */
   onEvent(event: ClientEvent): void {
-    if (event.type === 'history' || event.type === 'message') this.hide();
+    if ('purpose' in event && (event.purpose as Purpose).type === 'earlier') this.hide();
+    // A resumed session replays messages that the copy may have too.
+    if (event.type === 'message') this.hide(event.time);
     if (isAccessRevoked(event)) return this.forget();
     if (event.type === 'welcome') this.chat.client.subscribe(this, [CHAT_RETENTION]);
     if (event.type === 'answer' && event.what === 'chat-retention') this.saveSoon();
@@ -100,9 +104,13 @@ export class OfflineCopyStore {
     this.saving = setTimeout(() => this.save(), ms);
   }
 
-  private hide(): void {
-    if (this.isShown) this.chat.act(withoutOfflineCopy);
-    this.isShown = false;
+  /** Takes the copy off the screen. @param fromTime older messages stay */
+  private hide(fromTime = 0): void {
+    if (fromTime >= this.shownBefore) return;
+    this.shownBefore = fromTime;
+    // `act` would take a view that has lost its rows for one that the user has scrolled to the end, and mark the room as read.
+    this.chat.model = withoutOfflineCopy(this.chat.model, ({ time }) => time >= fromTime);
+    this.chat.redraw();
   }
 
   private save(): void {

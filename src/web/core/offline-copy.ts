@@ -7,6 +7,7 @@ import type { Profile } from '../../chat/features/profiles/profiles';
 import { fold, isConversation, nicksIn } from '../../chat/values/names';
 import { isIgnored } from '../../client/text/relevance';
 import { List } from '../../ui/list';
+import { mapEntries } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';
 import { asPast, isJoined } from '../../ui/room';
 import type { RoomEntry, RoomModel } from '../../ui/room-model';
@@ -92,11 +93,8 @@ export function withOfflineCopy(model: ChatModel, { nick, rooms, people = [] }: 
   return inOrder(filled, [...new Set([...listed, ...roomsOf(filled)])]);
 }
 
-/** @param isDropped selects the messages to remove; by default all of the copy */
-export function withoutOfflineCopy(model: ChatModel, isDropped = ({ type }: RoomEntry) => type === 'past'): ChatModel {
-  return changeRooms(model, (room) => ({
-    ...room,
-    entries: List.of([...room.entries].filter((entry) => !isDropped(entry))),
-    scrolled: undefined,
-  }));
+/** @param isDropped selects the messages of the copy to remove */
+export function withoutOfflineCopy(model: ChatModel, isDropped: (entry: RoomEntry) => boolean): ChatModel {
+  const change = (entry: RoomEntry) => (entry.type === 'past' && isDropped(entry) ? undefined : entry);
+  return changeRooms(model, (room) => mapEntries(room, change));
 }

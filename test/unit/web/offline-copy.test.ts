@@ -33,7 +33,8 @@ test('cached rooms and messages are restored in order, and the messages are drop
   const offline = withOfflineCopy(fresh(), kept(before));
   expect([offline.nick, offline.current.name]).toEqual(['alice', 'dev']);
   expect(shown(offline)).toEqual([['lobby', 'one'], ['dev'], ['@bob', 'two']]);
-  expect(shown(hear(withoutOfflineCopy(offline), [welcome(['dev'])]))).toEqual([['dev'], ['@bob']]);
+  const online = withoutOfflineCopy(offline, () => true);
+  expect(shown(hear(online, [welcome(['dev'])]))).toEqual([['dev'], ['@bob']]);
 });
 
 test('the web app does not rejoin its last open room at startup, which would recreate a deleted room', () => {
