@@ -62,7 +62,7 @@ interface Piece extends Rounds {
 }
 
 class Upload {
-  private repaired = 0;
+  private readonly damaged = new Set<string>();
 
   constructor(
     private readonly points: Points,
@@ -100,6 +100,10 @@ class Upload {
     const manifest = { logId, generation, owner: options.owner, round, tip: tail.tip, index, rounds, digest, setup };
     const incomplete = names.filter((name) => name.endsWith(DAMAGED)).length;
     return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired, incomplete };
+  }
+
+  private get repaired(): number {
+    return [...this.damaged].filter((name) => this.points.has(name)).length;
   }
 
   /** The pieces of the newest point, if it has the same snapshot and the server has reached its end. */
@@ -140,15 +144,19 @@ class Upload {
     return name;
   }
 
-  /** @param bytes the length, if known. A shorter object is always read back: an interrupted upload may have left it. */
-  private async isStored(name: string, bytes = 0): Promise<boolean> {
+  /**
+   * An object that an interrupted upload may have left is always read back.
+   * @param bytes its length; undefined for a piece of the newest point
+   */
+  private async isStored(name: string, bytes?: number): Promise<boolean> {
     const { points, options } = this;
     const listedBytes = points.sizeOf(name);
     if (listedBytes === undefined) return false;
-    const isTrusted = listedBytes >= bytes && freshRandom(options.machine).next() >= options.checkedShare;
+    const mayBePartial = bytes === undefined ? points.isAfterNewestPoint(name) : listedBytes < bytes;
+    const isTrusted = !mayBePartial && freshRandom(options.machine).next() >= options.checkedShare;
     if (isTrusted || (await points.read(name))) return true;
     points.forget(name);
-    this.repaired += 1;
+    this.damaged.add(name);
     return false;
   }
 }

@@ -115,6 +115,12 @@ export class Points {
     return this.stored.get(this.destination.keyOf(name))?.bytes;
   }
 
+  /** Whether an object was written after the newest point, which then does not show that its upload was completed. */
+  isAfterNewestPoint(name: string): boolean {
+    const writtenMsOf = (key = '') => this.stored.get(key)?.writtenMs ?? 0;
+    return writtenMsOf(this.destination.keyOf(name)) > writtenMsOf(this.all.at(-1)?.name);
+  }
+
   /** @returns undefined if the object is missing, or does not match its name */
   async read(name: string): Promise<Uint8Array | undefined> {
     const content = await this.destination.read(name);

@@ -1,6 +1,6 @@
 /** Continuous backups of real servers in this process, into a folder. */
 
-import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync, statSync, truncateSync, utimesSync } from 'node:fs';
 import path from 'node:path';
 import { importedLogId } from '../../../../src/chat/values/log-id';
 import type { Client } from '../../../../src/client/session/client';
@@ -35,9 +35,9 @@ beforeAll(async () => {
 afterAll(() => Promise.all([cluster.stop(), transport.close()]));
 
 /** About twenty messages fill a segment. */
-async function post(count: number): Promise<void> {
+async function post(count: number, bytes = 3000): Promise<void> {
   for (let left = count; left > 0; left -= 1) {
-    posted.push(`${posted.length} ${'x'.repeat(3000)}`);
+    posted.push(`${posted.length} ${'x'.repeat(bytes)}`);
     client.post(say('lobby', posted.at(-1) as string));
   }
   await cluster.until('all is acknowledged', () => client.state.unconfirmed === 0);
@@ -213,6 +213,33 @@ test('a missing object is written again at once, and a damaged one when it is re
   expect((await backUp(folder)).repaired).toBe(0);
   await expect(textsIn(folder)).rejects.toThrow('is missing or damaged');
   expect((await backUp(folder, { checkedShare: 1 })).repaired).toBe(1);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test("a piece of the newest point that another host's interrupted upload has truncated is written again at once", async () => {
+  const folder = newFolder();
+  await post(1, 1);
+  await settled(folder);
+  const later = new Date(Date.now() + 5000);
+  for (const name of readdirSync(path.join(folder, 'rounds'))) {
+    truncateSync(path.join(folder, 'rounds', name), 1);
+    utimesSync(path.join(folder, 'rounds', name), later, later);
+  }
+  await backUp(folder);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test('a damaged piece that the new point does not need is not reported as replaced', async () => {
+  const folder = newFolder();
+  await settled(folder);
+  await post(1, 1);
+  const { tail } = await backUp(folder);
+  const damaged = readdirSync(path.join(folder, 'rounds')).map((name) => `rounds/${name}`);
+  for (const name of damaged) damage(folder, name);
+  // A log of twice the length is divided into other pieces.
+  for (let left = tail.status.applied; left > 0; left -= 1) await post(1, 1);
+  const { repaired, written } = await backUp(folder, { checkedShare: 1 });
+  expect(repaired).toBe(damaged.filter((name) => written.includes(name)).length);
   expect(await textsIn(folder)).toEqual(posted);
 });
 
