@@ -59,6 +59,7 @@ export function addPoint(points: Points, options: PointOptions): Promise<Added> 
 interface Piece extends Rounds {
   /** The name of the object that has these rounds. */
   readonly name: string;
+  readonly bytes: number;
 }
 
 class Upload {
@@ -97,7 +98,8 @@ class Upload {
       rounds.push(same?.name ?? (await this.put(ROUNDS, pack(await source.valuesIn(piece, tail)))));
     }
     const { logId, applied: round, digest } = tail.status;
-    const manifest = { logId, generation, owner: options.owner, round, tip: tail.tip, index, rounds, digest, setup };
+    const objects = { index, rounds, roundBytes: rounds.map((name) => points.sizeOf(name) ?? 0), setup };
+    const manifest = { logId, generation, owner: options.owner, round, tip: tail.tip, digest, ...objects };
     const incomplete = names.filter((name) => name.endsWith(DAMAGED)).length;
     return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired, incomplete };
   }
@@ -113,14 +115,18 @@ class Upload {
     if (manifest?.logId !== logId || manifest.round > applied) return [];
     const index = await this.points.indexOf(manifest);
     if (!index || index.snapshot?.name !== snapshot?.name) return [];
-    return Array.from(piecesOf(first, manifest.round), (range, at) => ({ ...range, name: manifest.rounds[at] ?? '' }));
+    return Array.from(piecesOf(first, manifest.round), (range, at) => ({
+      ...range,
+      name: manifest.rounds[at] ?? '',
+      bytes: manifest.roundBytes?.[at] ?? 0,
+    }));
   }
 
   /** The last piece is compared with the log, because a rollback that loses no message can still give rounds other values. */
   private async reusableOf(pieces: readonly Piece[], { values }: LogTail): Promise<readonly Piece[]> {
     const last = pieces.at(-1);
     if (!last || last.name !== nameOf(ROUNDS, pack(values.slice(0, last.end - last.start)))) return [];
-    const isStored = await Promise.all(pieces.map(({ name }) => this.isStored(name)));
+    const isStored = await Promise.all(pieces.map(({ name, bytes }) => this.isStored(name, bytes)));
     return pieces.filter((_, at) => isStored[at]);
   }
 
@@ -144,16 +150,12 @@ class Upload {
     return name;
   }
 
-  /**
-   * An object that an interrupted upload may have left is always read back.
-   * @param bytes its length; undefined for a piece of the newest point
-   */
-  private async isStored(name: string, bytes?: number): Promise<boolean> {
+  /** @param bytes the expected length. A shorter object is always read back: an interrupted upload may have left it. */
+  private async isStored(name: string, bytes: number): Promise<boolean> {
     const { points, options } = this;
     const listedBytes = points.sizeOf(name);
     if (listedBytes === undefined) return false;
-    const mayBePartial = bytes === undefined ? points.isAfterNewestPoint(name) : listedBytes < bytes;
-    const isTrusted = !mayBePartial && freshRandom(options.machine).next() >= options.checkedShare;
+    const isTrusted = listedBytes >= bytes && freshRandom(options.machine).next() >= options.checkedShare;
     if (isTrusted || (await points.read(name))) return true;
     points.forget(name);
     this.damaged.add(name);

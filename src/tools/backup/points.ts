@@ -43,6 +43,8 @@ const Manifest = z.object({
   index: Name,
   /** Empty in a full backup, whose snapshot is at `round`. */
   rounds: z.array(Name),
+  /** The length of each of these pieces. */
+  roundBytes: z.array(z.int()).optional(),
   /** The digest of the state after these rounds. */
   digest: z.string().optional(),
   setup: Name.optional(),
@@ -113,12 +115,6 @@ export class Points {
   /** @returns the listed size in bytes, which encryption may have increased; undefined if the object is not listed */
   sizeOf(name: string): number | undefined {
     return this.stored.get(this.destination.keyOf(name))?.bytes;
-  }
-
-  /** Whether an object was written after the newest point, which then does not show that its upload was completed. */
-  isAfterNewestPoint(name: string): boolean {
-    const writtenMsOf = (key = '') => this.stored.get(key)?.writtenMs ?? 0;
-    return writtenMsOf(this.destination.keyOf(name)) > writtenMsOf(this.all.at(-1)?.name);
   }
 
   /** @returns undefined if the object is missing, or does not match its name */

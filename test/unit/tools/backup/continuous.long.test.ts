@@ -1,6 +1,6 @@
 /** Continuous backups of real servers in this process, into a folder. */
 
-import { cpSync, readdirSync, rmSync, statSync, truncateSync, utimesSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 import { importedLogId } from '../../../../src/chat/values/log-id';
 import type { Client } from '../../../../src/client/session/client';
@@ -220,11 +220,7 @@ test("a piece of the newest point that another host's interrupted upload has tru
   const folder = newFolder();
   await post(1, 1);
   await settled(folder);
-  const later = new Date(Date.now() + 5000);
-  for (const name of readdirSync(path.join(folder, 'rounds'))) {
-    truncateSync(path.join(folder, 'rounds', name), 1);
-    utimesSync(path.join(folder, 'rounds', name), later, later);
-  }
+  for (const name of readdirSync(path.join(folder, 'rounds'))) truncateSync(path.join(folder, 'rounds', name), 1);
   await backUp(folder);
   expect(await textsIn(folder)).toEqual(posted);
 });
@@ -233,13 +229,15 @@ test('a damaged piece that the new point does not need is not reported as replac
   const folder = newFolder();
   await settled(folder);
   await post(1, 1);
-  const { tail } = await backUp(folder);
-  const damaged = readdirSync(path.join(folder, 'rounds')).map((name) => `rounds/${name}`);
-  for (const name of damaged) damage(folder, name);
-  // A log of twice the length is divided into other pieces.
-  for (let left = tail.status.applied; left > 0; left -= 1) await post(1, 1);
+  await backUp(folder);
+  const points = await pointsIn(folder);
+  const { rounds } = (await points.manifestOf(points.all.at(-1) as Point)) as Manifest;
+  const last = rounds.at(-1) as string;
+  damage(folder, last);
+  // The last piece is the shortest, and is joined with later rounds.
+  for (let left = 16; left > 0; left -= 1) await post(1, 1);
   const { repaired, written } = await backUp(folder, { checkedShare: 1 });
-  expect(repaired).toBe(damaged.filter((name) => written.includes(name)).length);
+  expect(repaired).toBe(written.includes(last) ? 1 : 0);
   expect(await textsIn(folder)).toEqual(posted);
 });
 
