@@ -46,7 +46,7 @@ export class Gate {
   }
 
   /** @param except a type of message that is still held */
-  open(except?: string): void {
+  open({ except = 'none' } = {}): void {
     this.isHeld = (type) => type === except;
     for (const one of this.held.splice(0)) {
       if (this.isHeld(one.type)) this.held.push(one);

@@ -66,10 +66,16 @@ async function returningUser(unsent?: string) {
   await post(`saved ${people}`);
   await sees(page, `saved ${people}`);
   await until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
+  // Messages are saved only once their retention is known.
+  const saveAndRead = `dispatchEvent(new Event('pagehide')), Object.values(localStorage).join()`;
+  await until('the copy', async () => (await page.evaluate<string>(saveAndRead)).includes(`saved ${people}`));
   if (unsent) {
     proxy.gate.close();
     await say(page, unsent);
     await sees(page, unsent);
+    // The session has been saved, so it will replay this message, which the copy has too.
+    await post(`after ${unsent}`);
+    await sees(page, `after ${unsent}`);
   }
   await page.goto(`${url}version`);
   // A tab that closes while a read marker is on its way leaves a session to resume, too.
@@ -131,22 +137,38 @@ testPage('saved messages stay until the history arrives, also if a resumed sessi
   await post('missed');
   proxy.gate = new Gate();
   await start();
-  proxy.gate.open('history');
+  proxy.gate.open({ except: 'history' });
   await proxy.gate.holds('history');
   await sees(page, 'missed', '.message');
-  const saved = `saved ${people}`;
-  expect((await shown(page, '.room .text')).split('\n').filter((text) => text === saved)).toEqual([saved]);
-  expect(await page.locator('.past').count()).toBeGreaterThan(0);
+  const texts = (await shown(page, '.room .text')).split('\n');
+  const fromSaved = texts.slice(texts.indexOf(`saved ${people}`)).filter((text) => text !== 'unsent');
+  expect(fromSaved).toEqual([`saved ${people}`, 'after unsent', 'missed']);
   proxy.gate.open();
   await page.locator('.past').first().waitFor({ state: 'detached' });
   await ann.until((event) => event.text === 'unsent', 'the unsent message');
 });
 
-for (const [session, unsent] of [['new'], ['resumed', 'written last']])
-  testPage(`after scrolling in saved messages, those that a ${session} session has missed stay unread`, async () => {
-    await postMany(`read before the ${session} session`);
+testPage('saved messages leave the screen before the history arrives if one of them is deleted', async () => {
+  const { page, proxy, start } = await returningUser();
+  const saved = await ann.until((event) => event.text === `saved ${people}`, 'the saved message');
+  proxy.gate = new Gate();
+  proxy.gate.open({ except: 'history' });
+  await start();
+  await proxy.gate.holds('history');
+  await sees(page, `saved ${people}`, '.past');
+  await ann.command(`/delete ${saved.index}`);
+  await page.locator('.past').first().waitFor({ state: 'detached' });
+});
+
+for (const { situation, unsent, live } of [
+  { situation: 'in a new session' },
+  { situation: 'in a resumed session', unsent: 'written last' },
+  { situation: 'if one more arrives before the history', live: 'just in time' },
+])
+  testPage(`after scrolling in saved messages, missed ones stay unread ${situation}`, async () => {
+    await postMany(`read ${situation}`);
     const { page, proxy, start } = await returningUser(unsent);
-    await postMany(`missed by the ${session} session`);
+    await postMany(`missed ${situation}`);
     proxy.gate = new Gate();
     await start();
     await sees(page, `saved ${people}`, '.past');
@@ -154,8 +176,12 @@ for (const [session, unsent] of [['new'], ['resumed', 'written last']])
       await page.evaluate("document.querySelector('.room .messages').scrollTop = 0");
       return page.locator('.to-end').isVisible();
     });
-    proxy.gate.open('history');
+    proxy.gate.open({ except: 'history' });
     await sees(page, /\d+ unread/, '.to-end');
+    if (live) {
+      await post(live);
+      await sees(page, live, '[role=log]');
+    }
     proxy.gate.open();
     await page.locator('.past').first().waitFor({ state: 'detached' });
     await sees(page, /First unread|\d+ unread/, '.room .conversation');

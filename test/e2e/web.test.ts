@@ -846,6 +846,8 @@ testPage(
     await say(lost, '/join plans');
     await lost.getByRole('button', { name: 'Create the public room' }).click();
     await sees(lost, '#plans', 'h1');
+    // The page shows the room before the servers have created it.
+    await lost.locator('header .members').waitFor();
     expect(await ann.command('/rooms')).toMatchObject({ rows: [{ name: 'lobby' }, { name: 'plans' }] });
 
     const { link } = await ann.command('/people recover bob');

@@ -21,8 +21,8 @@ const CHANGES = ['welcome', 'message', 'history', 'sidebar-rows'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
 
 export class OfflineCopyStore {
-  /** The screen has the copy's messages from before this time, in milliseconds since the epoch; 0 if it has none. */
-  private shownBefore = 0;
+  /** The screen has the copy's messages from before this time; 0 if it has none. */
+  private shownBeforeMs = 0;
   private saving: ReturnType<typeof setTimeout> | undefined;
   /** The retention of rooms, by their key: 0 for no limit, and undefined until the answer has arrived. */
   private readonly retentions = new Map<number, number | undefined>();
@@ -35,7 +35,7 @@ export class OfflineCopyStore {
   show(): void {
     const seen = this.dropExpired();
     if (!seen) return;
-    this.shownBefore = Number.POSITIVE_INFINITY;
+    this.shownBeforeMs = Number.POSITIVE_INFINITY;
     this.chat.act((model) => withOfflineCopy(model, seen));
   }
 
@@ -43,7 +43,7 @@ export class OfflineCopyStore {
   private dropExpired(): OfflineCopy | undefined {
     const seen = load<OfflineCopy>(NAME);
     const isOver = (entry: RoomEntry) => isExpired(entry, systemClock.wallMs());
-    if (this.shownBefore > 0 && roomsOf(this.chat.model).some(({ entries }) => [...entries].some(isOver)))
+    if (this.shownBeforeMs > 0 && roomsOf(this.chat.model).some(({ entries }) => [...entries].some(isOver)))
       this.chat.act((model) => withoutOfflineCopy(model, isOver));
     if (!seen?.rooms.some(({ entries }) => entries.some(isOver))) return seen;
     const rooms = seen.rooms.map((room) => ({ ...room, entries: room.entries.filter((entry) => !isOver(entry)) }));
@@ -79,7 +79,10 @@ export class OfflineCopyStore {
 
   /** Call this before the event is passed to the model. */
   onEvent(event: ClientEvent): void {
-    if ('purpose' in event && (event.purpose as Purpose).type === 'earlier') this.hide();
+    const purpose = 'purpose' in event && (event.purpose as Purpose);
+    const isHistory = purpose && purpose.type === 'earlier' && purpose.key === this.chat.model.current.key;
+    const isErasing = event.type === 'room-event' && ERASING.includes(event.event);
+    if (isHistory || isErasing) this.hide();
     // A resumed session replays messages that the copy may have too.
     if (event.type === 'message') this.hide(event.time);
     if (isAccessRevoked(event)) return this.forget();
@@ -90,7 +93,7 @@ export class OfflineCopyStore {
     if (event.type === 'message' || (event.type === 'room-event' && event.event === 'retain'))
       void this.fetchRetention(event.room, event.type !== 'message');
     // Save at once after a deletion or an edit, so that the old text does not stay in storage if the tab is killed.
-    if (event.type === 'room-event' && ERASING.includes(event.event)) return this.saveAfter(0);
+    if (isErasing) return this.saveAfter(0);
     const isChange = CHANGES.includes(event.type) || (event.type === 'room-event' && event.room !== '');
     if (isChange) this.saveSoon();
   }
@@ -104,12 +107,12 @@ export class OfflineCopyStore {
     this.saving = setTimeout(() => this.save(), ms);
   }
 
-  /** Takes the copy off the screen. @param fromTime older messages stay */
-  private hide(fromTime = 0): void {
-    if (fromTime >= this.shownBefore) return;
-    this.shownBefore = fromTime;
+  /** Takes the copy off the screen. @param fromMs older messages stay */
+  private hide(fromMs = 0): void {
+    if (fromMs >= this.shownBeforeMs) return;
+    this.shownBeforeMs = fromMs;
     // `act` would take a view that has lost its rows for one that the user has scrolled to the end, and mark the room as read.
-    this.chat.model = withoutOfflineCopy(this.chat.model, ({ time }) => time >= fromTime);
+    this.chat.model = withoutOfflineCopy(this.chat.model, ({ time }) => time >= fromMs);
     this.chat.redraw();
   }
 

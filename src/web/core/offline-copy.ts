@@ -1,13 +1,13 @@
 /**
  * The offline copy: the rooms and recent messages that the web app shows until it connects. It is for display only. Once the
- * servers respond it is discarded, and the messages come from the log as usual. Pure functions.
+ * history has arrived it is discarded, and the messages come from the log as usual. Pure functions.
  */
 
 import type { Profile } from '../../chat/features/profiles/profiles';
 import { fold, isConversation, nicksIn } from '../../chat/values/names';
 import { isIgnored } from '../../client/text/relevance';
 import { List } from '../../ui/list';
-import { mapEntries } from '../../ui/messages';
+import { mapEntries, viewEnd } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';
 import { asPast, isJoined } from '../../ui/room';
 import type { RoomEntry, RoomModel } from '../../ui/room-model';
@@ -95,6 +95,10 @@ export function withOfflineCopy(model: ChatModel, { nick, rooms, people = [] }: 
 
 /** @param isDropped selects the messages of the copy to remove */
 export function withoutOfflineCopy(model: ChatModel, isDropped: (entry: RoomEntry) => boolean): ChatModel {
-  const change = (entry: RoomEntry) => (entry.type === 'past' && isDropped(entry) ? undefined : entry);
-  return changeRooms(model, (room) => mapEntries(room, change));
+  const change = (entry?: RoomEntry) => (entry?.type === 'past' && isDropped(entry) ? undefined : entry);
+  return changeRooms(model, (room) => {
+    // A view that loses its place starts anew, as in a room that has just been opened.
+    const scrolled = change(room.entries.at(viewEnd(room) - 1)) && room.scrolled;
+    return mapEntries({ ...room, scrolled }, change);
+  });
 }
