@@ -15,6 +15,8 @@ import { until } from '../support/harness/until';
 export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 export const LAPTOP = { viewport: { width: 1440, height: 900 } };
 const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
+const LATENCY_MS = Number(process.env.LATENCY_MS ?? 0);
+const SLOW_SOCKETS = readFileSync(path.join(__dirname, 'slow-sockets.js'), 'utf8');
 /** The same engine without the browser's own interface. It needs less than half the processor time. */
 const HEADLESS_SHELL = findProgram('chromium-headless-shell');
 
@@ -103,6 +105,7 @@ export async function visit(link: string, options: BrowserContextOptions = LAPTO
     'request',
     (request) => /^http:\/\/(127\.0\.0\.1|localhost):/.test(request.url()) || offences.push(request.url()),
   );
+  if (LATENCY_MS > 0) await context.addInitScript(`{ const LATENCY_MS = ${LATENCY_MS}; ${SLOW_SOCKETS} }`);
   const page = await context.newPage();
   await page.goto(link);
   return page;
@@ -186,6 +189,12 @@ export const sees = (page: Page, text: string | RegExp, where = '.room .messages
   page.locator(where).getByText(text).first().waitFor();
 export const shown = async (page: Page, where = '.room .message .text') =>
   (await page.locator(where).allTextContents()).join('\n');
+
+/** Waits until the offline copy has a text. Messages are saved only once their retention is known. */
+export function untilSaved(page: Page, text: string): Promise<void> {
+  const saveAndRead = `dispatchEvent(new Event('pagehide')), Object.values(localStorage).join()`;
+  return until('the offline copy', async () => (await page.evaluate<string>(saveAndRead)).includes(text));
+}
 
 /** Checks the page with axe, in both themes. Nothing may be wider than the screen. */
 export async function inspect(page: Page, name: string): Promise<void> {

@@ -220,7 +220,7 @@ testPage(
     await confirm(olga, 'Take over: pager', /stays the same/);
     await olga.getByRole('button', { name: 'Take over: pager' }).waitFor({ state: 'detached' });
     await submit(olga, /^Reason/, 'has left');
-    await says(olga, 'Restore the account');
+    await says(olga, /^Restore the account/);
     expect(
       (
         await fetch(`http://127.0.0.1:${ports.web}/hooks/${String(pager).split('/').at(-1)}`, {
@@ -240,7 +240,7 @@ testPage(
     }
     await confirm(olga, 'Erase', /would remove bob/);
     await sees(bob, /olga has removed you/, 'main');
-    await says(olga, 'Restore the account');
+    await says(olga, /^Restore the account/);
   },
   { closed: true },
 );
@@ -361,7 +361,7 @@ testPage(
       if (status === 'open') await olga.getByRole('checkbox', { name: /^Keep the join links/ }).check();
       await inspect(olga, 'removal-with-links');
       await submit(olga, /^Reason/, 'has left');
-      await says(olga, 'Restore the account');
+      await says(olga, /^Restore the account/);
       expect(await ann.command('/people links')).toMatchObject({ rows: [{ status }] });
       await press(olga, 'Back');
     }

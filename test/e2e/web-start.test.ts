@@ -7,11 +7,12 @@ import type { JsonClient } from '../support/harness/json-client';
 import { freePorts } from '../support/harness/ports';
 import { closedLater } from '../support/harness/programs';
 import { until } from '../support/harness/until';
-import { cluster, enter, invite, ports, say, sees, sharedCluster, shown } from './browser';
+import { cluster, enter, invite, ports, say, sees, sharedCluster, shown, untilSaved } from './browser';
 import { Gate } from './gate';
 
 /** TCP, TLS and the upgrade to a WebSocket. */
 const CONNECTING = 3;
+const OUTBOXES = `Object.keys(localStorage).filter((key) => key.startsWith('outbox'))`;
 
 let ann: JsonClient;
 let people = 0;
@@ -66,20 +67,21 @@ async function returningUser(unsent?: string) {
   await post(`saved ${people}`);
   await sees(page, `saved ${people}`);
   await until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
-  // Messages are saved only once their retention is known.
-  const saveAndRead = `dispatchEvent(new Event('pagehide')), Object.values(localStorage).join()`;
-  await until('the copy', async () => (await page.evaluate<string>(saveAndRead)).includes(`saved ${people}`));
+  await untilSaved(page, `saved ${people}`);
+  let outboxes = {};
   if (unsent) {
     proxy.gate.close();
     await say(page, unsent);
     await sees(page, unsent);
-    // The session has been saved, so it will replay this message, which the copy has too.
+    outboxes = await page.evaluate(`Object.fromEntries(${OUTBOXES}.map((key) => [key, localStorage[key]]))`);
+    // The session will replay this message, which the offline copy has too.
     await post(`after ${unsent}`);
     await sees(page, `after ${unsent}`);
   }
   await page.goto(`${url}version`);
-  // A tab that closes while a read marker is on its way leaves a session to resume, too.
-  if (!unsent) await page.evaluate(`for (const key in localStorage) if (/^outbox/.test(key)) delete localStorage[key]`);
+  // Whether a closing tab saves its session once more depends on whether a read marker is on its way.
+  await page.evaluate(`for (const key of ${OUTBOXES}) delete localStorage[key]`);
+  await page.evaluate(`void Object.assign(localStorage, ${JSON.stringify(outboxes)})`);
   await page.goto('about:blank');
   return { page, proxy, start: (link = '') => page.goto(url + link, { waitUntil: 'commit' }) };
 }

@@ -33,6 +33,7 @@ import {
   shown,
   takeLink,
   testPage,
+  untilSaved,
   visit,
 } from './browser';
 import { busyDay } from './busy-day';
@@ -295,6 +296,7 @@ testPage(
     for (const text of ['one', 'two']) ann.post(text, text, '@bob');
     await sees(page, '2 unread', 'header');
     await isKept(page);
+    await untilSaved(page, 'the **plan**');
     await page.goto('about:blank');
 
     net.set('down');
@@ -673,6 +675,7 @@ testPage(
     await keyboard.press('Backspace');
     await keyboard.press('Enter');
     await ann.sees(['x'.repeat(65_536)]);
+    await message(page, 'xxx').waitFor();
     await inspect(page, 'long');
     for (const key of [...'/clear', 'Enter', ...'an', 'Tab', ...'hi', 'Shift+Enter', ...'there', 'Enter'])
       await keyboard.press(key);
