@@ -33,7 +33,9 @@ export class Gate {
 
   /** Waits until the client has sent a message of this type. */
   async holds(type: string): Promise<void> {
-    await until(`the client sends ${type}`, () => this.held.some((one) => one.type === type));
+    await until(`the client sends ${type}`, () => this.held.some((one) => one.type === type)).catch((error) => {
+      throw new Error(`${error.message}; held: ${this.held.map((one) => one.type)}; received: ${this.received}`);
+    });
   }
 
   /** Passes one flight for each type: all that the client has sent by the time that it has sent such a message. */

@@ -44,6 +44,8 @@ async function returningUser(unsent?: string) {
   proxy.gate.open();
   const server = createServer((request, response) => proxy.onRequest(request, response));
   const sockets = new WebSocketServer({ server }).on('connection', (near, { url }) => {
+    // A client that is kept waiting dials again. On a slow machine it would move to that socket, and need more round trips.
+    if (!url?.endsWith('first=hello')) return void near.on('error', () => {});
     const { gate } = proxy;
     const far = new WebSocket(`ws://127.0.0.1:${ports.web}${url}`, 'synod').on('error', () => {});
     near.on('message', (line) => gate.onSent(framesOf(line), () => far.send(String(line))));
