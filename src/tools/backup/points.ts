@@ -43,7 +43,7 @@ const Manifest = z.object({
   index: Name,
   /** Empty in a full backup, whose snapshot is at `round`. */
   rounds: z.array(Name),
-  /** The length of each of these pieces. */
+  /** The length of each of these pieces, by which the next writer notices a truncated one. */
   roundBytes: z.array(z.int()).optional(),
   /** The digest of the state after these rounds. */
   digest: z.string().optional(),

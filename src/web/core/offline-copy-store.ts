@@ -21,7 +21,7 @@ const CHANGES = ['welcome', 'message', 'history', 'sidebar-rows'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
 
 export class OfflineCopyStore {
-  /** The screen has the copy's messages from before this time; 0 if it has none. */
+  /** The screen has the copy's messages from before this time (milliseconds since 1970); 0 if it has none. */
   private shownBeforeMs = 0;
   private saving: ReturnType<typeof setTimeout> | undefined;
   /** The retention of rooms, by their key: 0 for no limit, and undefined until the answer has arrived. */
@@ -44,7 +44,7 @@ export class OfflineCopyStore {
     const seen = load<OfflineCopy>(NAME);
     const isOver = (entry: RoomEntry) => isExpired(entry, systemClock.wallMs());
     if (this.shownBeforeMs > 0 && roomsOf(this.chat.model).some(({ entries }) => [...entries].some(isOver)))
-      this.chat.act((model) => withoutOfflineCopy(model, isOver));
+      this.removeFromScreen(isOver);
     if (!seen?.rooms.some(({ entries }) => entries.some(isOver))) return seen;
     const rooms = seen.rooms.map((room) => ({ ...room, entries: room.entries.filter((entry) => !isOver(entry)) }));
     this.store({ ...seen, rooms });
@@ -111,8 +111,12 @@ export class OfflineCopyStore {
   private hide(fromMs = 0): void {
     if (fromMs >= this.shownBeforeMs) return;
     this.shownBeforeMs = fromMs;
+    this.removeFromScreen(({ time }) => time >= fromMs);
+  }
+
+  private removeFromScreen(isDropped: (entry: RoomEntry) => boolean): void {
     // `act` would take a view that has lost its rows for one that the user has scrolled to the end, and mark the room as read.
-    this.chat.model = withoutOfflineCopy(this.chat.model, ({ time }) => time >= fromMs);
+    this.chat.model = withoutOfflineCopy(this.chat.model, isDropped);
     this.chat.redraw();
   }
 

@@ -1,5 +1,5 @@
 /**
- * The offline copy: the rooms and recent messages that the web app shows until it connects. It is for display only. Once the
+ * The offline copy: the rooms and recent messages that the web app shows at its start. It is for display only. Once the
  * history has arrived it is discarded, and the messages come from the log as usual. Pure functions.
  */
 
