@@ -192,7 +192,7 @@ export const shown = async (page: Page, where = '.room .message .text') =>
 
 /** Waits until the offline copy has a text. Messages are saved only once their retention is known. */
 export function untilSaved(page: Page, text: string): Promise<void> {
-  const saveAndRead = `dispatchEvent(new Event('pagehide')), Object.values(localStorage).join()`;
+  const saveAndRead = `dispatchEvent(new Event('pagehide')), localStorage['last seen 3'] ?? ''`;
   return until('the offline copy', async () => (await page.evaluate<string>(saveAndRead)).includes(text));
 }
 
