@@ -34,7 +34,7 @@ import { readU32, writeU32 } from './bytes';
 import { MAX_FAN_OUT } from './limits';
 
 /** The newest protocol version that this program supports. Servers switch to it once all of them have been upgraded. */
-export const PROTOCOL_VERSION = 20;
+export const PROTOCOL_VERSION = 21;
 /** The oldest supported protocol version. Routing frames and client messages carry this number, so old releases accept them. */
 export const OLDEST_VERSION = 19;
 export const SUPPORTED_VERSIONS = versionsUpTo(PROTOCOL_VERSION);

@@ -21,7 +21,7 @@ import { systemFailure } from './failures';
 import { failure, type Note, StorageError, type StorageIdentity } from './storage';
 
 /** The data format version. Increment it when the folder layout or the encoding of log values changes. */
-export const FORMAT = 21;
+export const FORMAT = 22;
 /** The oldest format that can be opened. A folder keeps its old format until the cluster commits the upgrade to its log. */
 export const OLDEST_FORMAT = 20;
 

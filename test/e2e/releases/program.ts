@@ -6,6 +6,7 @@ import { buildSync } from 'esbuild';
 import { ROOT } from '../../../src/lib/version';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { FORMAT } from '../../../src/store/journal/folder';
+import { PREVIOUS_RELEASE } from '../../support/releases';
 
 interface Program {
   readonly protocol: number;
@@ -14,8 +15,6 @@ interface Program {
 }
 
 const FILE = 'program.json.br';
-/** The release that this build must upgrade without a stop. */
-const PREVIOUS_RELEASE = '0.4.0';
 
 export function recordProgram(folder: string): void {
   const { outputFiles } = buildSync({

@@ -6,24 +6,25 @@
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { DAY_MS } from '../../../src/chat/values/limits';
-import { ROOT, VERSION } from '../../../src/lib/version';
+import { ROOT } from '../../../src/lib/version';
 import { until } from '../../support/harness/until';
 import { passkeyProof } from '../../support/passkey';
 import { person } from '../../support/people';
+import { LATEST_RELEASE } from '../../support/releases';
 import { storedLayouts } from './layouts';
 import { CARD, type Credentials, FILE, GUEST_UNTIL, RETENTION_MS, recordRelease } from './record';
 import { KEYS, TeamChat } from './team-chat';
 
 const RELEASES = path.join(ROOT, 'test/e2e/releases/recorded');
-/** The current version may be recorded only by this run. */
-const VERSIONS = [...new Set([...readdirSync(RELEASES), VERSION])];
+/** The latest release may be recorded only by this run. */
+const VERSIONS = [...new Set([...readdirSync(RELEASES), LATEST_RELEASE])];
 /** Each version, and the file from which the chat starts. The data folder of 0.3.0 is refused (old-data.test.ts). */
 const SOURCES = VERSIONS.flatMap((version): [string, string][] =>
   (version === '0.3.0' ? ['export.jsonl'] : ['export.jsonl', 'data-folder']).map((source) => [version, source]),
 );
 
-test('test/e2e/releases/recorded has the files recorded for the current version', async () => {
-  const folder = path.join(RELEASES, VERSION);
+test('test/e2e/releases/recorded has the files of the latest release', async () => {
+  const folder = path.join(RELEASES, LATEST_RELEASE);
   if (process.env.SYNOD_REWRITE && !existsSync(folder)) await recordRelease(folder);
   expect(readdirSync(folder)).toEqual([
     'credentials.json',

@@ -11,9 +11,9 @@ import fc from 'fast-check';
 import type { Batch, Command, Entry } from '../../../src/chat/api/commands';
 import { ChatMachine } from '../../../src/chat/machine';
 import { eventsOf } from '../../../src/chat/values/events';
-import { VERSION } from '../../../src/lib/version';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../../src/protocol/wire/batch';
 import { keyFor } from '../../support/people';
+import { LATEST_RELEASE } from '../../support/releases';
 import { batchesOf, logs } from './snapshot-log';
 import { checking, RULES, vouching } from './vouching';
 import { ALICE, BOB, code, id, World } from './world';
@@ -87,7 +87,7 @@ function record(file: string): void {
 }
 
 test('the logs of the latest release are recorded', () => {
-  const file = path.join(FOLDER, `${VERSION}.json.br`);
+  const file = path.join(FOLDER, `${LATEST_RELEASE}.json.br`);
   if (process.env.SYNOD_REWRITE && !existsSync(file)) record(file);
   expect(existsSync(file)).toBe(true);
 });
