@@ -40,7 +40,7 @@ import { isBot } from './state/people';
 import { type EditableSession, type Session, serverOf } from './state/sessions';
 import type { ChatState } from './state/state';
 import { applyExpireMessages, applySweep } from './sweep';
-import { withChange, withVersion } from './values/cluster';
+import { VERSION_0_6, withChange, withVersion } from './values/cluster';
 import type { Outcome } from './values/events';
 import { HOST_ADMIN } from './values/ids';
 import { hasLogId } from './values/log-id';
@@ -54,12 +54,18 @@ const NO_FACTS: Facts = { checked: [], resolved: [] };
 /** @see ChatMachine.apply */
 export function applyBatch(application: Application, batch: Batch): void {
   const { state, round } = application;
+  const versionBefore = state.cluster.version;
   for (const entry of batch.entries) {
     const hadAdmin = state.hasAdmin;
     applyEntry(application, entry);
     if (!hadAdmin && state.hasAdmin) cancelRescueLinks(application);
   }
-  if (batch.entries.some(({ type }) => type === 'erase')) application.erasure = state.takeErasure(round + 1);
+  // An erasure makes each server take a checkpoint, and remove all earlier rounds and snapshots. After a switch to a new version,
+  // no server therefore needs the rules of the old one again (ADR 26).
+  const hasSwitched = versionBefore > 0 && state.cluster.version > versionBefore && state.isEnabled(VERSION_0_6);
+  if (hasSwitched) state.unerased.hasCopies = true;
+  if (hasSwitched || batch.entries.some(({ type }) => type === 'erase'))
+    application.erasure = state.takeErasure(round + 1);
 }
 
 function applyEntry(application: Application, entry: Entry): void {

@@ -65,7 +65,7 @@ export interface ChatImage {
   readonly lists: { readonly [table: string]: readonly unknown[] };
 }
 
-/** How many lists every supported version knows. Later ones are omitted while empty, so that older servers can read the snapshot. */
+/** How many lists every snapshot has. Later ones are omitted while empty, so that older servers can read the snapshot. */
 const FIRST_LISTS = TABLES.filter(({ since }) => since === undefined).length;
 
 /**

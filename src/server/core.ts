@@ -15,8 +15,6 @@ import { Files } from '../chat/features/files/uploads';
 import { ChatMachine } from '../chat/machine';
 import { isExempt, payerOf } from '../chat/rules/budgets';
 import { isGatewaySession } from '../chat/rules/feature';
-import type { BackupReport } from '../chat/values/backup-report';
-import { VERSION_0_5 } from '../chat/values/cluster';
 import type { Tip } from '../chat/values/epochs';
 import type { Refusal } from '../chat/values/refusals';
 import { unreachable } from '../lib/assert';
@@ -322,10 +320,6 @@ export class ServerCore {
     return this.take();
   }
 
-  proposeReport(report: BackupReport): readonly ServerEffect[] {
-    return this.context.chat.isEnabled(VERSION_0_5) ? this.proposeEntry({ type: 'backup-report', ...report }) : [];
-  }
-
   /** Proposes an entry once. The caller repeats it if the state does not show its effect. */
   proposeEntry(entry: Entry): readonly ServerEffect[] {
     this.propose([encodeEntry(entry)]);
@@ -516,13 +510,12 @@ export class ServerCore {
   }
 
   figures(): ServerFigures {
-    const { nicks, admins, roomsByKey, position, cluster } = this.context.chat;
+    const { nicks, admins, roomsByKey, position } = this.context.chat;
     return {
       status: this.status(),
       counters: this.counters,
       isServing: this.housekeeping.serving(),
       servers: serverSummaries(this.context),
-      version: cluster.version,
       people: nicks.size,
       admins: admins.size,
       healthNotices: this.context.chat.table(HealthNotices).rows(),

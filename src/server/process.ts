@@ -423,7 +423,7 @@ class ServerProcess implements RunningServer {
         if (request.change) this.perform(this.core.proposeChange(request.change));
         return { type: 'MembersReply', report: this.core.memberReport() };
       case 'HealthRequest': {
-        if (request.report) this.perform(this.core.proposeReport(request.report));
+        if (request.report) this.perform(this.core.proposeEntry({ type: 'backup-report', ...request.report }));
         const { incidents, backups } = this.core.figures();
         return { type: 'HealthReply', incidents, backups };
       }

@@ -38,13 +38,10 @@ import {
 } from '../lib/schema';
 import { MAX_DRAFTS, mergeDrafts } from '../ui/drafts';
 import type { Drafts } from '../ui/model';
-import { fromOldDrafts, fromOldOutbox } from '../ui/old-drafts';
 import { Remembered } from './remembered-rooms';
 
 /** The version of the file format. Files of other versions are not read. */
 const VERSION = 5;
-/** The version that release 0.3.0 wrote. Only the texts of its files are kept. */
-const OLD_VERSION = 4;
 const FILE_MODE = 0o600;
 /** How often a chat window updates its files' mtime, to show other hosts that the files are still in use. */
 export const TOUCH_MS = 5000;
@@ -62,8 +59,6 @@ interface FileFormat<Content> {
 }
 
 export interface FileKind<Content> extends FileFormat<Content> {
-  /** Extracts the texts from the content of a file of `OLD_VERSION`. */
-  readonly oldTexts: (row: unknown) => Drafts;
   /** Whether the content is worth keeping for the user. If it is not, the file may be deleted. */
   readonly isWorthKeeping: (content: Content) => boolean;
   readonly warnings: {
@@ -83,7 +78,6 @@ export const OUTBOX_FILE: FileKind<SavedSession> = {
   // JSON takes up to six bytes for a character.
   maxBytes: 8 * MAX_SAVED_BYTES,
   schema: SavedSession,
-  oldTexts: fromOldOutbox,
   // Unconfirmed joins and read markers alone are not worth keeping.
   isWorthKeeping: ({ settled, done, commands }) =>
     commands.some(({ type }, at) => type !== 'join' && type !== 'read' && !done.includes(settled + at + 1)),
@@ -112,7 +106,6 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
     ),
     MAX_DRAFTS,
   ),
-  oldTexts: (row) => fromOldDrafts(fromRow(listOf(record({ name: textTo(MAX_NAME_UNITS), text })), row, 'drafts')),
   isWorthKeeping: (drafts) => drafts.some(({ text }) => text !== ''),
   warnings: {
     damaged: 'your saved drafts cannot be read',
@@ -130,8 +123,6 @@ export interface WindowFile<Content> {
   readonly file: string;
   /** The content recovered from a chat window that has exited; undefined if there was none. */
   readonly found: Content | undefined;
-  /** The files that release 0.3.0 left, with their texts. */
-  readonly old: readonly LeftFile<Drafts>[];
   /** Warnings for the person, one line each. */
   readonly warnings: readonly string[];
   /** Writes the file, or deletes it if `content` is undefined. @returns a one-line error; '' on success */
@@ -151,10 +142,7 @@ export function ownerOf(cluster: string, endpoint: string, key: Uint8Array): str
   return hash.digest('hex').slice(0, 16);
 }
 
-/**
- * Takes over the outbox and the drafts. If a session cannot be resumed, because release 0.3.0 saved it or because its key is
- * not among `devices`, its unsent texts become drafts.
- */
+/** Takes over the outbox and the drafts. If a session cannot be resumed because its key is not among `devices`, its unsent texts become drafts. */
 export function openWindowFiles(
   folder: string,
   owner: string,
@@ -163,13 +151,10 @@ export function openWindowFiles(
 ) {
   const outbox = openWindowFile(folder, owner, OUTBOX_FILE, isOwn);
   const drafts = openWindowFile(folder, owner, DRAFTS_FILE);
-  const ended = outbox.found && !devices.includes(outbox.found.device) && outbox.found;
-  const left = [...outbox.old, ...drafts.old, ...(ended ? [{ from: outbox.file, content: unsentTexts(ended) }] : [])];
-  if (left.length === 0) return { outbox, drafts };
-  const found = mergeDrafts([...left.flatMap(({ content }) => content), ...(drafts.found ?? [])]);
-  if (drafts.save(found) === '')
-    for (const { from } of left) if (from !== drafts.file) write(from, undefined, DRAFTS_FILE);
-  return { outbox: ended ? { ...outbox, found: undefined } : outbox, drafts: { ...drafts, found } };
+  if (!outbox.found || devices.includes(outbox.found.device)) return { outbox, drafts };
+  const found = mergeDrafts([...unsentTexts(outbox.found), ...(drafts.found ?? [])]);
+  if (drafts.save(found) === '') outbox.save(undefined);
+  return { outbox: { ...outbox, found: undefined }, drafts: { ...drafts, found } };
 }
 
 function unsentTexts({ commands, settled, done }: SavedSession): Drafts {
@@ -191,7 +176,6 @@ export function openWindowFile<Content>(
   const name = `${kind.prefix}-${owner}`;
   const file = path.join(folder, `${name}-${processMark(process.pid)}.json`);
   let found: Content | undefined;
-  const old: LeftFile<Drafts>[] = [];
   try {
     makeFolder(folder);
     const left: LeftFile<Content>[] = [];
@@ -200,9 +184,7 @@ export function openWindowFile<Content>(
       const [other, mark] = [path.join(folder, entry), markIn(entry, name)];
       if (mark === undefined) continue;
       if (isAbandoned(other, mark)) {
-        const texts = oldTextsIn(other, kind);
         if (other.endsWith(UNFINISHED)) rmSync(other, { force: true });
-        else if (texts) old.push({ from: other, content: texts });
         else left.push(...read(other, kind, warnings));
       } else if (stateOfProcess(mark) === 'unknown') elsewhere.push(other);
     }
@@ -219,7 +201,7 @@ export function openWindowFile<Content>(
   } catch (error) {
     warnings.push(notSaved(folder, kind, error));
   }
-  return { file, found, old, save: (content) => write(file, content, kind), touch: () => touch(file), warnings };
+  return { file, found, save: (content) => write(file, content, kind), touch: () => touch(file), warnings };
 }
 
 /**
@@ -279,14 +261,6 @@ function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]
     // ENOENT needs no warning: another window has claimed the file first.
     return [];
   }
-}
-
-/** @returns undefined if the file is not a valid one of `OLD_VERSION` */
-function oldTextsIn<Content>(file: string, kind: FileKind<Content>): Drafts | undefined {
-  return attempt(() => {
-    const { version, content } = JSON.parse(textIn(file, kind));
-    return version === OLD_VERSION ? kind.oldTexts(content) : undefined;
-  });
 }
 
 function textIn<Content>(file: string, kind: FileFormat<Content>): string {

@@ -90,7 +90,7 @@ function queryIfDue(model: ChatModel, reach: Reach): Updated<Reach> {
   };
 }
 
-/** A failure is silent, and is not repeated for the same names: servers of 0.4.0 lack the query. */
+/** A failure is silent, and is not repeated for the same names. */
 export function onReach(model: ChatModel, { args }: PurposeOf<'reach'>, event: ClientEvent): ChatModel {
   const answered = (reach: Reach): Reach => {
     if (event.type !== 'answer') return { ...reach, rows: [] };

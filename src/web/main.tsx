@@ -9,7 +9,7 @@ import { Chat } from './core/chat';
 import { setFileCookie } from './core/file-login';
 import { GatewayCheck, NO_WEBSOCKETS } from './core/gateway-check';
 import { GatewaySockets } from './core/socket';
-import { convertOldState, deviceKey, GREETING, isKeyNew, load, save, takeOutboxes } from './core/storage';
+import { deviceKey, GREETING, isKeyNew, load, save, takeOutboxes } from './core/storage';
 import { lazy } from './view/lazy';
 import { CurrentChat } from './view/room-link';
 import { Ending, Joining, Waiting } from './view/welcome';
@@ -34,7 +34,6 @@ async function start(getKey = deviceKey): Promise<void> {
   }, gateway);
   try {
     const signer = await getKey();
-    await convertOldState();
     const outboxes = await takeOutboxes(signer, true);
     await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.

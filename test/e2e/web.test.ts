@@ -12,7 +12,6 @@ import { firstLoad, firstLoadBytes } from '../support/harness/first-load';
 import { IrcClient } from '../support/harness/irc-client';
 import { Conversation, closedLater } from '../support/harness/programs';
 import { until } from '../support/harness/until';
-import { OLD_OUTBOX } from '../unit/client/session/left-behind';
 import {
   addDevice,
   cluster,
@@ -256,12 +255,6 @@ testPage('no message is lost to a dead network, closed tabs or full browser stor
   // An outbox that is still there would make room for the next one.
   await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
 
-  // The unsent texts and drafts of release 0.3.0 become drafts, and its offline copy is deleted.
-  const old = { 'outbox id': OLD_OUTBOX, drafts: '[{"name":"lobby","text":"old draft"}]', 'last seen 2': '{}' };
-  await three.evaluate(`void Object.assign(localStorage, ${JSON.stringify(old)})`);
-  await three.reload();
-  expect(await three.inputValue('.room textarea')).toMatch(/^unsent\nold draft/);
-  expect(await stored(three)).not.toMatch(/outbox id|last seen 2/);
   // The storage is cleared first, because the page deletes an offline copy that it cannot update, which also makes room.
   await three.evaluate(
     `localStorage.clear();

@@ -31,7 +31,7 @@ import { Expire } from '../features/programs/locks';
 import { numbered } from '../rules/feature';
 import { Mark } from '../state/retention';
 import { AccessRules, SignInRules } from '../values/access-rules';
-import { MAX_MEMBERS, MemberChange, VERSION_0_5 } from '../values/cluster';
+import { MAX_MEMBERS, MemberChange } from '../values/cluster';
 import { seen } from '../values/epochs';
 import { CheckedMessage } from '../values/events';
 import { ID, Name, PersonKey, SessionId, Via } from '../values/ids';
@@ -188,9 +188,7 @@ const SINCE = new Map<string, number | undefined>(
 
 /** The minimum protocol version that the log must have enabled to accept these commands; 0 for any. */
 export function versionNeededBy({ commands }: { readonly commands: readonly (Command | GroupCommand)[] }): number {
-  const since = (one: { readonly type: string }) =>
-    'kind' in one && one.kind === 'urgent' ? VERSION_0_5 : (SINCE.get(one.type) ?? 0);
-  return commands.flatMap(carriedBy).reduce((needed, one) => Math.max(needed, since(one)), 0);
+  return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
 }
 
 /**

@@ -104,7 +104,7 @@ export class Application implements Applied {
     const isMessage = this.events.messageKinds.has(kind);
     const position = state.position + 1;
     const index = isMessage ? room.messages + 1 : room.messages;
-    // Servers of 0.4.0 keep direct messages for ever, and so give them no retention marks.
+    // The rules of 0.4.0 kept direct messages for ever, and so gave them no retention marks.
     if (state.isEnabled(VERSION_0_5) || !isConversation(room.key))
       markBefore(room, retentionOf(state, room), monotonicTime, kind === 'retain');
     state.position += texts.count;

@@ -11,7 +11,7 @@ import { type Application, roomOfKey } from './application';
 
 /**
  * Posts a notice in a person's conversation with themselves, which every kind of client shows.
- * @param sender by default a name that nobody can take; servers of 0.4.0 use another
+ * @param sender by default a name that nobody can take; the rules of 0.4.0 used another
  */
 export function tell(
   application: Application,

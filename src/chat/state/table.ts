@@ -75,7 +75,7 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
 
   /** Further validation of a row from a snapshot. @throws SchemaError */
   check?(row: Row, snapshot: { messagesOf(room: string): number }): void;
-  /** The protocol version that introduced the table, if older servers are still supported (ADR 26). */
+  /** The protocol version that introduced the table. It decides the table's place in a snapshot, and so stays for ever (ADR 26). */
   readonly since?: number;
 }
 

@@ -1,7 +1,10 @@
 /** The replicated state about the servers themselves: the protocol version in use, and which servers vote. */
 import { checked, count, countFrom, listOf, type Of, optional, record, textLike } from '../../lib/schema';
 
-/** The protocol version of Synod 0.5. A data folder of 0.5.0 can still have rounds from before it was enabled. */
+/**
+ * The protocol version of Synod 0.5. The rules from before it only replay the old rounds that a data folder or backup of 0.5.0 can
+ * still have. The switch to 0.6 removes those rounds, so the release after it can delete these rules.
+ */
 export const VERSION_0_5 = 20;
 /** The protocol version of Synod 0.6. A rule that is new in it applies only once the log has enabled it (ADR 26). */
 export const VERSION_0_6 = 21;

@@ -1,6 +1,5 @@
 /** Sends requests from a command directly to a running server. */
 import type { BackupReport } from '../../chat/values/backup-report';
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { systemClock } from '../../lib/machine';
 import type { Requester, Transport } from '../../protocol/transport/transport';
@@ -100,14 +99,12 @@ export async function requestMembers(config: ClusterConfig, ids: readonly number
   return replies.map(({ report }) => report);
 }
 
-/** Servers of 0.4.0 are not asked, as they would log a bad message. @param report is recorded by each server that is asked */
-export async function requestHealth(
+/** @param report is recorded by each server that is asked */
+export function requestHealth(
   config: ClusterConfig,
   ids: readonly number[],
   transport: Connecting,
   report?: BackupReport,
 ) {
-  const members = await requestMembers(config, ids, transport);
-  const able = members.flatMap(({ id, speaks }) => (speaks >= VERSION_0_5 ? id : []));
-  return requestFrom(config, transport, able, { type: 'HealthRequest', report }, 'HealthReply');
+  return requestFrom(config, transport, ids, { type: 'HealthRequest', report }, 'HealthReply');
 }

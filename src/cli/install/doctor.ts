@@ -1,6 +1,5 @@
 /** `synod doctor`: has every server run checks on its host, compares the results, and prints problems with advice. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { portsOf } from '../../config/keys/holders';
 import { webAppAddress } from '../../config/keys/invitation-link';
 import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
@@ -74,8 +73,7 @@ function examine(config: ClusterConfig, server: ServerConfig, transport: Transpo
     const clock = await clockOf(sendRequest);
     if (!clock) return { ...host, checkup: 'silent' };
     const checkup = await checkupOf(sendRequest);
-    const isAble = checkup !== 'silent' && checkup.protocol >= VERSION_0_5;
-    const reply = isAble ? (await sendRequest({ type: 'RoundTripsRequest' }))?.message : undefined;
+    const reply = checkup === 'silent' ? undefined : (await sendRequest({ type: 'RoundTripsRequest' }))?.message;
     return { ...host, clock, checkup, roundTrips: reply?.type === 'RoundTripsReply' ? reply.roundTrips : [] };
   });
 }

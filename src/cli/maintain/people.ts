@@ -143,7 +143,7 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
   });
 }
 
-/** Performs a removal, and says what became of each open join link. Servers of 0.4.0 end only those that the person made. */
+/** Performs a removal, and says what became of each open join link. */
 async function reportingLinks(
   { session, inTime }: UserSession,
   nick: string,

@@ -1,5 +1,4 @@
 /** Runs the list of checks in each server, on the same report as `synod status`. The leader tells the admins what fails. */
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { healthFacts } from '../../client/text/cluster';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
@@ -43,7 +42,7 @@ export class ClusterWatch {
 
   private async run(config: ClusterConfig, server: RunningServer, transport: Connecting): Promise<void> {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
-    const { healthNotices, admins, status, incidents, backups, version } = server.figures();
+    const { healthNotices, admins, status, incidents, backups } = server.figures();
     this.checks = checksOf({ ...report, incidents, backups }, config, systemClock.wallMs());
     // Without a leader nothing can be said, and this server may be the one that is cut off.
     if (report.leader === 0) return;
@@ -57,7 +56,7 @@ export class ClusterWatch {
     // Health notices wait for the first admin.
     for (const entry of admins > 0 ? due : []) {
       this.log.warn(`telling the admins: ${entry.text}`);
-      server.propose(version >= VERSION_0_5 ? entry : { ...entry, type: 'announce' });
+      server.propose(entry);
     }
   }
 }

@@ -71,7 +71,7 @@ export function reviewBefore(
   if (sent?.type !== 'remove-person') return { queries: [bots], advice };
   return {
     queries: [bots, queryOf('join-links')],
-    advice: `${advice}. Servers of 0.5.0 also end all open join links, unless you add --keep-links`,
+    advice: `${advice}. All open join links end too, unless you add --keep-links`,
   };
 }
 

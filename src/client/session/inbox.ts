@@ -55,16 +55,11 @@ export function fetchInbox(queries: Queries, sidebar: Sidebar, out: EffectQueue,
       out.emit({ type: 'inbox', items, ...idOf(origin) });
     });
   };
-  const start = (rows: RowsOf<'urgent-messages'>) => {
+  queries.sendQuery(queryOf('urgent-messages'), options, (answer) => {
+    const rows = answer.rows as RowsOf<'urgent-messages'>;
     urgent = rows.map(({ room, index }) => ({ reason: 'urgent', room, index, unread: 1 }));
     sidebar.fetch({ onlyConversations: true }, { origin }, (rows) => collect(conversationsOf(rows), SOURCES));
-  };
-  // Servers of 0.4.0 lack this query.
-  const onError = (code: string, message: string) =>
-    code === 'upgrading' ? start([]) : out.emitError(code, message, origin);
-  queries.sendQuery(queryOf('urgent-messages'), { ...options, onError }, ({ rows }) =>
-    start(rows as RowsOf<'urgent-messages'>),
-  );
+  });
 }
 
 /** Whether an item stays in the inbox when its message expires or is deleted. */

@@ -76,7 +76,7 @@ export class Mentions {
     });
   }
 
-  /** @param then receives no rows if the query fails, as `unreachable` does on servers of 0.4.0 */
+  /** @param then receives no rows if the query fails */
   private rowsOf<What extends 'absent' | 'unreachable'>(
     what: What,
     args: ArgsOf<What>,

@@ -1,7 +1,6 @@
 /** The part of a gateway's `PushSender` that sends mail, and watches the mail server (ADR 82). */
 
 import type { CommandOf } from '../../chat/api/commands';
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { hashOfCode } from '../../chat/values/codes';
 import { MINUTE_MS } from '../../chat/values/limits';
 import type { ChatSession } from '../../client/session/chat-session';
@@ -47,7 +46,6 @@ const NO_MAIL_ID = 0;
 export class Mailer {
   /** The IDs of the mails in flight. */
   readonly busy = new Set<number>();
-  private isEnabled = false;
   private isClosed = false;
   private problem = '';
   private refusal = { problem: '', untilMs: 0 };
@@ -66,12 +64,6 @@ export class Mailer {
   close(): void {
     this.isClosed = true;
     this.alarm.clear();
-  }
-
-  /** Whether all servers know the request `mails`. */
-  async mayAsk(session: ChatSession): Promise<boolean> {
-    this.isEnabled ||= ((await session.query('enabled-version'))?.[0]?.version ?? 0) >= VERSION_0_5;
-    return this.isEnabled;
   }
 
   /** Starts to send the answer's mails, and reports or takes over if that is due. A round that changes anything causes the next poll. */

@@ -129,13 +129,11 @@ export class PushSender {
     if (!connection) return;
     [this.isQuerying, this.isStale] = [true, false];
     this.sentMs = this.options.machine.clock.monotonicMs();
-    const withMails = mailer && (await mailer.mayAsk(connection.session));
     const pushes = { type: 'pushes', after, busy: packBusy(this.inFlight) } as const;
-    const query = withMails ? ({ ...pushes, type: 'mails', mailing: [...mailer.busy] } as const) : pushes;
+    const query = mailer ? ({ ...pushes, type: 'mails', mailing: [...mailer.busy] } as const) : pushes;
     const answer = await new Promise<QueryReply | ErrorEvent | undefined>((resolve) => {
       this.cancelQuery = () => resolve(undefined);
-      if (connection !== this.connection) resolve(undefined);
-      else connection.client.queryQuietly(query, resolve);
+      connection.client.queryQuietly(query, resolve);
     });
     let againMs: number | undefined = ERROR_RETRY_MS;
     if (answer?.type === 'mails') mailer?.onAnswer(connection.session, answer);

@@ -31,8 +31,7 @@ export class Lookup {
   /** @returns undefined if there is no such thing, which unlike `ChatSession.query` never stands for a failure */
   async rows<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<RowsOf<What> | undefined> {
     const answer = await this.caller.session.sendQuery(queryOf(what, args));
-    // Servers that are too old for a query have none of the things that it lists.
-    const isMissing = answer.type === 'error' && (answer.code === 'not-found' || answer.code === 'upgrading');
+    const isMissing = answer.type === 'error' && answer.code === 'not-found';
     return isMissing ? undefined : (orThrow(answer).rows as RowsOf<What>);
   }
 

@@ -35,16 +35,20 @@ import { MAX_FAN_OUT } from './limits';
 
 /** The newest protocol version that this program supports. Servers switch to it once all of them have been upgraded. */
 export const PROTOCOL_VERSION = 21;
-/** The oldest supported protocol version. Routing frames and client messages carry this number, so old releases accept them. */
-export const OLDEST_VERSION = 19;
-export const SUPPORTED_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
+/** The protocol version of the previous release. A `hello` and a server's heartbeat carry this number, so that release accepts them. */
+export const OLDEST_VERSION = 20;
+/**
+ * The lowest number that a message may carry. The previous release sends the oldest version that it supports itself. Payloads for
+ * and from clients carry this number too, so that every client whose `hello` is accepted can decode them.
+ */
+export const LOWEST_WIRE_VERSION = OLDEST_VERSION - 1;
 
 export function versionsUpTo(newest: number): string {
-  return newest === OLDEST_VERSION ? `${newest}` : `${OLDEST_VERSION} to ${newest}`;
+  return `${LOWEST_WIRE_VERSION} to ${newest}`;
 }
 
 export function isSupportedVersion(version: number, newest = PROTOCOL_VERSION): boolean {
-  return version >= OLDEST_VERSION && version <= newest;
+  return version >= LOWEST_WIRE_VERSION && version <= newest;
 }
 
 const Assignment = countTo(2 ** 32 - 1);
@@ -92,7 +96,7 @@ export const FromClient = union(
   typed('info-request', {}),
   /** Requests the cluster's addresses. Needs no prior `hello`. */
   typed('addresses-request', {}),
-  /** Before `hello`: the servers that this connection wants while they can serve; none for any (ADR 77). New in 0.5.0. */
+  /** Before `hello`: the servers that this connection wants while they can serve; none for any (ADR 77). */
   typed('prefer', { servers: listOf(ServerId, MAX_SERVERS) }),
 );
 
@@ -110,7 +114,7 @@ export function refuseHello(
   maxClients: number,
 ): string | undefined {
   if (!isSupportedVersion(hello.version))
-    return `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not ${hello.version}; reload the web app, or update synod`;
+    return `this cluster speaks protocol version ${versionsUpTo(PROTOCOL_VERSION)}, not ${hello.version}; reload the web app, or update synod`;
   if (hello.cluster !== '' && hello.cluster !== cluster) return `this is cluster ${cluster}, not ${hello.cluster}`;
   return clients >= maxClients ? `the cluster is full: ${clients} clients` : undefined;
 }

@@ -1,7 +1,7 @@
 /** The only module that uses msgpackr. It packs arrays, and unpacks only bytes that `scan` has validated. */
 import { Packr, Unpackr } from 'msgpackr';
 import { fromRow, isCount, type Schema, SchemaError, toRow } from '../../lib/schema';
-import { isSupportedVersion, OLDEST_VERSION, PROTOCOL_VERSION, versionsUpTo } from './frames';
+import { isSupportedVersion, LOWEST_WIRE_VERSION, PROTOCOL_VERSION, versionsUpTo } from './frames';
 import { MAX_PAYLOAD_BYTES, MAX_VALUES } from './limits';
 import { scan } from './scan';
 
@@ -74,7 +74,7 @@ export function packPayload<Value>(
   cluster: string,
   schema: Schema<Value>,
   value: Value,
-  version = OLDEST_VERSION,
+  version = LOWEST_WIRE_VERSION,
 ): Buffer {
   return pack([version, cluster, ...toRow(schema, value)]);
 }

@@ -3,7 +3,6 @@
 import type { Entry, Open } from '../../chat/api/commands';
 import { Incidents, openIncidents, REPAIR_SHOWN_MS } from '../../chat/features/alerts/incidents';
 import type { Applied } from '../../chat/state/applied';
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { Digest } from '../../chat/values/digest';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
 import { encodeIncident, formatSpan, type Incident, incidentsIn, isAboutLastCopy } from '../../chat/values/incidents';
@@ -137,7 +136,6 @@ export class IncidentReports {
     const note = this.pending.map(encodeIncident).join('');
     if (note !== this.note) files.runOnce(call('writeNote', 'incidents', note || undefined), () => {});
     this.note = note;
-    if (!chat.isEnabled(VERSION_0_5)) return;
     const entries: Entry[] = this.unlogged().map((incident) => ({ type: 'incident', ...incident }));
     // If this entry is lost, the scrubber finds the file again.
     if (this.wantsCheckpoint) entries.push({ type: 'checkpoint' });

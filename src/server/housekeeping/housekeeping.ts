@@ -15,7 +15,7 @@ import { randomInt } from '../../lib/prng';
 import { type Schema, toRow } from '../../lib/schema';
 import type { Ballot } from '../../paxos/ballot';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { Assignment } from '../../protocol/wire/frames';
+import { type Assignment, OLDEST_VERSION } from '../../protocol/wire/frames';
 import { Preload } from '../disk/preload';
 import type { ServerContext } from '../state/context';
 import { expireOverdueMessages } from './overdue-messages';
@@ -126,12 +126,16 @@ export class Housekeeping {
     this.disconnected.set(client.openId, { session: client.session, dueMs });
   }
 
-  /** Whether this server can serve clients: there is a leader, this server keeps up with it, and the log has a log ID. */
+  /**
+   * Whether this server can serve clients: there is a leader, this server keeps up with it, and the log has a log ID and a supported
+   * protocol version. The rules of older versions only replay old rounds.
+   */
   serving(): boolean {
+    const { chat } = this.context;
     const { majority, behind, stalled } = this.context.view();
     const { servingLagRounds } = this.context.options.limits.server;
     const keepsUp = behind <= servingLagRounds && !stalled && !this.context.isOverloaded();
-    return majority && keepsUp && hasLogId(this.context.chat.logId);
+    return majority && keepsUp && hasLogId(chat.logId) && chat.isEnabled(OLDEST_VERSION);
   }
 
   private touch(now: number): void {

@@ -2,7 +2,6 @@
  * Decides when messages are padded to find links that drop large packets: while the cluster is in use or in trouble, and briefly
  * once a minute when it is idle (ADR 78).
  */
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { STALL_TIMEOUTS } from '../../paxos/options';
 import type { ServerContext } from '../state/context';
 
@@ -22,9 +21,8 @@ export class LinkProbes {
     this.untilMs = context.nowMs() + this.probeMs;
   }
 
-  /** Servers of 0.4.0 cannot be told when to probe, so beside them the probes never stop. */
   get areRunning(): boolean {
-    return this.context.nowMs() < this.untilMs || !this.context.chat.isEnabled(VERSION_0_5);
+    return this.context.nowMs() < this.untilMs;
   }
 
   /** Call this for what the other servers may not know of. They are told with the next tick. */
@@ -39,11 +37,11 @@ export class LinkProbes {
 
   /** Call this before the tick sends anything padded, behind which the announcement would be stuck. */
   tick(isServing: boolean): void {
-    const { nowMs, chat, send } = this.context;
+    const { nowMs, send } = this.context;
     if (!isServing || nowMs() >= this.untilMs + IDLE_PAUSE_MS) this.onOwnReason();
     if (!this.hasReason || nowMs() - this.announcedMs < this.probeMs / 2) return;
     this.hasReason = false;
     this.announcedMs = nowMs();
-    if (chat.isEnabled(VERSION_0_5)) send({ type: 'broadcast', message: { type: 'ProbeLinks' } });
+    send({ type: 'broadcast', message: { type: 'ProbeLinks' } });
   }
 }

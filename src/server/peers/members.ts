@@ -61,7 +61,7 @@ export class Members {
   tick(nowMs: number, isRestoring = false): void {
     if (isRestoring) this.lastCheck = undefined;
     else if (!this.lastCheck || nowMs - this.lastCheck.atMs >= LOST_MS) this.warnIfLost(nowMs);
-    if (this.version < this.maxVersion && nowMs >= this.proposeDueMs) this.maybeEnableVersion(nowMs);
+    if (!this.context.chat.isEnabled(this.maxVersion) && nowMs >= this.proposeDueMs) this.maybeEnableVersion(nowMs);
     // Raise the folder's format only once this server's version is enabled. Until then a downgrade must be able to open it.
     if (this.version >= this.maxVersion && this.version > this.folderVersion) {
       this.folderVersion = this.version;
@@ -116,8 +116,9 @@ export class Members {
   private maybeEnableVersion(nowMs: number): void {
     const { options, chat, propose, log, view } = this.context;
     const { role, peers } = view();
-    const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
-    if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
+    // An absent member holds up the newest version, but not the oldest one, without which this server serves no client.
+    const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? OLDEST_VERSION));
+    if (role !== 'leader' || !hasLogId(chat.logId) || chat.isEnabled(version)) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
     log('info', `enabling protocol version ${version}, as all servers support it`);
     propose([encodeEntry({ type: 'version', version })]);

@@ -28,8 +28,6 @@ export interface ServerFigures {
   readonly isServing: boolean;
   /** All servers, as this one sees them. */
   readonly servers: readonly ServerSummary[];
-  /** The protocol version that the log has enabled. */
-  readonly version: number;
   readonly people: number;
   readonly admins: number;
   readonly healthNotices: readonly HealthNotice[];

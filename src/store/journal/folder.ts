@@ -23,7 +23,7 @@ import { failure, type Note, StorageError, type StorageIdentity } from './storag
 /** The data format version. Increment it when the folder layout or the encoding of log values changes. */
 export const FORMAT = 22;
 /** The oldest format that can be opened. A folder keeps its old format until the cluster commits the upgrade to its log. */
-export const OLDEST_FORMAT = 20;
+export const OLDEST_FORMAT = 21;
 
 export const OWNER = 'owner.json';
 export const LOCK = 'lock';
@@ -165,8 +165,7 @@ function otherFormat(place: string, format: number): StorageError {
     format > FORMAT
       ? 'which is newer than this version of Synod; install the newer version again. ' +
         `If none has ever run here, ${OWNER} is damaged: delete it, and the server writes it again`
-      : "which is too old for this version of Synod; run the old version's synod backup and synod export, " +
-        'then synod import of this one (docs/how-to/upgrade.md)';
+      : 'which is too old for this version of Synod; upgrade through 0.5.0 first (docs/how-to/upgrade.md)';
   return new StorageError('foreign', `${place}: holds data of format ${format}, ${what}`);
 }
 

@@ -16,7 +16,7 @@ import { memoryStorage } from '../../store/journal/server-storage';
 import type { KeptFile } from '../../store/journal/storage';
 import { ROUNDS } from './destination';
 import type { Progress } from './folder';
-import { DAMAGED, type Manifest, nameOf, type Point, type Points } from './points';
+import { backupFormatOf, DAMAGED, type Manifest, nameOf, type Point, type Points } from './points';
 import {
   type CopyOptions,
   fromAnyServer,
@@ -99,7 +99,8 @@ class Upload {
     }
     const { logId, applied: round, digest } = tail.status;
     const objects = { index, rounds, roundBytes: rounds.map((name) => points.sizeOf(name) ?? 0), setup };
-    const manifest = { logId, generation, owner: options.owner, round, tip: tail.tip, digest, ...objects };
+    const format = backupFormatOf(await source.version());
+    const manifest = { format, logId, generation, owner: options.owner, round, tip: tail.tip, digest, ...objects };
     const incomplete = names.filter((name) => name.endsWith(DAMAGED)).length;
     return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired, incomplete };
   }

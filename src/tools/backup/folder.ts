@@ -4,7 +4,7 @@
  *   backup.json            names the current snapshot
  *   snapshots/, history/   immutable files (store/journal/files.ts)
  *   parts/                 the parts of a server's snapshot, only while a backup is being made from it
- *   points/, indexes/      the current snapshot and those of the last day (points.ts), which 0.4.0 ignores
+ *   points/, indexes/      the current snapshot and those of the last day (points.ts)
  *
  * `backup.json` is replaced once all new files are durable and verified, and old files are removed only a day later. An
  * interrupted backup, or a copy of the folder that overlaps a run, is therefore always complete.
@@ -21,7 +21,6 @@ import { syncDirectory } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { counted } from '../../lib/format';
 import { systemClock } from '../../lib/machine';
-import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
 import { openStored } from '../../store/data-folder/load';
 import { type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
@@ -33,12 +32,12 @@ import { type SegmentInfo, writeSegment } from '../../store/history/segment';
 import { systemFailure } from '../../store/journal/failures';
 import { finish } from '../../store/journal/file-tasks';
 import { KINDS } from '../../store/journal/files';
-import { FORMAT, LOCK, OLDEST_FORMAT, OWNER, refuseOldFormat } from '../../store/journal/folder';
+import { FORMAT, LOCK, OWNER, refuseOldFormat } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { openFiles } from '../../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../../store/journal/storage';
 import { FolderDestination, INDEXES, POINTS, ROUNDS } from './destination';
-import { Points } from './points';
+import { backupFormatOf, Points } from './points';
 
 /** The file whose presence marks a backup as complete. */
 export const LABEL = 'backup.json';
@@ -106,7 +105,9 @@ export async function withBackup<Result>(
 
 /** @throws StorageError if the folder is a backup or a data folder that is too old for this version */
 export async function refuseOldFolder(folder: string): Promise<void> {
-  for (const name of [LABEL, OWNER]) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
+  // A backup with restore points was written by 0.5.0 or later, and is read even if its chat had not switched to that version yet.
+  const names = existsSync(path.join(folder, POINTS)) ? [OWNER] : [LABEL, OWNER];
+  for (const name of names) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
 }
 
 export class Backup {
@@ -197,9 +198,6 @@ export class Backup {
     const { snapshot, lost } = await this.check(await this.keep(chat, history, round));
     if (lost.length > 0) await this.refuseNewLoss(lost);
     const points = await Points.open(new FolderDestination(folder));
-    // A backup of 0.4.0 has no point, but a copy of it may be under way too.
-    const earlier = points.all.length === 0 && (await this.openSnapshot());
-    if (earlier) await addFullPoint(points, earlier);
     await addFullPoint(points, snapshot);
     await this.writeLabel(chat, round, snapshot.file);
     const needed = await points.prune(systemClock.wallMs(), 0);
@@ -209,9 +207,7 @@ export class Backup {
 
   async writeLabel(chat: ChatMachine, round: number, snapshot: KeptFile): Promise<void> {
     const { folder } = this;
-    // Until the log has enabled this version, the previous one must be able to restore the backup: it is the way back.
-    const format = chat.isEnabled(PROTOCOL_VERSION) ? FORMAT : OLDEST_FORMAT;
-    const label: Label = { format, logId: chat.logId, round, snapshot };
+    const label: Label = { format: backupFormatOf(chat.cluster.version), logId: chat.logId, round, snapshot };
     try {
       writeFileSync(path.join(folder, NEXT_LABEL), `${JSON.stringify(label)}\n`, { flush: true });
       renameSync(path.join(folder, NEXT_LABEL), path.join(folder, LABEL));
@@ -250,7 +246,8 @@ export class Backup {
 
 async function addFullPoint(points: Points, { chat, round, file, segments }: Snapshot): Promise<void> {
   const index = await points.putIndex({ snapshot: file, files: segments.map(({ name }) => name) });
-  await points.add(systemClock.wallMs(), { logId: chat.logId, generation: 0, round, index, rounds: [] });
+  const format = backupFormatOf(chat.cluster.version);
+  await points.add(systemClock.wallMs(), { format, logId: chat.logId, generation: 0, round, index, rounds: [] });
 }
 
 /** Rewrites the segments without any deleted data. All events must already be in segments. */

@@ -12,8 +12,9 @@ import * as z from 'zod';
 import { DAY_MS } from '../../chat/values/limits';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
+import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { hashOfContent, isContentOf } from '../../store/journal/files';
-import { FORMAT } from '../../store/journal/folder';
+import { FORMAT, OLDEST_FORMAT } from '../../store/journal/folder';
 import { type Destination, INDEXES, type Listed, POINTS } from './destination';
 
 const HOUR_MS = 3_600_000;
@@ -79,6 +80,14 @@ export function nameOf(kind: string, content: Uint8Array): string {
 export function objectsOf({ index, rounds, setup }: Manifest, listed: Index | undefined): readonly string[] {
   const { snapshot, files = [] } = listed ?? {};
   return [index, ...rounds, ...(setup ? [setup] : []), ...(snapshot ? [snapshot.name] : []), ...files];
+}
+
+/**
+ * The data format of a backup of a log with this protocol version. Until the log has enabled the newest version, the previous release
+ * must be able to restore the backup and to continue it.
+ */
+export function backupFormatOf(version: number): number {
+  return version >= PROTOCOL_VERSION ? FORMAT : OLDEST_FORMAT;
 }
 
 /** The content of a destination. Each method throws what the destination throws. */
@@ -173,10 +182,10 @@ export class Points {
   }
 
   /** Adds a point, whose objects must be written. It becomes the newest even if the clock has gone back. */
-  async add(nowMs: number, manifest: Omit<Manifest, 'format'>): Promise<Point> {
+  async add(nowMs: number, manifest: Manifest): Promise<Point> {
     const timeMs = Math.max(Math.floor(nowMs), (this.all.at(-1)?.timeMs ?? 0) + 1);
     const name = `${POINTS}/${new Date(timeMs).toISOString().replaceAll(':', '-')}`;
-    const text = JSON.stringify({ format: FORMAT, ...manifest });
+    const text = JSON.stringify(manifest);
     await this.write(name, Buffer.from(`${text}\n${hashOfContent(Buffer.from(name + text))}\n`));
     return { name, timeMs };
   }

@@ -79,7 +79,7 @@ export async function withPoint<Result>(
   const { atMs, progress } = options;
   const points = await Points.open(destination);
   const chosen = await choosePoint(points, options);
-  // A backup of 0.4.0 has no points. `withBackup` also says best what else is wrong with a folder.
+  // `withBackup` says best what is wrong with a folder that has no usable restore point.
   const isFull = destination instanceof FolderDestination && !existsSync(path.join(place, ROUNDS));
   if (!chosen && isFull && atMs === undefined) return withBackup(place, 'read', use, progress);
   if (!chosen) throw noPoint(points, options);

@@ -154,6 +154,11 @@ export class Source {
     return (await this.sendRequest({ type: 'StatusRequest' }, 'StatusReply')).status;
   }
 
+  /** The protocol version that the server's log has enabled. */
+  async version(): Promise<number> {
+    return (await this.sendRequest({ type: 'MembersRequest' }, 'MembersReply')).report.version;
+  }
+
   /** The server's latest snapshot, if it has one, and the first round after it. */
   latestSnapshot(): Promise<{ readonly file?: KeptFile | undefined; readonly round: number }> {
     return this.sendRequest({ type: 'FindSnapshot' }, 'LatestSnapshot');
@@ -251,6 +256,6 @@ export class Source {
       this.lastAnswer = answer;
       return answer.message as Extract<Message, { type: Type }>;
     }
-    throw new SourceError('runs a version without backups, or its disk is stuck');
+    throw new SourceError('does not answer, as its disk is stuck');
   }
 }

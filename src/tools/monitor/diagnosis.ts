@@ -28,7 +28,6 @@ export interface Host {
   readonly checkup: Checkup | 'silent';
   /** How far this host's clock is ahead of the clock where the command runs, accurate to within `errorMs`. */
   readonly clock?: { readonly aheadMs: number; readonly errorMs: number };
-  /** A server of 0.4.0 measures none. */
   readonly roundTrips?: readonly RoundTrip[];
 }
 

@@ -63,7 +63,7 @@ export class OfflineCopyStore {
     this.saveSoon();
   }
 
-  /** How long the copy may keep a room's messages; 0 until its retention is known. Servers of 0.4.0 have none for the whole chat. */
+  /** How long the copy may keep a room's messages; 0 until its retention is known. */
   private readonly keptMs = ({ key, name }: RoomModel): number => {
     const answer = this.chat.client.state.rows.get(CHAT_RETENTION);
     const chatMs = answer?.what === 'chat-retention' ? answer.rows[0]?.ageMs : 0;

@@ -5,8 +5,6 @@ import { type Outbox, SavedSession } from '../../client/session/saved-session';
 import { attempt } from '../../lib/attempt';
 import { fromRow, toRow } from '../../lib/schema';
 import { keyText } from '../../lib/signer';
-import { mergeDrafts } from '../../ui/drafts';
-import type { Drafts } from '../../ui/model';
 
 /** Increment the number in a storage key when the format of its value changes. */
 const OUTBOX = 'outbox 2 ';
@@ -99,17 +97,6 @@ export function save(name: string, value: unknown): string {
   } catch {
     return NOT_SAVED;
   }
-}
-
-/** Keeps the drafts and unsent texts that release 0.3.0 saved, and deletes its sessions and its offline copy. */
-export async function convertOldState(): Promise<void> {
-  const outboxes = Object.keys(localStorage).filter((name) => /^outbox \S+$/.test(name));
-  save('last seen 2', undefined);
-  if (outboxes.length === 0 && !load('drafts')) return;
-  const { fromOldDrafts, fromOldOutbox } = await import('../../ui/old-drafts');
-  const old = [...outboxes.flatMap((name) => load(name, fromOldOutbox) ?? []), ...fromOldDrafts(load('drafts') ?? [])];
-  if (old.length > 0 && save(DRAFTS, mergeDrafts([...old, ...(load<Drafts>(DRAFTS) ?? [])])) !== '') return;
-  for (const name of [...outboxes, 'drafts']) save(name, undefined);
 }
 
 /** `unsentKey`: where the tab keeps what else it has not sent (unsent.ts). */

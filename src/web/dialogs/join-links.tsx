@@ -88,14 +88,7 @@ export function KnownLinks({ keeps }: { keeps?: { current: boolean } }) {
   const rows = useRows('join-links', {}).rows?.filter(({ status }) => status === 'open') ?? [];
   // A deferred effect could run after a quick Enter, which would then repeat the choice of the last removal.
   useLayoutEffect(() => void (keeps && Object.assign(keeps, { current: false })), []);
-  const { rows: [effect] = [], refusal } = useRows('removal-effect', {});
-  if (rows.length === 0 || !(effect || refusal)) return null;
-  if (!effect?.endsLinks)
-    return (
-      <p class="affected">
-        They could return by an open join link. Until all servers are upgraded, revoke those under Join links.
-      </p>
-    );
+  if (rows.length === 0) return null;
   return (
     <div class="affected">
       <p>This also ends {counted(rows.length, 'open join link')}, with which they could return under another name.</p>

@@ -1,13 +1,13 @@
-/** The data folders and backups of 0.3.0 are refused unchanged, by every command that opens one. */
+/** The data folders and backups of 0.4.0 are refused unchanged, by every command that opens one. */
 import { createHash } from 'node:crypto';
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../../../src/lib/version';
 import { openFiles } from '../../../src/store/journal/server-storage';
 import { Cluster, synod } from '../../support/harness/cluster';
 
-const RELEASE = path.join(ROOT, 'test/e2e/releases/recorded/0.3.0');
-const WAY_FORWARD = /^.*format 19, .*synod export.*synod import.*\n$/;
+const RELEASE = path.join(ROOT, 'test/e2e/releases/recorded/0.4.0');
+const WAY_FORWARD = /^.*format 20, .*upgrade through 0\.5\.0.*\n$/;
 
 let cluster: Cluster;
 let paths: Record<'DATA' | 'BACKUP' | 'NEW' | 'EXPORT', string>;
@@ -21,7 +21,7 @@ beforeAll(async () => {
     EXPORT: path.join(RELEASE, 'export.jsonl'),
   };
   mkdirSync(paths.BACKUP);
-  const label = { format: 19, logId: 'a', round: 1, snapshot: { name: 'snapshots/a', bytes: 1 } };
+  const label = { format: 20, logId: 'a', round: 1, snapshot: { name: 'snapshots/a', bytes: 1 } };
   writeFileSync(path.join(paths.BACKUP, 'backup.json'), JSON.stringify(label));
 });
 afterAll(() => cluster.stop());
@@ -62,11 +62,6 @@ describe('a data folder in an obsolete format', () => {
     'backup NEW --id 1',
     'export DATA',
   ])('is refused by synod %s', (command) => expectRefusal(command));
-
-  test('is not repaired into the present format if it has lost its owner.json', async () => {
-    rmSync(path.join(paths.DATA, 'owner.json'));
-    await expectRefusal('verify --repair', /no owner\.json/);
-  });
 
   test('is overwritten neither by a restore nor by an import', async () => {
     await expectRefusal('restore NEW', /move its contents elsewhere/);

@@ -1,26 +1,27 @@
 /**
  * What each release left in test/e2e/releases/recorded (record.ts). Every later version imports its export and opens its data folder, and then everything is used again.
+ * The data folder of 0.4.0 goes through 0.5.0 first, and so stands for a folder of 0.5.0 with rounds from before its switch.
  * SYNOD_REWRITE=1 adds the files of a new version. It never replaces any.
  */
 
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { DAY_MS } from '../../../src/chat/values/limits';
 import { ROOT } from '../../../src/lib/version';
 import { until } from '../../support/harness/until';
 import { passkeyProof } from '../../support/passkey';
 import { person } from '../../support/people';
 import { LATEST_RELEASE } from '../../support/releases';
 import { storedLayouts } from './layouts';
+import { installRelease } from './program';
 import { CARD, type Credentials, FILE, GUEST_UNTIL, RETENTION_MS, recordRelease } from './record';
 import { KEYS, TeamChat } from './team-chat';
 
 const RELEASES = path.join(ROOT, 'test/e2e/releases/recorded');
 /** The latest release may be recorded only by this run. */
 const VERSIONS = [...new Set([...readdirSync(RELEASES), LATEST_RELEASE])];
-/** Each version, and the file from which the chat starts. The data folder of 0.3.0 is refused (old-data.test.ts). */
-const SOURCES = VERSIONS.flatMap((version): [string, string][] =>
-  (version === '0.3.0' ? ['export.jsonl'] : ['export.jsonl', 'data-folder']).map((source) => [version, source]),
+/** Each version, and the file from which the chat starts. */
+const SOURCES = VERSIONS.flatMap((version) =>
+  ['export.jsonl', 'data-folder'].map((source) => [version, source] as const),
 );
 
 test('test/e2e/releases/recorded has the files of the latest release', async () => {
@@ -37,26 +38,38 @@ test('test/e2e/releases/recorded has the files of the latest release', async () 
 
 const linesOf = (text: string) => text.trimEnd().split('\n');
 
-test.each(VERSIONS.filter((version) => version !== '0.3.0'))(
-  'the commands, events and tables of %s keep their numbers and fields',
-  (version) => {
-    const present = new Set(storedLayouts());
-    const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8'));
-    expect(released.filter((line) => !present.has(line))).toEqual([]);
-  },
-);
+test.each(VERSIONS)('the commands, events and tables of %s keep their numbers and fields', (version) => {
+  const present = new Set(storedLayouts());
+  const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8'));
+  expect(released.filter((line) => !present.has(line))).toEqual([]);
+});
+
+/** Lets the previous release switch an older data folder to its version. The rounds from before that switch stay in the journal. */
+async function openWithPreviousRelease({ cluster }: TeamChat): Promise<void> {
+  const release = installRelease(cluster.folder);
+  const { bin } = cluster;
+  const format = () => JSON.parse(readFileSync(path.join(cluster.dataDir(1), 'owner.json'), 'utf8')).format;
+  const snapshots = () => readdirSync(path.join(cluster.dataDir(1), 'snapshots'));
+  const oldSnapshots = snapshots();
+  cluster.bin = release.bin;
+  cluster.startServer(1);
+  await until('the previous release has switched', () => format() === release.format);
+  await cluster.signal('server 1', 'SIGTERM');
+  cluster.bin = bin;
+  expect(snapshots()).toEqual(oldSnapshots);
+}
 
 describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (version, source) => {
   const fileOf = (name: string) => path.join(RELEASES, version, name);
-  let kept: Credentials & { voicedWebhook: string };
+  let kept: Credentials;
   let chat: TeamChat;
-  let report = '';
 
   beforeAll(async () => {
     kept = JSON.parse(readFileSync(fileOf('credentials.json'), 'utf8'));
     chat = await TeamChat.create();
     if (source === 'data-folder') cpSync(fileOf(source), chat.cluster.dataDir(1), { recursive: true });
-    else report = (await chat.run('import', fileOf(source))).stderr;
+    else await chat.run('import', fileOf(source));
+    if (source === 'data-folder' && version === '0.4.0') await openWithPreviousRelease(chat);
     await chat.run('verify');
     await chat.start();
   });
@@ -69,22 +82,20 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
   const linesIn = async (room: string, token?: string) =>
     (await messagesIn(room, token)).map(({ nick, text }: Record<string, string>) => `${nick}: ${text}`);
 
-  // This comes before the tests that post. The records of 0.3.0 are converted, and so differ.
-  if (version !== '0.3.0') {
-    test('a new export has all that the recorded one has', async () => {
-      // An import gives the messages new numbers.
-      const ignored = source === 'data-folder' ? {} : { id: 0, target: 0 };
-      // It also rewrites the messages of firing alerts, which a later test checks.
-      const isKept = (line: string) => source === 'data-folder' || !line.includes('[FIRING');
-      const recordsOf = (text: string) =>
-        linesOf(text)
-          .filter(isKept)
-          .map((line) => ({ ...JSON.parse(line), ...ignored }));
-      const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8'));
-      // The first record depends on the clock, and the running chat may add notices before the last.
-      expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
-    });
-  }
+  // This comes before the tests that post.
+  test('a new export has all that the recorded one has', async () => {
+    // An import gives the messages new numbers.
+    const ignored = source === 'data-folder' ? {} : { id: 0, target: 0 };
+    // It also rewrites the messages of firing alerts, which a later test checks.
+    const isKept = (line: string) => source === 'data-folder' || !line.includes('[FIRING');
+    const recordsOf = (text: string) =>
+      linesOf(text)
+        .filter(isKept)
+        .map((line) => ({ ...JSON.parse(line), ...ignored }));
+    const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8'));
+    // The first record depends on the clock, and the running chat may add notices before the last.
+    expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
+  });
 
   test('rooms and direct messages have their messages', async () => {
     expect(await linesIn('lobby')).toEqual([
@@ -189,7 +200,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     expect((await linesIn('plans')).slice(-2)).toEqual(['deploys: Again', 'cron: Again']);
   });
 
-  if (version !== '0.3.0' && version !== '0.4.0') {
+  if (version !== '0.4.0') {
     test('an urgent message stays acknowledged, and its group can be called again', async () => {
       const ann = chat.api(kept.ann);
       expect((await messagesIn('incidents'))[0]).toMatchObject({ urgency: { state: 'acknowledged' } });
@@ -221,40 +232,4 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       expect((await ann.get('alert-settings?nick=monitor')).rows).toMatchObject([{ group: 'oncall' }]);
     });
   }
-
-  // In the chat of 0.3.0, the team also used the features that were removed afterwards.
-  if (version !== '0.3.0') return;
-
-  test("a formerly moderated room lets members only reply, while its moderator's webhook can still post", async () => {
-    const bob = chat.api(kept.bob);
-    await expect(bob.post('post', { room: 'news', text: 'I had voice' })).rejects.toThrow(/^403/);
-    await bob.post('post', { room: 'news', text: 'A reply', target: 1 });
-    await send(kept.voicedWebhook);
-    expect(report).toMatch(/#news: voice is dropped for .*bob/);
-  });
-
-  test('everybody in an old invitation chain keeps their account, but only the admin can invite', async () => {
-    const invite = (token: string) => chat.api(token).post('invite-person', { nick: 'newcomer' });
-    expect(await chat.signIn(KEYS.dave)).toBe('dave');
-    for (const token of [kept.bob, kept.carol]) await expect(invite(token)).rejects.toThrow(/^4\d\d .*admin/);
-    await invite(kept.ann);
-    expect(report.match(/\w+(?= was invited by a member)/g)).toEqual(['carol', 'dave']);
-  });
-
-  test('the old setting that let any member change the topic is dropped and reported', async () => {
-    await expect(chat.api(kept.carol).post('topic', { room: 'wiki', text: 'Mine' })).rejects.toThrow(/^403/);
-    expect(report).toContain('#wiki: the free topic is dropped');
-  });
-
-  test.each([
-    ['by-count', 0],
-    ['by-size', 0],
-    ['by-age', 30 * DAY_MS],
-  ])(
-    'the room #%s loses its retention by count or size, keeps that by age, and the import reports it',
-    async (room, retentionMs) => {
-      expect((await chat.api(kept.ann).get(`settings?name=${room}`)).rows).toMatchObject([{ retentionMs }]);
-      expect(report).toContain(`#${room}: retention by count or size is dropped`);
-    },
-  );
 });

@@ -26,7 +26,7 @@ export const KEYS = {
 };
 
 const GATEWAY_SECRET = '00'.repeat(32);
-/** What 0.3.0 derives from that secret. */
+/** The key that each release derives from that secret. */
 const GATEWAY_KEY = 'yUevzQz1oCcdDVA6UOy60Sk4FMavX1e5oOwPccRKgFE';
 
 export class TeamChat {

@@ -383,7 +383,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-version-is-switched-on-without-the-silent', {
     path: 'src/server/peers/members.ts',
-    from: 'this.versionOfPeer.get(id) ?? 0',
+    from: 'this.versionOfPeer.get(id) ?? OLDEST_VERSION',
     to: 'this.versionOfPeer.get(id) ?? this.maxVersion',
   }),
   mutant('a-version-is-never-switched-on', {

@@ -1,5 +1,5 @@
 /** Which server a client gets, and what it is told while it waits. */
-import { SUPPORTED_VERSIONS } from '../../../src/protocol/wire/frames';
+import { PROTOCOL_VERSION, versionsUpTo } from '../../../src/protocol/wire/frames';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 /** A short form of what a client was told. */
@@ -87,7 +87,7 @@ describe("a client's hello to the balancer", () => {
     [
       'from another protocol version',
       { version: 99 },
-      `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not 99; reload the web app, or update synod`,
+      `this cluster speaks protocol version ${versionsUpTo(PROTOCOL_VERSION)}, not 99; reload the web app, or update synod`,
     ],
     ['for another cluster', { cluster: 'other' }, 'this is cluster test, not other'],
   ])('is refused with a reason if it is %s', (_, fields, reason) => {

@@ -145,7 +145,7 @@ describe('when its message expires', () => {
     expect(world.state.table(Reminders).size).toBe(0);
   });
 
-  test('a reminder is deleted as long as servers of 0.4.0 may apply the log', () => {
+  test('a reminder is deleted in rounds from before the switch to 0.5.0', () => {
     expect(withReminder(VERSION_0_5 - 1).state.table(Reminders).size).toBe(0);
   });
 

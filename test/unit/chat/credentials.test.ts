@@ -6,7 +6,6 @@ import { newPerson } from '../../../src/chat/state/people';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS } from '../../../src/chat/values/limits';
-import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
 import { addPasskey } from '../../support/passkey';
 import { keyFor } from '../../support/people';
 import { runQuery } from './queries';
@@ -73,9 +72,9 @@ test("all that was made with a person's credentials is listed for them, newest f
   ]);
 });
 
-describe('while a server of 0.4.0 may apply the log,', () => {
+describe('in rounds from before the switch to 0.5.0,', () => {
   test('a person is told of each new credential and link, but not of their first device', () => {
-    expect(firstSentences(prepared(OLDEST_VERSION))).toEqual([
+    expect(firstSentences(prepared(VERSION_0_5 - 1))).toEqual([
       'New device code, added with your device `laptop`',
       'New device `phone`, added with your device code',
       'New token `script`, added with your device `phone`',
@@ -84,7 +83,7 @@ describe('while a server of 0.4.0 may apply the log,', () => {
   });
 
   test("an admin's token that only chats keeps an admin's rights, until the switch", () => {
-    const world = prepared(OLDEST_VERSION);
+    const world = prepared(VERSION_0_5 - 1);
     const mute: Command = { type: 'mute', who: 'eve', on: true, text: '' };
     world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
     expect(verdicts(world.does(TOKEN, mute))).toEqual(['ok']);

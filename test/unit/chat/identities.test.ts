@@ -9,7 +9,6 @@ import { asPerson } from '../../../src/chat/values/actor';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { HOST_ADMIN } from '../../../src/chat/values/ids';
 import { DAY_MS, THEFT_MS } from '../../../src/chat/values/limits';
-import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
 import { keyFor } from '../../support/people';
 import { formattedQuery, runQuery } from './queries';
 import { checking, RULES, vouching } from './vouching';
@@ -378,7 +377,7 @@ describe("when a thief has linked their own identity with Bob's phone,", () => {
   });
 
   test('a recovery also ends an identity that was linked under 0.4.0', () => {
-    const chat = robbed(new Chat({}, OLDEST_VERSION));
+    const chat = robbed(new Chat({}, VERSION_0_5 - 1));
     chat.apply({ type: 'version', version: VERSION_0_5 });
     chat.ok(ALICE, recover);
     expect(statusOf(chat)).toMatchObject({ status: 'not linked', email: '' });

@@ -2,9 +2,9 @@ import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { answerQuery, queryOf } from '../../../src/chat/api/queries';
 import { invitationsLeft } from '../../../src/chat/rules/allowances';
 import type { Person } from '../../../src/chat/state/people';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS, JOIN_LINKS } from '../../../src/chat/values/limits';
 import { PEOPLE } from '../../../src/client/commands/people';
-import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
 import { keyFor, sender } from '../../support/people';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
@@ -155,7 +155,7 @@ describe('when Eve has come by one of two join links,', () => {
     expect(afterCommand(command)).toEqual(outcomes);
   });
 
-  test('removing her ends neither while a server of 0.4.0 may apply the log', () => {
-    expect(afterCommand(remove('eve'), OLDEST_VERSION)).toEqual([OPEN, OPEN]);
+  test('removing her leaves both links open in rounds from before the switch to 0.5.0', () => {
+    expect(afterCommand(remove('eve'), VERSION_0_5 - 1)).toEqual([OPEN, OPEN]);
   });
 });

@@ -1,9 +1,8 @@
 /** Urgent messages in the replicated state: who is called when, what acknowledges them, and whom their sender cannot reach. */
 
-import { type Command, toGroupCommands, versionNeededBy } from '../../../src/chat/api/commands';
+import { type Command, toGroupCommands } from '../../../src/chat/api/commands';
 import { Pushes, type Subscriber, type Subscription } from '../../../src/chat/features/notifications/push';
 import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS, HOUR_MS, MAX_CALLED, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
 import { storedDetails } from '../../../src/chat/values/notified';
 import type { UrgencyDetails } from '../../../src/chat/values/urgency';
@@ -170,9 +169,9 @@ describe('an urgent message', () => {
     expect([passMinutes(world, 70), askedOf(world, BOB)]).toEqual([[], []]);
   });
 
-  test('is never batched, and waits for the upgrade', () => {
+  test('is never batched', () => {
     const commands = [urgent('one'), urgent('two')];
-    expect([toGroupCommands(commands).length, versionNeededBy({ commands })]).toEqual([2, VERSION_0_5]);
+    expect(toGroupCommands(commands)).toHaveLength(2);
   });
 
   test('with an idempotency key calls once', () => {

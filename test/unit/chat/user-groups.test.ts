@@ -74,7 +74,7 @@ test('a mention notifies the present members who are in the room, except its aut
   expect(groupsOf(world)).toEqual(['@oncall: carol']);
 });
 
-test('a message records a group apart from its mentions of people, which clients of 0.4.0 look up', () => {
+test('a message records a group apart from its mentions of people, which clients look up', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   const [message = {}] = post(world, ALICE, say('lobby', '@carol @oncall')).events;

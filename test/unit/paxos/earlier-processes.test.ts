@@ -99,7 +99,7 @@ test('a follower sends its commands again if the leader only confirmed those of 
   expect(bench.waitFor('Forward')).toMatchObject({ serial, commands: [Buffer.from('a')] });
 });
 
-test('a wiped server recovers with peers of 0.4.0, whose replies name no process', () => {
+test('a wiped server recovers although the replies of its peers name no process', () => {
   const bench = new Bench({ empty: true });
   for (const peer of [2, 3]) bench.step(peer, { ...knowsNothing(0, [1, 1, 1]), known: 1 } as PaxosMessage);
   for (const peer of [2, 3]) bench.step(peer, { ...knowsNothing(0, [2, 1, 1]), incarnation: 2 } as PaxosMessage);

@@ -105,7 +105,7 @@ class Story {
     return this.server.toldTo(GATEWAY, 'mails').at(-1) as MailsAnswer;
   }
 
-  /** Acts as a gateway of 0.4.0 does, once. */
+  /** Acts as a gateway without a mail server does, once. */
   pushes(result: CommandOf<'pushed'>['result'] = 'done'): PushesAnswer['pushes'] {
     this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
     const { notifications, pushes } = this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
@@ -154,7 +154,7 @@ describe('an urgent message', () => {
     expect(story.passMinutes(1).mails()).toEqual([]);
   });
 
-  test('waits for a gateway that asks for mail, and is never handed to one of 0.4.0', () => {
+  test('waits for a gateway that asks for mail, and is never handed to one that does not', () => {
     const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     expect([...story.pushes(), ...story.pushes()].map(({ form }) => form)).toEqual(['irc']);
     expect(story.mails()).toHaveLength(1);

@@ -14,7 +14,6 @@ import path from 'node:path';
 import fc from 'fast-check';
 import { SavedSession } from '../../../src/client/session/saved-session';
 import {
-  DRAFTS_FILE,
   decodeFile,
   encodeFile,
   OUTBOX_FILE,
@@ -24,7 +23,7 @@ import {
   stateFolder,
 } from '../../../src/terminal/window-files';
 import { person, personKey, salt } from '../../support/people';
-import { GONE, leftBehind, OLD_OUTBOX } from '../client/session/left-behind';
+import { GONE, leftBehind } from '../client/session/left-behind';
 import { valuesOf } from '../lib/values';
 
 const KEPT: SavedSession = {
@@ -229,28 +228,11 @@ test('the state folder follows XDG_STATE_HOME if that is an absolute path', () =
   expect(stateFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/synod$/);
 });
 
-describe('unsent texts become drafts, once,', () => {
-  const leave = () => leftBehind({ folder, owner: 'bob', kind: OUTBOX_FILE, content: KEPT });
-  const openTwice = () =>
-    [1, 2].map(() => {
-      const { outbox, drafts } = openWindowFiles(folder, 'bob', [personKey(2)], () => true);
-      expect([outbox.found, ...outbox.warnings, ...drafts.warnings]).toEqual([undefined]);
-      return drafts.found;
-    });
-
-  test('if release 0.3.0 saved them', () => {
-    writeFileSync(leave(), `{"version":4,"content":${OLD_OUTBOX}}`);
-    const drafts = leftBehind({ folder, owner: 'bob', kind: DRAFTS_FILE, content: [] });
-    writeFileSync(drafts, '{"version":4,"content":[["lobby","a draft","thread 4 lobby","/reply #5 yes"]]}');
-    const kept = [
-      { name: 'lobby', text: 'unsent\na draft\nyes' },
-      { name: '@ann', text: 'secret' },
-    ];
-    expect(openTwice()).toEqual([kept, kept]);
-  });
-
-  test('if the key of their session was replaced', () => {
-    leave();
-    expect(openTwice()).toEqual(Array(2).fill([{ name: 'lobby', text: 'one\u0007 “two” 👍' }]));
-  });
+test('unsent texts become drafts, once, if the key of their session was replaced', () => {
+  leftBehind({ folder, owner: 'bob', kind: OUTBOX_FILE, content: KEPT });
+  for (const _ of ['first start', 'second start']) {
+    const { outbox, drafts } = openWindowFiles(folder, 'bob', [personKey(2)], () => true);
+    expect([outbox.found, ...outbox.warnings, ...drafts.warnings]).toEqual([undefined]);
+    expect(drafts.found).toEqual([{ name: 'lobby', text: 'one\u0007 “two” 👍' }]);
+  }
 });

@@ -61,7 +61,7 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
 });
 
 export const personExports = feature({
-  commands: [{ ...exportPerson, since: VERSION_0_5 }],
+  commands: [exportPerson],
   tables: [ExportGrants],
   access: { guests: ['export-person'], accounts: ['export-person'] },
 });

@@ -7,7 +7,6 @@ import { refuseOtherSignIn } from '../../rules/identity-state';
 import { onlyAdminsMay, refuseCode } from '../../rules/preconditions';
 import { type Credential, Credentials } from '../../state/credentials';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
 import { type JoinLink, JoinLinks, roomsOfLink, statusOfLink } from '../credentials/join-link-table';
@@ -92,15 +91,13 @@ function dropRoom(state: ChatState, key: string): void {
   }
 }
 
+/** The web app of 0.5.0 asks this before a removal. */
 const removalEffect = query('removal-effect', {
-  since: VERSION_0_5,
-  summary: 'whether removing a person ends all open join links, as it does once all servers run 0.5.0; for admins',
+  summary: 'whether removing a person ends all open join links, which it always does; for admins',
   row: { endsLinks: flag },
   answer: ({ state, actor }) =>
-    state.actsAsAdmin(actor)
-      ? [{ endsLinks: state.isEnabled(VERSION_0_5) }]
-      : onlyAdminsMay(state, actor, 'see join links'),
-  format: (rows) => rows.map(({ endsLinks }) => `a removal ends ${endsLinks ? 'all' : 'only their own'} join links`),
+    state.actsAsAdmin(actor) ? [{ endsLinks: true }] : onlyAdminsMay(state, actor, 'see join links'),
+  format: () => ['a removal ends all join links'],
 });
 
 export const joinLinks = feature({

@@ -15,7 +15,6 @@ import { isTest, recordTest } from '../../rules/notification-tests';
 import { refuseCode } from '../../rules/preconditions';
 import { Credentials } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
-import { VERSION_0_5 } from '../../values/cluster';
 import { hashOfCode } from '../../values/codes';
 import { Name } from '../../values/ids';
 import { HOUR_MS, LETTERS_OF_ADMIN, LETTERS_OF_ALL, LETTERS_OF_MEMBER } from '../../values/limits';
@@ -123,12 +122,8 @@ const inviteByMail = command(
 
 // ---- For gateways -------------------------------------------------------------------------------------------------
 
-/**
- * Tells a gateway when it may start to send mail. It cannot just try `send-mail`: during an upgrade, a server replaces a command that
- * is too new with one that does nothing, and that may succeed.
- */
+/** Gateways of 0.5.0 ask this before they start to send mail. */
 const enabledVersion = query('enabled-version', {
-  since: VERSION_0_5,
   summary: 'the protocol version that the log has enabled',
   row: { version: count },
   isForGateways: true,
@@ -197,16 +192,7 @@ function endLetter(application: Application, letter: Letter, isAccepted: boolean
 }
 
 export const mail = feature({
-  commands: [
-    { ...setAddress, since: VERSION_0_5 },
-    { ...confirm, since: VERSION_0_5 },
-    { ...mailUnread, since: VERSION_0_5 },
-    { ...mailTexts, since: VERSION_0_5 },
-    { ...inviteByMail, since: VERSION_0_5 },
-    { ...sendMail, since: VERSION_0_5 },
-    { ...mailCode, since: VERSION_0_5 },
-    { ...mailed, since: VERSION_0_5 },
-  ],
+  commands: [setAddress, confirm, mailUnread, mailTexts, inviteByMail, sendMail, mailCode, mailed],
   queries: [enabledVersion],
   tables: [Mailboxes, Letters, MailService],
   access: {

@@ -41,7 +41,6 @@ import { type EditablePerson, isBot, newPerson, type Person, PersonState, Role }
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { singleRow } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../../values/ids';
 import { PEOPLE_ROWS, THEFT_MS } from '../../values/limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../../values/names';
@@ -118,12 +117,9 @@ const removePerson = adminCommand('remove-person', REMOVAL, (request, { who, tex
   removeNamed(request, who, text, removeWithLinks),
 ).publish('remove somebody from the chat, and end the open join links; their messages and username stay; for admins');
 
-const removeKeepingLinks = {
-  ...adminCommand('remove-keeping-links', REMOVAL, (request, { who, text }) =>
-    removeNamed(request, who, text, remove),
-  ).publish('like remove-person, but the join links of other admins stay open'),
-  since: VERSION_0_5,
-};
+const removeKeepingLinks = adminCommand('remove-keeping-links', REMOVAL, (request, { who, text }) =>
+  removeNamed(request, who, text, remove),
+).publish('like remove-person, but the join links of other admins stay open');
 
 function removeNamed(request: Request, who: string | number, text: string, perform: typeof remove): AdminResult {
   const { state } = request;

@@ -38,7 +38,6 @@ import {
   STALE_MS,
 } from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
-import { VERSION_0_5 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
 import { MAX_HEARTBEAT_SECONDS, MAX_STRING_BYTES, MIN_HEARTBEAT_SECONDS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
@@ -176,7 +175,6 @@ const ALERT_ROW = {
 };
 
 const alertList = query('alerts', {
-  since: VERSION_0_5,
   summary:
     'the open alerts of a room, or those with this key or of the card with this index; `stale` ones were not reported for a day',
   args: { room: nameOrId, index: optional(count), key: optional(text) },
@@ -210,7 +208,6 @@ const alertList = query('alerts', {
 });
 
 const cardList = query('alert-cards', {
-  since: VERSION_0_5,
   summary: 'the cards of a room that have open alerts, the most severe first',
   args: { room: nameOrId },
   row: { ...ALERT_ROW, firing: count, calling: flag },
@@ -246,7 +243,6 @@ const cardList = query('alert-cards', {
 });
 
 const settings = query('alert-settings', {
-  since: VERSION_0_5,
   summary:
     'whom the alerts of your bot or webhook call, the interval of its heartbeat or 0, and the time of the last one or 0',
   args: { nick: nameOrId },
@@ -297,13 +293,7 @@ function runTimedWork(application: Application): void {
 }
 
 export const alerts = feature({
-  commands: [
-    { ...report, since: VERSION_0_5 },
-    { ...resolve, since: VERSION_0_5 },
-    { ...setGroup, since: VERSION_0_5 },
-    { ...setHeartbeat, since: VERSION_0_5 },
-    { ...heartbeat, since: VERSION_0_5 },
-  ],
+  commands: [report, resolve, setGroup, setHeartbeat, heartbeat],
   queries: [alertList, cardList, settings],
   tables: [Alerts, AlertCards, AlertGroups, Heartbeats],
   access: {

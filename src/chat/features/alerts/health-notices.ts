@@ -32,7 +32,7 @@ export type HealthNotice = Of<typeof HealthNotice>;
 
 /** An entry is ignored unless `after` is the health notice's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
 const CHANGE = { key: Label, after: count, announced: Announced, text };
-/** Sends `text` to all admins. It stands in for `AnnounceAlerts` while a server of 0.4.0 runs. */
+/** Sends `text` to all admins. Only rounds from before `VERSION_0_5` have this entry. */
 export const Announce = typed('announce', CHANGE);
 export const AnnounceAlerts = typed('announce-alerts', { ...CHANGE, ...ALERT_REPORT });
 export type AnnounceAlerts = Of<typeof AnnounceAlerts>;

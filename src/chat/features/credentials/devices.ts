@@ -258,7 +258,6 @@ const ownDevices = query('devices', {
 
 /** Invitations, bots and webhooks raise no alarm, so this list is where their owner sees one that a thief has made. */
 const additions = query('additions', {
-  since: VERSION_0_5,
   summary:
     'the latest credentials, links, bots and accounts that were made with your credentials, newest first; ended ones come last',
   row: { id: count, name: text, madeWith: text, since: count, ended: flag },

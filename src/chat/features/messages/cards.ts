@@ -5,7 +5,6 @@ import { roomOfKey } from '../../rules/application';
 import { aboutMessage, command, feature, type Result, roomCommand } from '../../rules/feature';
 import { isBot } from '../../state/people';
 import { Cards, refuseCards, textOfCards } from '../../values/cards';
-import { VERSION_0_5 } from '../../values/cluster';
 import { refuse } from '../../values/refusals';
 import { REPLY_FIELDS } from '../../values/replies';
 import { applyEdit } from './message-changes';
@@ -40,9 +39,6 @@ const editCards = roomCommand(
 );
 
 export const cards = feature({
-  commands: [
-    { ...postCards, since: VERSION_0_5 },
-    { ...aboutMessage(editCards), since: VERSION_0_5 },
-  ],
+  commands: [postCards, aboutMessage(editCards)],
   access: { webhooks: ['post-cards'] },
 });

@@ -38,7 +38,7 @@ import { refuseUrgent } from '../notifications/urgent';
 /** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
 export const MESSAGE_KINDS = ['message', 'action', 'notice'] as const;
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
-/** What a client posts. `urgent` becomes a `message`, which calls those whom it mentions (ADR 81). Servers of 0.4.0 cannot decode it. */
+/** What a client posts. `urgent` becomes a `message`, which calls those whom it mentions (ADR 81). */
 const PostKind = oneOf([...MESSAGE_KINDS, 'urgent']);
 export type PostKind = Of<typeof PostKind>;
 

@@ -9,7 +9,6 @@ import { onlyAdminsMay } from '../../rules/preconditions';
 import { hasAccess } from '../../rules/visibility';
 import type { ChatState } from '../../state/state';
 import { UserGroups } from '../../state/user-groups';
-import { VERSION_0_5 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import { HOUR_MS, TESTS_PER_HOUR } from '../../values/limits';
 import { Delivery, formatDelivery } from '../../values/mail';
@@ -62,7 +61,6 @@ const test = command('test-notifications', {}, ({ application, state, person: { 
 const deliveryOf = ({ to, status, problem }: Delivery) => ({ to, status, problem });
 
 const own = query('notification-channels', {
-  since: VERSION_0_5,
   summary:
     'your confirmed and your verified e-mail address, whether the chat has mail and puts texts into it, and what has become of your latest test, your pending confirmation and your invitations of the last day',
   row: {
@@ -133,7 +131,6 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
 const PROBLEM = { text, advice: text, isProblem: flag };
 
 const problems = query('channel-problems', {
-  since: VERSION_0_5,
   summary: 'a failing mail server, the groups in which nobody can be reached, and failing channels; for admins',
   row: PROBLEM,
   answer: (context) => {
@@ -144,7 +141,6 @@ const problems = query('channel-problems', {
 });
 
 const forDoctor = query('channel-checkup', {
-  since: VERSION_0_5,
   summary: 'the rows of channel-problems, for synod doctor',
   args: { hasMail: flag },
   row: PROBLEM,
@@ -154,7 +150,7 @@ const forDoctor = query('channel-checkup', {
 });
 
 export const channels = feature({
-  commands: [{ ...test, since: VERSION_0_5 }],
+  commands: [test],
   queries: [own, problems, forDoctor],
   tables: [NotificationTests],
   access: { guests: ['test-notifications', 'notification-channels'] },

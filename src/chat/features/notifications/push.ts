@@ -315,7 +315,7 @@ const ownPush = query('push', {
 });
 
 export const push = feature({
-  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed, { ...pushedCall, since: VERSION_0_5 }],
+  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed, pushedCall],
   queries: [ownPush],
   tables: [Pushes, PushSender],
   triggers: {

@@ -123,7 +123,7 @@ export const reminders = feature({
   triggers: {
     personErased(state, { number }) {
       const table = state.table(Reminders);
-      // Servers of 0.4.0 delete the reminders of the person's messages.
+      // The rules of 0.4.0 deleted the reminders of the person's messages.
       if (!state.isEnabled(VERSION_0_5)) table.deleteAll(table.find('author', number));
     },
   },

@@ -20,7 +20,6 @@ import { isBot, type Person } from '../../state/people';
 import { partnersIn } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { groupNumbered } from '../../state/user-groups';
-import { VERSION_0_5 } from '../../values/cluster';
 import { displayNameOf, FULL_NAME } from '../../values/display-names';
 import type { PersonKey } from '../../values/ids';
 import { Name } from '../../values/ids';
@@ -115,7 +114,6 @@ function formatUnreachableRows(rows: readonly Unreachable[], isUrgent: boolean, 
 }
 
 const list = query('unreachable', {
-  since: VERSION_0_5,
   summary: 'who would not be notified now of a message that mentions these people and groups, or of a direct message',
   args: { room: nameOrId, nicks: listOf(Name, MAX_MENTIONS), urgent: withDefault(flag, false) },
   row: ROW,
@@ -158,7 +156,6 @@ function maySeePauses({ state, actor }: QueryContext): boolean {
 }
 
 const paused = query('paused', {
-  since: VERSION_0_5,
   summary: 'the numbers of the people who have paused their notifications or are in quiet hours now; for members',
   row: { person: count },
   scope: (context) => (maySeePauses(context) ? '' : context.person),

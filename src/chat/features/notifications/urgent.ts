@@ -327,7 +327,6 @@ const allowUrgent = command('allow-urgent', { on: withDefault(flag, true) }, ({ 
 }).publish('let urgent messages through your pauses, quiet hours and muted rooms, as by default; on: false ends that');
 
 const ownSetting = query('urgent-setting', {
-  since: VERSION_0_5,
   summary: 'whether urgent messages get through your pauses, quiet hours and muted rooms',
   row: { on: flag },
   scope: ({ person }) => person,
@@ -336,7 +335,6 @@ const ownSetting = query('urgent-setting', {
 });
 
 const list = query('urgent-messages', {
-  since: VERSION_0_5,
   summary: 'the urgent messages that have called you and that nobody has acknowledged, the oldest first',
   row: { room: text, index: count, state: oneOf(['waiting', 'unanswered']) },
   scope: personalScope,
@@ -361,7 +359,6 @@ const list = query('urgent-messages', {
 
 /** A webhook cannot read its room, where the `urgency` event says this. */
 const calledCount = query('called', {
-  since: VERSION_0_5,
   summary: 'how many people your own urgent message at this position has called; 0 once it is no longer kept',
   args: { position: count },
   row: { people: count },
@@ -383,10 +380,7 @@ const urgency = event('urgency', {
 });
 
 export const urgent = feature({
-  commands: [
-    { ...acknowledge, since: VERSION_0_5 },
-    { ...allowUrgent, since: VERSION_0_5 },
-  ],
+  commands: [acknowledge, allowUrgent],
   events: [urgency],
   queries: [list, ownSetting, calledCount],
   tables: [UrgentMessages, UrgentAllowances, UrgentOptOuts],

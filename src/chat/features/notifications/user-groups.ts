@@ -22,7 +22,6 @@ import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { groupNamed, groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
 import type { Actor } from '../../values/actor';
-import { VERSION_0_5 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
 import {
   DEFAULT_FALLBACK_MINUTES,
@@ -163,7 +162,6 @@ const removeGroup = adminCommand('remove-group', { group: Name }, ({ state }, { 
 const Listed = listOf(nested({ person: count, nick: text }));
 
 const list = query('groups', {
-  since: VERSION_0_5,
   summary: 'the groups by name, with their members, managers and fallback; or the one with a name or a number',
   args: { group: optional(nameOrId) },
   row: {
@@ -208,12 +206,7 @@ function leaveGroups(state: ChatState, { number }: Person): void {
 }
 
 export const userGroups = feature({
-  commands: [
-    { ...setGroup, since: VERSION_0_5 },
-    { ...setManagers, since: VERSION_0_5 },
-    { ...setFallback, since: VERSION_0_5 },
-    { ...removeGroup, since: VERSION_0_5 },
-  ],
+  commands: [setGroup, setManagers, setFallback, removeGroup],
   queries: [list],
   tables: [UserGroups],
   triggers: { personRemoved: leaveGroups, personForgotten: leaveGroups },

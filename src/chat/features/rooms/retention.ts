@@ -6,7 +6,6 @@ import { event, feature, query, type Result, roomChange } from '../../rules/feat
 import { refuseDeletingHistory, refuseInRoom, refuseMuted, requireModerator } from '../../rules/preconditions';
 import { ChatRetention, forecast, isShorter, retentionOf } from '../../state/retention';
 import type { Room } from '../../state/rooms';
-import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS } from '../../values/limits';
 import { AUDIT_ROOM } from '../../values/names';
 import { refuse } from '../../values/refusals';
@@ -60,7 +59,6 @@ const setChatRetention = adminCommand(
 ).publish('set the retention of the whole chat, or 0 for none; for admins');
 
 const chatRetention = query('chat-retention', {
-  since: VERSION_0_5,
   summary: "the whole chat's retention",
   row: { ageMs: count },
   answer: ({ state }) => [state.table(ChatRetention).of()],
@@ -70,7 +68,7 @@ const chatRetention = query('chat-retention', {
 
 export const retention = feature({
   events: [retained],
-  commands: [retain, { ...setChatRetention, since: VERSION_0_5 }],
+  commands: [retain, setChatRetention],
   queries: [chatRetention],
   tables: [ChatRetention],
   access: { guests: ['chat-retention'], accounts: ['set-chat-retention'] },

@@ -138,7 +138,7 @@ test('an empty volume founds no chat if SYNOD_BACKUP has a backup, and stays emp
   await prepareVolume(volume, CHAT, backup);
   expect(loadConfig(at('cluster.json')).backup?.to).toBe(backup);
   const points = await Points.open(new FolderDestination(backup));
-  await points.add(1, { logId: '', generation: 0, round: 1, index: 'indexes/0', rounds: [] });
+  await points.add(1, { format: 1, logId: '', generation: 0, round: 1, index: 'indexes/0', rounds: [] });
   await prepareVolume(volume, CHAT, backup);
   remove(...fs.readdirSync(volume));
   await expect(prepareVolume(volume, CHAT, backup)).rejects.toThrow('no second one is founded');

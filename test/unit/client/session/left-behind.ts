@@ -24,7 +24,3 @@ export function leftBehind<Content>(left: Left<Content>, pid = GONE, start = 1):
   renameSync(path.join(folder, own), path.join(folder, name));
   return path.join(folder, name);
 }
-
-/** A session as release 0.3.0 saved it, with a message and a direct message that were not sent. */
-export const OLD_OUTBOX =
-  '["Sm14HPBLbP4b6Y5HPQ6SrtH7-gVKuzvDuF3C6s3H_7k","bob","f0155f899c5df1c878de24cfa3e16775","caf714f16018d37a",9,"60f93a68",["lobby"],1,1,[],[[0,"lobby","unsent",0,[],[]],[1,"ann","secret",0,[],[]]],[]]';

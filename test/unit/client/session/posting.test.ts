@@ -6,10 +6,11 @@ import { createClientCodec } from '../../../../src/protocol/wire/client';
 import { FrameRate } from '../../../../src/protocol/wire/frame-rate';
 import { eventsIn, groupsIn, message, requestsIn, Script, SESSION, settledIn } from './script';
 
-// No command is too new for this version, so `pin` plays one.
+// The command `pin` and the query `pins` play ones that the previous release lacks.
 jest.mock('../../../../src/chat/features/messages/pins', () => {
   const actual = jest.requireActual('../../../../src/chat/features/messages/pins');
   actual.pins.commands[0].since = 255;
+  actual.pins.queries[0].since = 255;
   return actual;
 });
 
@@ -175,11 +176,26 @@ describe('when a client posts,', () => {
 
   test('a new query that an older server cannot decode fails with a hint to upgrade, and is not repeated', () => {
     const script = new Script().online();
-    script.session.sendQuery(queryOf('additions'), script.nowMs, { id: 'new', line: 0 });
+    script.session.sendQuery(queryOf('pins', { room: 'lobby' }), script.nowMs, { id: 'new', line: 0 });
     script.look();
     const told = script.says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown kind' }).look();
     expect(eventsIn(told, 'error')).toMatchObject([{ id: 'new', message: expect.stringContaining('upgraded') }]);
     expect(requestsIn(script.pass(5000).look(), 'query')).toEqual([]);
+  });
+
+  test('subscriptions that an old server refuses are repeated without the new queries, and the next server gets all', () => {
+    const undecoded = { type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown query' } as const;
+    const script = new Script().online();
+    const subscribed = () =>
+      requestsIn(script.look(), 'sync').map(({ subscriptions }) => subscriptions.slice(3).map(({ call }) => call.what));
+    script.did(script.session.subscribe('test', [queryOf('threads'), queryOf('pins', { room: 'lobby' })], 0));
+    expect(subscribed()).toEqual([['threads', 'pins']]);
+    const effects = script.says(undecoded).says(undecoded).look();
+    const [again, ...more] = requestsIn(effects, 'sync');
+    expect([again?.subscriptions.length, more, eventsIn(effects, 'error')]).toEqual([4, [], []]);
+    script.says({ type: 'sync', id: again?.id ?? 0, updates: [], more: false });
+    script.assigned(2).welcome().page({ after: 0, through: 0, live: true });
+    expect(subscribed()).toEqual([['threads', 'pins']]);
   });
 
   describe.each(['upgrading', 'bad-request'])('a new command that a server rejects with %s', (code) => {

@@ -3,11 +3,11 @@ import { DEFAULT_LIMITS, limitsOf } from '../../../../src/config/limits';
 import { LinkProbes } from '../../../../src/server/peers/link-probes';
 import type { ServerContext } from '../../../../src/server/state/context';
 
-function server({ isUpgraded = true, electionTimeoutMs = 400 } = {}) {
+function server({ electionTimeoutMs = 400 } = {}) {
   let nowMs = 0;
   const send = jest.fn();
   const options = { limits: limitsOf({ electionTimeoutMs }, DEFAULT_LIMITS) };
-  const context = { nowMs: () => nowMs, send, options, chat: { isEnabled: () => isUpgraded } };
+  const context = { nowMs: () => nowMs, send, options };
   const probes = new LinkProbes(context as unknown as ServerContext);
   /** @returns in how many of these seconds links were probed, and how often that was announced */
   const pass = (seconds: number, isServing = true) => {
@@ -43,8 +43,4 @@ test('with a longer election timeout, a probe lasts longer', () => {
   const { probes, pass } = server({ electionTimeoutMs: 1600 });
   probes.onOwnReason();
   expect(pass(20).probed).toBe(8);
-});
-
-test('until all servers are upgraded, links are always probed, and nothing is announced', () => {
-  expect(server({ isUpgraded: false }).pass(100, false)).toEqual({ probed: 100, announced: 0 });
 });

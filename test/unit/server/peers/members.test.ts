@@ -3,7 +3,7 @@ import { encodeEntry } from '../../../../src/protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { Members } from '../../../../src/server/peers/members';
 import type { ServerContext } from '../../../../src/server/state/context';
-import { ServerHarness } from '../harness';
+import { ServerHarness, say } from '../harness';
 
 // No real command needs a newer protocol version, so `pin` is mocked to need one.
 jest.mock('../../../../src/chat/features/messages/pins', () => {
@@ -19,7 +19,7 @@ function leader(version: number, generation?: number) {
   const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
   const context = {
     options: { generation, maxVersion: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
-    chat: { logId: 'a', cluster: { version } },
+    chat: { logId: 'a', cluster: { version }, isEnabled: (one: number) => version >= one },
     view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
     send,
     log: (level: string, text: string) => send({ type: 'log', level, text }),
@@ -38,6 +38,41 @@ test('a protocol version is proposed once all members support it on their curren
   for (const nowMs of [0, 99, 100]) members.tick(nowMs);
   const entry = encodeEntry({ type: 'version', version: NEXT_VERSION });
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
+});
+
+test('a log from before the oldest supported version gets that version, although a member is absent', () => {
+  const { members, propose } = leader(OLDEST_VERSION - 1);
+  members.onPeerVersion(2, NEXT_VERSION);
+  members.tick(0);
+  expect(propose.mock.calls.flat()).toEqual([[encodeEntry({ type: 'version', version: OLDEST_VERSION })]]);
+});
+
+test.each([
+  [OLDEST_VERSION - 1, false],
+  [OLDEST_VERSION, true],
+])('a server serves clients only if its log has a supported version (version %d: %s)', (version, isServing) => {
+  const { core } = new ServerHarness({}, undefined, undefined, undefined, version);
+  expect(core.figures().isServing).toBe(isServing);
+});
+
+test('the switch to a new version leaves no earlier round or snapshot on the disk', async () => {
+  const server = new ServerHarness({ snapshotBytes: 1500 }, undefined, undefined, undefined, OLDEST_VERSION);
+  server.enter(1, 1, 'ann');
+  for (let seq = 2; seq < 80; seq += 1) {
+    server.submit(1, 1, seq, [say(`message ${seq}`)]);
+    await server.work();
+  }
+  const switchRound = server.core.status().applied;
+  const snapshotRounds = async () => (await server.disk.list('snapshots')).map((name) => Number.parseInt(name, 10));
+  expect(await snapshotRounds()).toHaveLength(2);
+  server.options.maxVersion = PROTOCOL_VERSION;
+  for (let step = 0; step < 20; step += 1) {
+    server.pass(100);
+    await server.work();
+  }
+  expect(await snapshotRounds()).toEqual([switchRound + 1]);
+  const cuts = server.effects.flatMap((effect) => (effect.type === 'persist' ? (effect.write.cut ?? []) : []));
+  expect(cuts.at(-1)).toBe(switchRound + 1);
 });
 
 test('a new log starts at the newest protocol version that all connected servers support', () => {

@@ -6,7 +6,9 @@ import { importedLogId } from '../../../../src/chat/values/log-id';
 import type { Client } from '../../../../src/client/session/client';
 import { freshRandom, systemTimers, thisMachine } from '../../../../src/lib/machine';
 import type { Requester } from '../../../../src/protocol/transport/transport';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
+import { FORMAT, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
 import { addPoint, type PointOptions } from '../../../../src/tools/backup/continuous';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { withBackup } from '../../../../src/tools/backup/folder';
@@ -108,6 +110,22 @@ function withOrigin(answer: PeerEnvelope, origin: string): PeerEnvelope {
   const logId = `${origin}-${message.status.logId}`;
   return { ...answer, message: { ...message, status: { ...message.status, logId } } };
 }
+
+test.each([
+  [OLDEST_VERSION, OLDEST_FORMAT],
+  [PROTOCOL_VERSION, FORMAT],
+])(
+  'a restore point of a log with version %d has format %d, so that a downgrade can read it',
+  async (version, format) => {
+    const folder = newFolder();
+    const change = ({ message, ...answer }: PeerEnvelope): PeerEnvelope => ({
+      ...answer,
+      message: message.type === 'MembersReply' ? { ...message, report: { ...message.report, version } } : message,
+    });
+    const { point } = await backUp(folder, { change });
+    expect(await (await pointsIn(folder)).manifestOf(point as Point)).toMatchObject({ format });
+  },
+);
 
 test('a run writes only what is new, nothing for an idle chat, and each point can be read', async () => {
   const folder = newFolder();

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { Locks } from '../../../../src/chat/features/programs/locks';
 import { confirmedAt, judge } from '../../../../src/chat/rules/identity-policy';
@@ -13,7 +13,9 @@ import { loadStored } from '../../../../src/store/data-folder/load';
 import type { Snapshot } from '../../../../src/store/data-folder/snapshot-file';
 import { FORMAT, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
 import { createStorage, openStorage } from '../../../../src/store/journal/server-storage';
+import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { LABEL, withBackup } from '../../../../src/tools/backup/folder';
+import { Points } from '../../../../src/tools/backup/points';
 import { restoreBackup } from '../../../../src/tools/backup/restore';
 import { addPasskey } from '../../../support/passkey';
 import { keyFor } from '../../../support/people';
@@ -92,10 +94,23 @@ test('a restored chat starts at the protocol version of its backup', async () =>
 
 test('a backup has the previous format until the log has enabled this version, so that the previous release can restore it', async () => {
   const world = new World({}, OLDEST_VERSION);
-  const formatOfBackup = async () => JSON.parse(readFileSync(path.join(await backupOf(world), LABEL), 'utf8')).format;
-  expect(await formatOfBackup()).toBe(OLDEST_FORMAT);
+  const formatsOfBackup = async () => {
+    const folder = await backupOf(world);
+    const [point] = await (await Points.open(new FolderDestination(folder))).withManifests();
+    return [JSON.parse(readFileSync(path.join(folder, LABEL), 'utf8')).format, point?.manifest.format];
+  };
+  expect(await formatsOfBackup()).toEqual([OLDEST_FORMAT, OLDEST_FORMAT]);
   world.apply({ type: 'version', version: PROTOCOL_VERSION });
-  expect(await formatOfBackup()).toBe(FORMAT);
+  expect(await formatsOfBackup()).toEqual([FORMAT, FORMAT]);
+});
+
+test('a backup that 0.5.0 made of a chat before its switch is restored, but one without restore points is too old', async () => {
+  const folder = await backupOf(new World({}, OLDEST_VERSION - 1));
+  const label = JSON.parse(readFileSync(path.join(folder, LABEL), 'utf8'));
+  writeFileSync(path.join(folder, LABEL), JSON.stringify({ ...label, format: OLDEST_FORMAT - 1 }));
+  expect((await restore(folder)).chat.cluster.version).toBe(OLDEST_VERSION - 1);
+  rmSync(path.join(folder, 'points'), { recursive: true });
+  await expect(restore(folder)).rejects.toThrow('upgrade through 0.5.0');
 });
 
 test('after a restore, a person whose refresh token is refused gets a grace period, not a suspension', async () => {

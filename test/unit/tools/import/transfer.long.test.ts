@@ -127,6 +127,24 @@ describe('in JSON Lines exports and imports,', () => {
     expect(told).toContain('eve was invited by a member, and cannot invite until an admin allows it');
   });
 
+  test('the devices in an export of 0.3.0 become credentials, and its removed devices stay revoked', async () => {
+    const [passkeyHash, tokenHash] = [id(7), id(8)];
+    const passkey = { origin: 'https://chat.example.org', publicKey: 'MCow' };
+    const devices = [
+      { key: keyFor(ALICE), name: 'laptop', since: time },
+      { key: `${passkeyHash}-webauthn-0`, name: 'passkey', since: time, ...passkey },
+      { key: `${tokenHash}-password-0`, name: 'script', since: time },
+    ];
+    const record = { type: 'person', nick: 'alice', key: keyFor(ALICE), devices, removedDevices: [keyFor(BOB)] };
+    const { chat } = await imported({ all: jsonl(record) });
+    expect(chat.credentialsOf(keyFor(ALICE))).toMatchObject([
+      { kind: 'device', key: keyFor(BOB), isRevoked: true },
+      { kind: 'device', key: keyFor(ALICE), isRevoked: false },
+      { kind: 'passkey', hash: passkeyHash, passkey },
+      { kind: 'token', hash: tokenHash },
+    ]);
+  });
+
   test('email addresses, sign-on identities and suspensions are kept, but refresh tokens are not', async () => {
     const [gateway, maria] = [id(0xd00), id(3)];
     const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
