@@ -22,6 +22,7 @@ import { applyRescue } from './features/accounts/people';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
 import { isHeartbeat, takeHeartbeat } from './features/alerts/heartbeats';
 import { applyIncident } from './features/alerts/incidents';
+import { markEarlierAdmins } from './features/credentials/grants';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
 import { applyActive } from './features/notifications/push';
@@ -40,7 +41,7 @@ import { isBot } from './state/people';
 import { type EditableSession, type Session, serverOf } from './state/sessions';
 import type { ChatState } from './state/state';
 import { applyExpireMessages, applySweep } from './sweep';
-import { withChange, withVersion } from './values/cluster';
+import { VERSION_0_6, withChange, withVersion } from './values/cluster';
 import type { Outcome } from './values/events';
 import { HOST_ADMIN } from './values/ids';
 import { hasLogId } from './values/log-id';
@@ -94,9 +95,11 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'limits':
       state.limits = entry.limits;
       return;
-    case 'version':
+    case 'version': {
+      const hadGrants = state.isEnabled(VERSION_0_6);
       state.cluster = withVersion(state.cluster, entry.version);
-      return;
+      return hadGrants ? undefined : markEarlierAdmins(state);
+    }
     case 'members':
       state.cluster = withChange(state.cluster, entry.change);
       return;

@@ -384,12 +384,17 @@ function peopleCommands(people: Command): void {
     .action(async (nick, count, flags) => (await load()).invitations(nick, Number(count), flags));
   add(
     'recover <username>',
-    'after a lost device: revoke all their devices and passwords, and print a new link; undoes remove',
+    'after a lost device: revoke all their devices and passwords, suspend whom those let in, and print a new link; undoes remove',
   )
     .option('--url <address>', URL)
     .option('--server-key', 'if no admin can get in: use the key of a server on this host, and make them an admin')
     .addOption(bots(['serverKey']))
+    .addOption(new Option('--since <day>', 'when the theft began (default: 30 days ago)').conflicts('serverKey'))
+    .addOption(new Option('--dry-run', 'only list the accounts that would be suspended').conflicts('serverKey'))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
+  add('confirm <number...>', 'let accounts back in that a recovery has suspended').action(async (numbers, flags) =>
+    (await load()).confirmAccounts(numbers, flags),
+  );
   add('remove <username> [why...]', 'remove somebody from the chat at once; their messages and their username stay')
     .addOption(bots())
     .option('--keep-links', 'leave the join links open, although the person could return with one')

@@ -79,7 +79,7 @@ export const REFUSAL_TEXTS = {
   },
   'account-unconfirmed': {
     'account-unconfirmed': () =>
-      'you were invited from a device that is now lost or stolen; ask an admin to confirm your account',
+      'you were invited or promoted from a device that is now lost or stolen; ask an admin to confirm your account',
   },
   'already-in-room': { 'already-in-room': (nick: string, room: string) => `${nick} is in #${room} already` },
   announcements: {

@@ -3,23 +3,25 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, needsConfirmation } from '../../chat/api/commands';
-import type { RowOf } from '../../chat/api/queries';
+import { queryOf, type RowOf, type RowsOf } from '../../chat/api/queries';
 import { fold } from '../../chat/values/names';
+import { SUSPECTS_UNKNOWN } from '../../client/commands/people';
 import type { ErasedEvent } from '../../client/session/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import { TransferError } from '../../client/session/transfers';
 import { table } from '../../client/text/cluster';
-import { dateOf } from '../../client/text/dates';
+import { dateOf, parseDayOrTime } from '../../client/text/dates';
 import { answerLines, erasedText, formatInvitation } from '../../client/text/events';
 import { exportEntries } from '../../client/text/person-export';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { CSV_HEADER, csvLine, expiryOf } from '../../tools/import/build/invitations';
-import { asAdmin, postAsAdmin, withRole } from '../chat/admin-session';
+import { asAdmin, asHostAdmin, postAsAdmin, withRole } from '../chat/admin-session';
 import { endDateOf, printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import type { SessionFlags, UserSession } from '../chat/user-session';
 import { configOf, print, printResult, tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { rescue } from '../common/rescue';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
 import { confirm } from './prompt';
@@ -208,17 +210,43 @@ export function exportPerson(nick: string, flags: SessionFlags & { readonly out?
   });
 }
 
-export function recover(nick: string, flags: RemovalFlags): Promise<void> {
+export function recover(nick: string, flags: RemovalFlags & { since?: string; dryRun?: boolean }): Promise<void> {
   if (flags.serverKey) return recoverByServerKey(nick, flags);
+  const since = flags.since === undefined ? undefined : parseDayOrTime(flags.since);
+  if (flags.since !== undefined && since === undefined)
+    throw usageError(`--since ${flags.since}: expected YYYY-MM-DD, or "YYYY-MM-DD HH:MM"`);
   return asAdmin(flags, 'command', async (user) => {
+    if (flags.dryRun) {
+      const answer = await user.query('recovery-effect', { nick, since });
+      return printResult(flags, answer.rows, answerLines(answer));
+    }
     await handleBotsOf(user, nick, flags.bots);
-    const invited = await user.done(user.session.invite({ type: 'recover', nick }));
-    printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
-    const waiting = await user.query('waiting-accounts');
-    for (const { id, name, status } of waiting.rows)
-      if (status === 'suspended')
-        tell(`${name} was invited from a lost device, and is suspended until /people confirm ${id}`);
+    const invited = await user.done(user.session.invite({ type: 'recover', nick, since }));
+    if (!flags.json) printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
+    const accounts = await reportSuspects(user, nick, since);
+    if (flags.json) print(JSON.stringify({ nick, link: invited.link, accounts }));
   });
+}
+
+/** Says what became of the accounts that a thief may hold, and how to undo that. */
+async function reportSuspects(user: UserSession, nick: string, since?: number) {
+  const answer = await user.inTime(user.session.sendQuery(queryOf('recovery-effect', { nick, since })));
+  if (answer.type === 'error') {
+    const [account] = (await user.query('account', { nick })).rows;
+    return tell(`${SUSPECTS_UNKNOWN}. ${nick} has invited: ${account?.invited.join(', ') || 'nobody'}`);
+  }
+  if (answer.rows.length > 0) for (const line of answerLines(answer)) tell(line);
+  const rows = answer.rows as RowsOf<'recovery-effect'>;
+  const ids = rows.flatMap(({ id, status }) => (status === 'suspended' ? id : []));
+  if (ids.length > 0) tell(`to let the suspended ones back in: synod people confirm ${ids.join(' ')}`);
+  return rows;
+}
+
+export async function confirmAccounts(numbers: readonly string[], flags: SessionFlags): Promise<void> {
+  if (!numbers.every((one) => /^\d{1,15}$/.test(one))) throw usageError('give the numbers that the recovery printed');
+  const ids = numbers.map(Number);
+  await postAsAdmin(flags, { type: 'confirm-accounts', ids, on: true });
+  printResult(flags, { ids }, 'the accounts can sign in again');
 }
 
 /** Recovers an account and makes it an admin. Authenticates with a server's secret key, so it works when no admin can log in. */
@@ -229,4 +257,5 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(baseLink(), { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook renew and synod bot renew restore them`);
+  await asHostAdmin(config, targetOf(flags), flags, async (user) => void (await reportSuspects(user, nick)));
 }

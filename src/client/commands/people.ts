@@ -2,10 +2,10 @@
 
 import { queryOf } from '../../chat/api/queries';
 import { JOIN_LINK_FIELDS, JOIN_LINKS, MAX_INVITATIONS } from '../../chat/values/limits';
-import { count, text, withDefault } from '../../lib/schema';
+import { count, optional, text, withDefault } from '../../lib/schema';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';
-import { endOfDay } from '../text/dates';
+import { endOfDay, parseDayOrTime } from '../text/dates';
 import { type Action, bareNick, invite, needs, post, queryRows, roomOnly } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
@@ -29,7 +29,10 @@ export const PEOPLE_FOR_ADMINS = [
   ['/people role USERNAME guest [LAST-DAY]', 'limit somebody to the rooms that they are in, or change their end date'],
   ['/people invitations USERNAME COUNT', 'set how many more people or guests a member may invite'],
   ['/people guests', 'list the guests, with their rooms and end dates'],
-  ['/people recover USERNAME', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
+  [
+    '/people recover USERNAME [since DAY]',
+    'revoke all their devices and passwords, suspend whom those let in, and create a new link; undoes remove',
+  ],
   [
     '/people remove USERNAME [WHY]',
     'remove somebody, and end all join links unless you add --keep-links; their messages and username stay',
@@ -44,6 +47,10 @@ export const PEOPLE_FOR_ADMINS = [
     "give a bot its own rate limits and quotas, or let it share its owner's; also /webhook",
   ],
 ] as const;
+
+/** What a recovery says if `recovery-effect` fails, as it does on a server of 0.5.0. */
+export const SUSPECTS_UNKNOWN =
+  'the accounts that a thief may hold could not be listed, and servers of 0.5.0 suspend nobody whom an admin let in; look for them in the audit room';
 
 /**
  * For an action that ends more than it names, returns queries that list the rest, and a warning that asks the user to confirm by
@@ -68,6 +75,11 @@ export function reviewBefore(
     queryOf('owned-bots', { owner: nick }),
     `${again} The webhooks and bots of ${nick} then stop working. ${keep}`,
   ];
+  if (action.type === 'invite')
+    return {
+      queries: [bots, queryOf('recovery-effect', { nick, since: action.invitation.since })],
+      advice: `${advice}. To choose when the theft began, add since YYYY-MM-DD. Servers of 0.5.0 suspend nobody whom an admin let in`,
+    };
   if (sent?.type !== 'remove-person') return { queries: [bots], advice };
   return {
     queries: [bots, queryOf('join-links')],
@@ -90,7 +102,7 @@ export const PEOPLE_JSON: readonly JsonForm[] = [
     invite({ ...guest, type: 'invite-guest' }),
   ),
   jsonForm('add-join-link', JOIN_LINK_FIELDS, (fields) => invite({ type: 'add-join-link', ...fields })),
-  jsonForm('recover', { nick: text }, ({ nick }) => invite({ type: 'recover', nick })),
+  jsonForm('recover', { nick: text, since: optional(count) }, (fields) => invite({ ...fields, type: 'recover' })),
 ];
 
 function people(typed: string, _: unknown, room: string): Action {
@@ -129,8 +141,12 @@ function people(typed: string, _: unknown, room: string): Action {
       return /^\d{1,9}$/.test(who)
         ? post({ type: 'revoke-join-link', number: Number(who) })
         : needs('people revoke-link', 'NUMBER');
-    case 'recover':
-      return withNick(invite({ type: 'recover', nick }));
+    case 'recover': {
+      if (rest === '') return withNick(invite({ type: 'recover', nick }));
+      const since = parseDayOrTime(/^since (.+)/.exec(rest)?.[1] ?? '');
+      if (since === undefined) return needs('people recover', 'USERNAME [since YYYY-MM-DD [HH:MM]]');
+      return invite({ type: 'recover', nick, since });
+    }
     case 'remove': {
       const why = rest.replace(/(^|\s)--keep-links(?!\S)/, '');
       const type = why === rest ? 'remove-person' : 'remove-keeping-links';

@@ -126,7 +126,7 @@ export class Client {
   }
 
   /** Creates an invitation for a new device, and emits `invited` once it is committed. @param room the room to name in the link */
-  invite({ person, ...invitation }: Invitation, origin = NO_ORIGIN, room?: string): void {
+  invite({ person, since, ...invitation }: Invitation, origin = NO_ORIGIN, room?: string): void {
     const { machine, baseLink } = this.options;
     const { type: what } = invitation;
     this.invitationCount += 1;
@@ -138,7 +138,8 @@ export class Client {
       const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
       return { type: 'invited', what, nick, code, ...form, id };
     });
-    this.post({ ...invitation, ...(person && { nick: person }), code: hashOfCode(code) } as Command, id, origin.line);
+    const fields = { ...(person && { nick: person }), ...(since !== undefined && { type: 'recover-since', since }) };
+    this.post({ ...invitation, ...fields, code: hashOfCode(code) } as Command, id, origin.line);
   }
 
   /** Cancels an upload, or a post that has not been sent yet. */

@@ -21,7 +21,10 @@ export type Invitation = WithoutCode<
     | 'add-join-link'
     | 'recover'
   >
->;
+> & {
+  /** For `recover`: when the theft began, in milliseconds since the epoch. */
+  readonly since?: number | undefined;
+};
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';

@@ -33,6 +33,13 @@ export function endOfDay(day: string): number | undefined {
   return time > 0 && dateOf(time) === day ? time : undefined;
 }
 
+/** Parses `2026-11-24 09:10`, or `2026-11-24` for the start of that day; undefined if there is no such time. */
+export function parseDayOrTime(typed: string): number | undefined {
+  const [, day, clock = '00:00'] = /^(\S+)(?: (\d\d:\d\d))?$/.exec(typed) ?? [];
+  const time = toDate(`${day}T${clock}`).getTime();
+  return time >= 0 && dateOf(time) === day ? time : undefined;
+}
+
 export const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 
 /** Parses an interval such as `90s`, `5m`, `25h` or `8d`. @returns seconds; NaN if the text is invalid */

@@ -4,12 +4,13 @@
  */
 
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../chat/api/commands';
-import { PUBLIC_QUERIES, QUERIES, queryOf } from '../../chat/api/queries';
+import { type ArgsOf, PUBLIC_QUERIES, QUERIES, queryOf } from '../../chat/api/queries';
 import { ConsumerName } from '../../chat/state/people';
 import { MAX_ANSWERS } from '../../chat/values/limits';
 import { type Action, invite } from '../../client/commands/actions';
 import { type JsonForm, jsonForm } from '../../client/commands/entry';
 import { JSON_FORMS } from '../../client/commands/input';
+import { SUSPECTS_UNKNOWN } from '../../client/commands/people';
 import { listsOf } from '../../client/session/inbox';
 import { refusalOf } from '../../client/session/sendable';
 import { setBounded } from '../../lib/bounded-map';
@@ -215,6 +216,9 @@ const ADVANCE: Operation = {
 
 // ---- Links, passwords and tokens ----------------------------------------------------------------------------------
 
+const INVITED = { nick: text, code: text, link: optional(text), token: optional(text) };
+const SUSPECTS = listOf(record(QUERIES.get('recovery-effect')?.row as Fields));
+
 /** An operation that creates a link, password or token. Every call makes a new secret, so it takes no Idempotency-Key. */
 function invitation(form: JsonForm, summary: string): Operation {
   const run: Operation['run'] = async (caller, values) => {
@@ -222,8 +226,7 @@ function invitation(form: JsonForm, summary: string): Operation {
     const { nick, code, link, token } = orThrow(await caller.session.invite(action.invitation));
     return { nick, code, link, token };
   };
-  const result = objectOf({ nick: text, code: text, link: optional(text), token: optional(text) });
-  return { method: 'POST', name: form.type, summary, fields: form.fields, result, run };
+  return { method: 'POST', name: form.type, summary, fields: form.fields, result: objectOf(INVITED), run };
 }
 
 function secretForm(type: 'add-password' | 'add-token'): JsonForm {
@@ -231,11 +234,26 @@ function secretForm(type: 'add-password' | 'add-token'): JsonForm {
   return jsonForm(type, fields, (values) => invite({ type, ...values }));
 }
 
+const RECOVERY_LINK = invitation(
+  formOf('recover'),
+  "end all of somebody's devices, suspend the accounts that those let in `since` a time, and make a new link for them",
+);
+
+const RECOVER: Operation = {
+  ...RECOVERY_LINK,
+  result: objectOf({ ...INVITED, accounts: optional(SUSPECTS), warning: optional(text) }),
+  async run(caller, values) {
+    const link = await RECOVERY_LINK.run(caller, values);
+    const accounts = await caller.session.query('recovery-effect', values as ArgsOf<'recovery-effect'>);
+    return { ...link, ...(accounts ? { accounts } : { warning: SUSPECTS_UNKNOWN }) };
+  },
+};
+
 const INVITATIONS = [
   invitation(formOf('invite-person'), 'make a link for somebody new'),
   invitation(formOf('invite-guest'), 'make a link for a guest of a room; `until` is in milliseconds since 1970'),
   invitation(formOf('add-join-link'), 'make one link with which many people can join'),
-  invitation(formOf('recover'), "end all of somebody's devices, and make a new link for them"),
+  RECOVER,
   invitation(formOf('add-bot'), 'make a bot and its token; with renew, a new token for one that exists'),
   invitation(formOf('add-webhook'), 'make a webhook and its address; with renew, a new address for one that exists'),
   invitation(

@@ -1,5 +1,6 @@
 /** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
+import { isSuspect } from '../../chat/features/credentials/revocation';
 import { hasRead } from '../../chat/features/notifications/inbox';
 import { Mailboxes } from '../../chat/features/notifications/mailboxes';
 import {
@@ -92,6 +93,8 @@ export function endedNotification(
  */
 export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
   const person = chat.people.get(actor.person) as Person;
+  // A mailbox outlasts the suspension of an account that may be a thief's.
+  if (isSuspect(chat, person.key)) return true;
   if (isTest(chat, person.key, notification)) return !mayRead(chat, actor, notification.room);
   if (notification.isReminder)
     return (

@@ -103,7 +103,8 @@ export function Waiting() {
   const { chat, me } = useDialogContext();
   const { rows = [] } = useRows('waiting-accounts', me?.admin ? {} : undefined);
   if (rows.length === 0) return null;
-  const answer = (id: number, on: boolean) => chat.requests.post({ type: 'confirm-accounts', ids: [id], on });
+  const answer = (ids: number[], on: boolean) => chat.requests.post({ type: 'confirm-accounts', ids, on });
+  const ids = rows.flatMap(({ id, status }) => (status === 'suspended' ? id : []));
   return (
     <Group title="Waiting for you" hint="Confirm only if the person has told you that it is really them.">
       {rows.map(({ id, name, role, status, device }) => (
@@ -115,13 +116,18 @@ export function Waiting() {
           detail={
             status === 'requested'
               ? `Asks for this account with the number ${id}, on ${device}`
-              : 'Was invited from a lost or stolen device'
+              : 'Was let in or promoted from a lost or stolen device'
           }
         >
-          <Button label="Decline" of={name} action={() => answer(id, false)} />
-          <Button label="Confirm" of={name} look="primary" action={() => answer(id, true)} />
+          <Button label="Decline" of={name} action={() => answer([id], false)} />
+          <Button label="Confirm" of={name} look="primary" action={() => answer([id], true)} />
         </Entry>
       ))}
+      {ids.length > 1 && (
+        <Entry title="All suspended accounts">
+          <Button label="Confirm all" confirmText="One of them may be the thief's." action={() => answer(ids, true)} />
+        </Entry>
+      )}
     </Group>
   );
 }

@@ -22,6 +22,7 @@ import { ProfileForm } from './profile';
 import { useDialogContext, useNames, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 import { SignOnOf } from './sign-on';
+import { Suspects } from './stolen';
 
 export function Person({ who }: { who: number }) {
   const { chat, me } = useDialogContext();
@@ -152,8 +153,9 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
-  // A button takes its action before the prompt in which this changes.
+  // A button takes its action before the prompt in which these change.
   const keepsLinks = useRef(false);
+  const theftBegan = useRef<number | undefined>(undefined);
   const beforeRemoval = (keeps?: typeof keepsLinks) => [
     affected,
     isPerson && state === 'active' && <KnownLinks key="links" {...(keeps && { keeps })} />,
@@ -168,11 +170,10 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
             <Button
               label={NEW_LINK[state].label}
               confirmText={
-                devices.length > 0 &&
-                `All devices, passwords and tokens of ${name} will stop working immediately.${role !== 'admin' && invited.length > 0 ? ' Those whom they invited are suspended until you confirm them.' : ''}`
+                state !== 'invited' && `All devices, passwords and tokens of ${name} will stop working immediately.`
               }
-              details={affected}
-              action={() => requests.invite({ type: 'recover', nick, person: who })}
+              details={[affected, <Suspects key="suspects" nick={who} chosen={theftBegan} />]}
+              action={() => requests.invite({ type: 'recover', nick, person: who, since: theftBegan.current })}
             />
           </Entry>
         )}

@@ -1,11 +1,14 @@
 /** The button for a lost or stolen credential. It first lists what was made with that, and lets the user keep some of it. */
 
 import { useRef, useState } from 'preact/hooks';
-import type { RowOf } from '../../chat/api/queries';
+import { queryOf, type RowOf, type RowsOf } from '../../chat/api/queries';
+import { SUSPECT_STATUSES } from '../../chat/features/accounts/recovery';
+import { SUSPECTS_UNKNOWN } from '../../client/commands/people';
 import { toDate } from '../../lib/format';
+import { useAnswer } from '../view/use-answer';
 import { Button, Field } from './controls';
 import { facts, relative } from './format';
-import { Placeholder, Summary } from './layout';
+import { Entry, Placeholder, Summary } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 interface Selection {
@@ -32,6 +35,36 @@ export function ReportStolen({ id, name }: RowOf<'devices'>) {
   );
 }
 
+function MissingSince({ set }: { set(since?: number): void }) {
+  return (
+    <Field
+      label="Missing since (keeps all that is older)"
+      type="datetime-local"
+      onInput={({ currentTarget }) => set(Math.max(0, toDate(currentTarget.value).getTime()) || undefined)}
+    />
+  );
+}
+
+/** Lists the other accounts that a recovery suspends. @param chosen receives the time that the admin enters */
+export function Suspects({ nick, chosen }: { nick: number; chosen: { current: number | undefined } }) {
+  const [since, setSince] = useState<number>();
+  const answer = useAnswer(useDialogContext().chat, queryOf('recovery-effect', { nick, since }));
+  const rows = answer?.type === 'answer' ? (answer.rows as RowsOf<'recovery-effect'>) : [];
+  chosen.current = since;
+  return (
+    <div class="affected">
+      <p>
+        Accounts that they let in or promoted, by default in the last 30 days, are suspended until you confirm them.
+      </p>
+      <MissingSince set={setSince} />
+      {answer?.type === 'error' && <p>Note: {SUSPECTS_UNKNOWN}.</p>}
+      {rows.map(({ name, role, status, made }) => (
+        <Entry key={name} title={name} tags={[role]} detail={facts(SUSPECT_STATUSES[status], ...made)} />
+      ))}
+    </div>
+  );
+}
+
 function MadeWith({ selection, select }: { selection: Selection; select(selection: Selection): void }) {
   const { model } = useDialogContext().chat;
   const { device, keep } = selection;
@@ -40,13 +73,7 @@ function MadeWith({ selection, select }: { selection: Selection; select(selectio
   if (all?.length === 0) return <p>Nothing that was made with it is left.</p>;
   return (
     <div class="affected">
-      <Field
-        label="Missing since (keeps all that is older)"
-        type="datetime-local"
-        onInput={({ currentTarget }) =>
-          select({ ...selection, since: Math.max(0, toDate(currentTarget.value).getTime() || 0) })
-        }
-      />
+      <MissingSince set={(since = 0) => select({ ...selection, since })} />
       {!ending && <Placeholder refusal={refusal} />}
       {(all ?? ending)?.map(({ id, name, since, isPerson }) => {
         const [isKept, ends] = [keep.includes(id), ending?.some((one) => one.id === id)];

@@ -61,11 +61,11 @@ class Chat extends World {
   }
 
   /** @returns the new device, if it got in */
-  use(secret: Secret | undefined): readonly string[] {
+  use(secret: Secret | undefined, nick = ''): readonly string[] {
     this.serial += 1;
     const device = id(this.serial);
     if (secret && 'subject' in secret) this.does(GATEWAY, vouching(secret.subject, device, { mayJoin: false }));
-    return this.knock(device, '', { ...(secret && 'code' in secret && secret) }) === 'in' ? [device] : [];
+    return this.knock(device, nick, { ...(secret && 'code' in secret && secret) }) === 'in' ? [device] : [];
   }
 
   sends(device: string, command: Command): boolean {
@@ -226,4 +226,85 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
     },
   );
   fc.assert(property, { numRuns: 150 });
+});
+
+const ADMIN_MOVES = [
+  'device',
+  'member',
+  'guest',
+  'bot',
+  'join link',
+  'promote',
+  'demote',
+  'take over',
+  'take over bot',
+  'rename',
+  'remove',
+  'report',
+  'confirm',
+  'sign out',
+  'restart',
+] as const;
+const adminMoves = fc.array(
+  fc.record({
+    what: fc.constantFrom(...ADMIN_MOVES, 'promote', 'promote', 'report', 'confirm'),
+    actor: fc.nat(9),
+    target: fc.nat(30),
+  }),
+  { maxLength: 30, size: 'max' },
+);
+
+test("after the recovery of an admin, the thief is out of every account, and the admin's old team is in", () => {
+  const property = fc.property(adminMoves, (moves) => {
+    const chat = new Chat();
+    chat.sends(ALICE, { type: 'role', who: 'bob', role: 'admin' });
+    const team = chat.use(chat.make(BOB, 'member', 'friend'));
+    // These members work for the thief as soon as the thief promotes them.
+    const accomplices = ['max', 'nora'].flatMap((nick) => chat.use(chat.make(ALICE, 'member', nick)));
+    const devices = [...chat.use(chat.make(BOB, 'device'))];
+    const secrets: (Secret | undefined)[] = [];
+    chat.sweep(40 * DAY_MS);
+    const personOf = (device: string) => chat.state.people.get(chat.state.personOf(keyFor(device))) as Person;
+
+    for (const { what, actor, target } of moves) {
+      const working = devices.filter(chat.works);
+      const device = working.at(-1 - (actor % working.length));
+      if (!device) break;
+      const known = [...devices, ...accomplices];
+      const other = known[target % known.length] as string;
+      const who = personOf(other).nick;
+      const hash = code(`secret ${chat.round}`);
+      const lets = (command: Command) => (chat.sends(device, command) ? { code: hash } : undefined);
+      const obtains = (secret: Secret | undefined) => {
+        secrets.push(secret);
+        if (target % 4 > 0) devices.push(...chat.use(secret, what === 'join link' ? `j${chat.round}` : ''));
+      };
+      if (what === 'join link') obtains(lets({ type: 'add-join-link', days: 7, uses: 9, rooms: [], code: hash }));
+      else if (what === 'take over') obtains(lets({ type: 'recover', nick: who, code: hash }));
+      else if (what === 'promote') {
+        if (chat.sends(device, { type: 'role', who, role: 'admin' }) && !devices.includes(other)) devices.push(other);
+      } else if (what === 'demote') chat.sends(device, { type: 'role', who, role: 'member' });
+      else if (what === 'take over bot') chat.sends(device, { type: 'take-over-bot', nick: who });
+      else if (what === 'rename') chat.sends(device, { type: 'nick', nick: `r${chat.round}` });
+      else if (what === 'remove') chat.sends(device, { type: 'remove-person', who, text: '' });
+      else if (what === 'sign out')
+        chat.sends(device, { type: 'remove-device', device: keyFor(device), stolen: false });
+      else if (what === 'restart') chat.restart();
+      else if (what === 'report') {
+        const keep = [chat.state.credentialWithKey(keyFor(devices.at(-1) as string))?.id ?? 0];
+        chat.sends(device, { type: 'remove-device', device: '*', stolen: true, keep, since: chat.state.time - DAY_MS });
+      } else if (what === 'confirm') {
+        const waiting = runQuery(chat.state, chat.state.personOf(keyFor(device)), 'waiting-accounts') ?? [];
+        chat.sends(device, { type: 'confirm-accounts', ids: waiting.map((row) => row.id), on: true });
+      } else obtains(chat.make(device, what));
+    }
+
+    // The thief's own recovery of a demoted Bob may have suspended the team already.
+    const mustWork = [ALICE, ...team.filter(chat.works)];
+    expect(chat.sends(ALICE, { type: 'recover', nick: personOf(BOB).nick, code: code('link') })).toBe(true);
+    const late = secrets.flatMap((secret) => chat.use(secret, `late${chat.round}`));
+    expect([...devices.filter(chat.works), ...late]).toEqual([]);
+    expect(mustWork.filter(chat.works)).toEqual(mustWork);
+  });
+  fc.assert(property, { numRuns: 500 });
 });

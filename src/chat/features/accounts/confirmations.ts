@@ -14,10 +14,12 @@ import { byId, type Credential, Credentials, MAX_DEVICE_UNITS, madeWith } from '
 import { type Person, Role } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
+import { VERSION_0_6 } from '../../values/cluster';
 import { comparableName } from '../../values/display-names';
 import { PersonKey } from '../../values/ids';
 import { MAX_CREDENTIAL_IDS } from '../../values/limits';
 import { type Refusal, refuse } from '../../values/refusals';
+import { followTheft, Grants, grantsOf, recordGrant } from '../credentials/grants';
 import { holderOf, revoke } from '../credentials/revocation';
 import { addDevice } from '../credentials/sign-in';
 import { Profiles } from '../profiles/profiles';
@@ -112,19 +114,28 @@ const confirm = adminCommand(
       const source = { ...(state.credentialWithHash(link) as Credential), ...madeWith(credential) };
       addDevice(application, state.editPerson(person), source, key, name);
     }
+    const mayVouch = !descendsFrom(request, people);
     for (const [holder, rows] of suspended) {
-      if (on) reinstate(request, holder, rows);
+      if (on) reinstate(request, holder, rows, mayVouch);
       else for (const row of rows) revoke(application, row);
     }
     return `${on ? 'confirmed' : 'declined'} ${people.map((key) => state.nickOf(key)).join(', ') || 'nobody'}`;
   },
 ).publish('let in the accounts with these IDs from waiting-accounts; on: false declines them; for admins');
 
-/** The admin vouches for the account from now on, so its inviter cannot suspend it again. */
-function reinstate({ state, credential }: Request, holder: PersonKey, rows: readonly Credential[]): void {
+/** Whether the sender came in through these people. Two accounts that vouched for each other would lose their link to a theft. */
+function descendsFrom({ state, credential }: Request, people: readonly PersonKey[]): boolean {
+  const roots = state.isEnabled(VERSION_0_6) ? people.flatMap((key) => state.everHeldBy(key)) : [];
+  return followTheft(state, roots, { kept: new Set(), since: 0, grantsSince: 0 }).includes(credential);
+}
+
+/** @param mayVouch whether the admin vouches for the account from now on, so that its inviter cannot suspend it again */
+function reinstate({ state, credential }: Request, holder: PersonKey, rows: readonly Credential[], mayVouch: boolean) {
   const table = state.table(Credentials);
   for (const { id } of rows) table.merge({ id, isUnconfirmed: false });
-  for (const { id, parent, creator } of [...state.revokedOf(holder), ...rows])
+  if (mayVouch) state.table(Grants).deleteAll(grantsOf(state, holder));
+  recordGrant(state, holder, 'admission', credential.id);
+  for (const { id, parent, creator } of mayVouch ? [...state.revokedOf(holder), ...rows] : [])
     if (parent !== 0 && creator !== holder) table.merge({ id, parent: credential.id });
 }
 

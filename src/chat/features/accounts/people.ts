@@ -41,21 +41,23 @@ import { type EditablePerson, isBot, newPerson, type Person, PersonState, Role }
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { singleRow } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../../values/ids';
 import { PEOPLE_ROWS, THEFT_MS } from '../../values/limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../../values/names';
 import { explain, type Refusal, refuse } from '../../values/refusals';
 import { deviceLinkOf, endDeviceLink, isLinkEnded } from '../credentials/device-links';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from '../credentials/devices';
+import { Grants, recordGrant } from '../credentials/grants';
 import { isWayIn } from '../credentials/passkeys';
-import { cancelLinksOf, endJoinLinks, revoke, suspendInvitees, withDescendants } from '../credentials/revocation';
+import { cancelLinksOf, endJoinLinks, revoke } from '../credentials/revocation';
 import { issue, renewDeviceAllowance } from '../credentials/sign-in';
 import { forgetMailbox } from '../notifications/mailboxes';
 import { endClaimsOf } from '../programs/locks';
 import { type AdminResult, adminCommand, reason } from '../rooms/moderation';
 import { GuestEndDates } from './guest-end-dates';
 import { LINK_MS } from './invitations';
+import { type Recovery, recoveryEffect, resetPagingSettings, suspendSuspects } from './recovery';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_NOTIFIED_ROOMS = 768;
@@ -76,7 +78,10 @@ const setRole = adminCommand(
     if (!found) return refuse('no-such-person', who);
     const refusal =
       refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
-    return refusal ?? changeRole(application, request.author, found, role);
+    if (refusal) return refusal;
+    if (found.role !== role)
+      recordGrant(state, found.key, found.role === 'admin' ? 'demotion' : 'promotion', request.credential.id);
+    return changeRole(application, request.author, found, role);
   },
 ).publish('make somebody an admin or a member; for admins');
 
@@ -96,20 +101,30 @@ export function changeRole(application: Application, author: Author, found: Pers
   return `made ${found.nick} ${role === 'admin' ? 'an admin' : 'a member'}`;
 }
 
+const RECOVERY = { nick: nameOrId, code: text };
+
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
-const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request, { nick, code }): AdminResult => {
+const recover = adminCommand('recover', RECOVERY, recoverNamed);
+
+/** Like `recover`. `since`: when the theft began, in milliseconds since the epoch. */
+const recoverSince = {
+  ...adminCommand('recover-since', { ...RECOVERY, since: count }, recoverNamed),
+  since: VERSION_0_6,
+};
+
+function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<Recovery, 'since'>): AdminResult {
+  const { nick, code, since } = given;
   const { application, state, person, author } = request;
   const found = findPerson(state, nick);
   if (!found) return refuse('no-such-person', nick);
   if (found.key === person.key) return refuse('recovering-self');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   if (refusal) return refusal;
-  // The invitees of an admin are not suspended here, because they may be the whole team. That admin can report the device later.
-  if (found.role !== 'admin')
-    suspendInvitees(application, found, withDescendants(state, found, state.everHeldBy(found.key)));
   const by = person.key === HOST_ADMIN ? undefined : request.credential;
+  suspendSuspects(application, found, { by, since });
+  if (found.state === 'removed') recordGrant(state, found.key, 'admission', by?.id);
   return recoverPerson(application, state.editPerson(found.key), code, author, by);
-});
+}
 
 const REMOVAL = { who: nameOrId, text: reason };
 
@@ -163,6 +178,7 @@ export function expel(application: Application, person: EditablePerson, why: str
   person.awayUntil = undefined;
   person.consumers = [];
   application.removeEverywhere(person, why);
+  if (person.role === 'admin') recordGrant(state, person.key, 'demotion');
   state.updatePerson(person, { role: person.role === 'admin' ? 'member' : person.role, state: 'removed' });
   state.trigger('personRemoved', person);
   if (!isBot(person)) return;
@@ -263,6 +279,8 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   exemptFromChecks(state, key);
   changeRole(application, author, person, 'admin');
   application.audit(author, `${done} as an admin`);
+  // This comes last, so that the new admin is told who is suspended.
+  if (found && state.isEnabled(VERSION_0_6)) suspendSuspects(application, person, {});
 }
 
 /** @param by the credential of the admin who does it; undefined if a server's key was used @returns the text for the audit room */
@@ -277,6 +295,7 @@ function recoverPerson(
   const who = by ? author.nick : 'somebody with the key of a server';
   const { key, nick, state: before } = person;
   announceOwnerGone(application, author, person, 'had their account recovered');
+  resetPagingSettings(application, person);
   lockOut(application, person, refuse('account-recovered', nick, by ? author.nick : ''));
   // A thief may have used up the allowance.
   renewDeviceAllowance(state, person);
@@ -462,13 +481,13 @@ const account = query('account', {
 });
 
 export const people = feature({
-  commands: [setRole, recover, removePerson, erasePerson, removeKeepingLinks],
+  commands: [setRole, recover, removePerson, erasePerson, removeKeepingLinks, recoverSince],
   events: [erased],
-  queries: [accounts, account, erasures],
-  tables: [ErasedPeople],
+  queries: [accounts, account, erasures, recoveryEffect],
+  tables: [ErasedPeople, Grants],
   access: {
     guests: ['erasures'],
-    accounts: ['role', 'recover', 'remove-person', 'erase-person', 'remove-keeping-links'],
+    accounts: ['role', 'recover', 'remove-person', 'erase-person', 'remove-keeping-links', 'recover-since'],
   },
   timedWork: { order: 2, isDue: hasOverdueAccounts, run: forgetOverdue },
 });

@@ -9,18 +9,19 @@ import { command, feature, listed, type QueryContext, query, type Result } from 
 import { Identities, signInRules } from '../../rules/identity-state';
 import { tell, tellAdmins } from '../../rules/notices';
 import { refuseCode } from '../../rules/preconditions';
-import { type Credential, CredentialKind, Credentials, SCOPES } from '../../state/credentials';
+import { type Credential, CredentialKind, Credentials, isLink, SCOPES } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_5 } from '../../values/cluster';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonKey } from '../../values/ids';
 import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
 import { explain, refuse } from '../../values/refusals';
 import { forgetMailbox, Mailboxes, mailboxOf } from '../notifications/mailboxes';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from './device-links';
+import { Grants, grantsOf, traceTheft } from './grants';
 import { isLastWayIn } from './passkeys';
 import { holderOf, revoke, suspendInvitees, withDescendants } from './revocation';
-import { issue, labelOf, refuseDevice, tellQuietly } from './sign-in';
+import { issue, labelOf, raiseActionAlarm, refuseDevice, tellQuietly } from './sign-in';
 
 /** The minimum length of a key prefix that selects a device. */
 const MIN_KEY = 4;
@@ -96,7 +97,11 @@ function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: V
   const roots = wanted === '*' ? all.filter(({ kind, id }) => kind === 'device' && !kept.has(id)) : one ? [one] : [];
   const owner = state.people.get(person);
   const suspects = [...roots, ...(one?.owner === person ? removedMakersOf(state, one, kept, since) : [])];
-  const tree = owner ? withDescendants(state, owner, suspects, (row) => kept.has(row.id) || row.since < since) : [];
+  const isKept = (row: Credential) => kept.has(row.id) || row.since < since;
+  const scope = { kept, since, grantsSince: since || state.time - THEFT_MS };
+  const trace = (victim: Person) =>
+    state.isAdmin(person) ? traceTheft(state, suspects, scope) : withDescendants(state, victim, suspects, isKept);
+  const tree = owner ? trace(owner) : [];
   const scanned = all.length + tree.length + state.inviteesOf(person).size;
   return { roots, tree, affected: tree.filter(({ isRevoked }) => !isRevoked), scanned };
 }
@@ -120,6 +125,10 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
     if (state.isEnabled(VERSION_0_5)) tellQuietly(application, person.key, `You have ${report}.`, [credential.key]);
     else tell(application, person.key, `You have ${report}.`);
   }
+  if (state.isEnabled(VERSION_0_6)) {
+    if (given.stolen) askForRecovery(request, given.since);
+    else reportLeftovers(request, given.device);
+  }
   suspendInvitees(application, person, ended);
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
   if (given.stolen) disownIdentity(request, tree);
@@ -127,6 +136,32 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
 }).publish(
   'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
 );
+
+/** A thief may have demoted the victim, whose report then suspends no admin. */
+function askForRecovery({ application, state, person: { key, nick } }: Request, since = 0): void {
+  const wasAdmin = grantsOf(state, key, since || state.time - THEFT_MS).some(({ kind }) => kind === 'demotion');
+  const text = `${nick} has lost a device, and was an admin until recently. /people recover ${nick} shows whom it let in or promoted.`;
+  if (wasAdmin && !state.isAdmin(key)) tellAdmins(application, text);
+}
+
+/** A thief who signs out leaves no device for its owner to notice, so the other devices are told of the ways in that remain. */
+function reportLeftovers(request: Request, device: string): void {
+  const { application, state, person, credential } = request;
+  // The command's `since` and `keep` are ignored, because the thief chooses them.
+  const { roots, affected, scanned } = select(request, { device });
+  application.work.chargeScan(person.key, scanned);
+  const isRecent = ({ owner, since }: Credential) =>
+    Math.max(since, grantsOf(state, owner).at(-1)?.time ?? 0) >= state.time - THEFT_MS;
+  const left = affected.filter(
+    (row) => state.isUsable(row) && (isLink(row) || (row.owner !== person.key && isRecent(row))),
+  );
+  const names = [...new Set(left.map((row) => nameFor(state, person.key, row)))];
+  if (names.length === 0) return;
+  const more = names.length > LISTED_ADDITIONS ? ` and ${names.length - LISTED_ADDITIONS} more` : '';
+  const text = `Your ${device === '*' ? 'other devices were' : `${labelOf(state, roots[0] as Credential)} was`} signed out, but these ways in remain: ${names.slice(0, LISTED_ADDITIONS).join(', ')}${more}. If you do not know them, report it as stolen under Removed devices (/devices removed).`;
+  // The stored kinds of notices are fixed. This one is treated like that of an export, which is also posted if no other device is left.
+  raiseActionAlarm(application, credential, 'export', text);
+}
 
 /**
  * Ends an identity that was linked with a stolen credential. Somebody who is about to leave must not escape the provider's checks that
@@ -246,7 +281,8 @@ const ownDevices = query('devices', {
   advice: 'ask an admin to recover your account',
   answer: ({ state, person, actor }, { removed }) => {
     const setBy = mailboxOf(state, person) && state.table(Mailboxes).of(person).setBy;
-    const hasLeftSomething = ({ id }: Credential) => id === setBy || state.table(Credentials).count('parent', id) > 0;
+    const hasLeftSomething = ({ id }: Credential) =>
+      id === setBy || state.table(Credentials).count('parent', id) > 0 || state.table(Grants).count('by', id) > 0;
     const rows = removed ? state.revokedOf(person).filter(hasLeftSomething) : listedOf(state, person);
     return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === actor.device }));
   },

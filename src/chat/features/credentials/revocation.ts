@@ -1,15 +1,18 @@
 /** Ends credentials, and finds what a thief could have made with one (ADR 67). */
 
+import { pushTo } from '../../../lib/multimap';
 import { needsNoAllowance } from '../../rules/allowances';
 import type { Application, Author } from '../../rules/application';
+import { announceStopped } from '../../rules/bot-owners';
 import { tellAdmins } from '../../rules/notices';
 import { cancelLink } from '../../rules/temporary-accounts';
 import { byId, type Credential, Credentials, isLink, isOneTimeCode } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_5 } from '../../values/cluster';
-import type { PersonKey } from '../../values/ids';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
+import { type PersonKey, withoutCommand } from '../../values/ids';
 import { MAX_INVITATIONS } from '../../values/limits';
+import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
 import { JoinLinks } from './join-link-table';
 
@@ -80,16 +83,43 @@ function lockableBy(state: ChatState, victim: Person): (row: Credential) => bool
   };
 }
 
+/** The other people who hold any of `rows` that is not revoked. `first` is their oldest one besides links, and stands for the account. */
+export function accountsIn(state: ChatState, victim: Person, all: readonly Credential[]) {
+  const byHolder = new Map<PersonKey, Credential[]>();
+  for (const row of all) if (!row.isRevoked) pushTo(byHolder, holderOf(state, row), row);
+  return [...byHolder].flatMap(([key, rows]) => {
+    const first = rows.find((row) => !isLink(row));
+    return first && key !== victim.key ? [{ key, first, rows }] : [];
+  });
+}
+
+/** Whether all credentials of a person are suspended after a theft, or an admin has declined them. */
+export function isSuspect(state: ChatState, person: PersonKey): boolean {
+  const current = state.credentialsOf(person);
+  if (current.length > 0) return current.every((row) => row.isUnconfirmed);
+  return state.revokedOf(person).some((row) => row.isUnconfirmed);
+}
+
 /** Locks those of `rows` that other people hold, because a thief of the victim's credential may be any of them. */
 export function suspendInvitees(application: Application, victim: Person, rows: readonly Credential[]): void {
   const { state } = application;
   const others = rows.filter((row) => !row.isRevoked && !row.isUnconfirmed && holderOf(state, row) !== victim.key);
+  const accounts = accountsIn(state, victim, others);
+  const bots = others.map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
   for (const row of others) {
     application.disconnect(row, refuse('account-unconfirmed'));
     if (isLink(row)) revoke(application, row);
     else state.table(Credentials).merge({ id: row.id, isUnconfirmed: true });
   }
-  if (others.length > 0)
+  if (state.isEnabled(VERSION_0_6) && accounts.length > 0) {
+    const names = accounts.map(({ key }) => state.nickOf(key)).join(', ');
+    const undo = `/people confirm ${accounts.map(({ first }) => first.id).join(' ')}`;
+    announceStopped(application, withoutCommand(NOTICE_SENDER_NICK), bots, () => 'its owner is suspended');
+    tellAdmins(
+      application,
+      `${victim.nick} has lost a device, so these accounts are suspended: ${names}. Confirm those whom you know under People, or all with ${undo}`,
+    );
+  } else if (!state.isEnabled(VERSION_0_6) && others.length > 0)
     tellAdmins(
       application,
       `${victim.nick} has lost a device, so people who were invited with it are suspended. Confirm those whom you know under People, or see /people waiting.`,

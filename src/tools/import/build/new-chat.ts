@@ -6,6 +6,7 @@
  */
 
 import { GuestEndDates } from '../../../chat/features/accounts/guest-end-dates';
+import { markEarlierAdmins } from '../../../chat/features/credentials/grants';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../../chat/features/files/pictures';
 import {
   applyChunk,
@@ -150,6 +151,7 @@ export class NewChat {
     // An export leaves out the built-in admin, but has the bots and webhooks that it owns.
     if (people.some(({ record }) => record?.inviter === HOST_ADMIN)) addHostAdmin(state);
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
+    if (catalogue.isExport) markEarlierAdmins(state);
     this.addGroups();
     for (const [{ record }, key] of this.people)
       addAlertSettings(state, state.people.get(key) as Person, record ?? {}, (name) => this.groupOf(name));

@@ -1,0 +1,142 @@
+/** What a recovery ends besides the person's own credentials: the accounts that a thief let in, and the thief's settings (ADR 96). */
+
+import { counted } from '../../../lib/format';
+import { count, listOf, nameOrId, oneOf, optional, text } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
+import { announceStopped } from '../../rules/bot-owners';
+import { listed, query } from '../../rules/feature';
+import { findPerson } from '../../rules/nicks';
+import { tell, tellAdmins } from '../../rules/notices';
+import { onlyAdminsMay } from '../../rules/preconditions';
+import { allowsUrgent, UrgentOptOuts } from '../../rules/urgent-calls';
+import { byId, type Credential, Credentials, isLink } from '../../state/credentials';
+import { type EditablePerson, isBot, type Person, Role } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { VERSION_0_6 } from '../../values/cluster';
+import { withoutCommand } from '../../values/ids';
+import { THEFT_MS } from '../../values/limits';
+import { NOTICE_SENDER_NICK } from '../../values/names';
+import { explain, refuse } from '../../values/refusals';
+import { grantsOf, traceTheft } from '../credentials/grants';
+import { accountsIn, holderOf, revoke, suspendInvitees, withDescendants } from '../credentials/revocation';
+import { labelOf } from '../credentials/sign-in';
+import { mailboxOf } from '../notifications/mailboxes';
+import { Settings } from '../settings/settings';
+
+/** `by`: the credential of the admin who recovers. `since`: when the theft began, in milliseconds since the epoch. */
+export interface Recovery {
+  readonly by?: Credential | undefined;
+  readonly since?: number | undefined;
+}
+
+/** The credentials that descend from the victim's, and the other admins whose promotion is too old to have been recorded. */
+function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Recovery, now = state.time) {
+  const since = chosen ?? now - THEFT_MS;
+  const roots = state.everHeldBy(victim.key);
+  // The admin is trusted from the credential by which they came, so that their other devices are spared too.
+  const kept = new Set<number>();
+  for (let row = by; row && row.owner === by?.owner && !kept.has(row.id); ) {
+    kept.add(row.id);
+    row = state.table(Credentials).get(String(row.parent));
+  }
+  // A member has only a few invitees, so by default all of them count. A thief may have made a member of an admin.
+  const isEnabled = state.isEnabled(VERSION_0_6);
+  const wasAdmin = victim.role === 'admin' || grantsOf(state, victim.key, since).some((one) => one.kind === 'demotion');
+  const invitees = wasAdmin || chosen !== undefined ? [] : withDescendants(state, victim, roots);
+  const tree = [...new Set([...traceTheft(state, roots, { kept, since, grantsSince: since }), ...invitees])].sort(byId);
+  const holders = new Set([by?.owner, victim.key, ...tree.map((row) => holderOf(state, row))]);
+  const unknown = [...state.admins]
+    .filter((key) => roots.length > 0 && !holders.has(key))
+    .filter((key) => !isEnabled || grantsOf(state, key, since).some(({ kind }) => kind === 'unknown'))
+    .map((key) => state.people.get(key) as Person)
+    .sort((a, b) => a.number - b.number);
+  return { tree, ended: isEnabled ? tree : invitees, unknown };
+}
+
+export function suspendSuspects(application: Application, victim: Person, recovery: Recovery): void {
+  const { state } = application;
+  const { tree, ended, unknown } = suspectsOf(state, victim, recovery);
+  if (!state.isEnabled(VERSION_0_6)) return suspendInvitees(application, victim, ended);
+  application.work.chargeScan(recovery.by?.owner ?? victim.key, tree.length);
+  // The victim's bots end with the recovery, unless an admin has taken them over. That admin must not be a suspect.
+  const suspects = new Set(accountsIn(state, victim, tree).map(({ key }) => key));
+  for (const row of tree.filter((one) => !one.isRevoked && holderOf(state, one) === victim.key)) {
+    const bot = state.people.get(row.owner) as Person;
+    if (!isBot(bot) || !suspects.has(bot.inviter)) continue;
+    announceStopped(
+      application,
+      withoutCommand(NOTICE_SENDER_NICK),
+      [bot],
+      () => `${victim.nick} made it, and has lost a device`,
+    );
+    revoke(application, row, refuse('owner-locked-out', victim.nick));
+  }
+  suspendInvitees(application, victim, tree);
+  const check = `Look in the audit room whether ${victim.nick} promoted these admins, which is not recorded elsewhere`;
+  if (unknown.length > 0) tellAdmins(application, `${check}: ${unknown.map(({ nick }) => nick).join(', ')}.`);
+}
+
+/** Resets the settings with which a thief can keep pages from a person. Call it before their mailbox is deleted. */
+export function resetPagingSettings(application: Application, person: EditablePerson): void {
+  const { state } = application;
+  const { key } = person;
+  const { pausedUntil, quietHours, ignored } = state.table(Settings).of(key);
+  const levels = person.levels.filter(({ level }) => level === 'all');
+  const lowered = person.levels.length - levels.length;
+  const reset = [
+    !allowsUrgent(state, key) && 'your refusal of urgent messages',
+    pausedUntil > state.time && 'your pause',
+    quietHours && `your quiet hours (${quietHours.from} to ${quietHours.to})`,
+    ignored.length > 0 && counted(ignored.length, 'ignored account'),
+    lowered > 0 && `the lowered notification level of ${counted(lowered, 'room')}`,
+    mailboxOf(state, key) && 'your e-mail address',
+  ].filter(Boolean);
+  if (reset.length === 0 || !state.isEnabled(VERSION_0_6)) return;
+  state.table(UrgentOptOuts).delete(key);
+  state.table(Settings).merge({ key, pausedUntil: 0, quietHours: undefined, ignored: [] });
+  person.levels = levels;
+  const advice = 'Turn notifications on again, and check that you are still in your rooms and groups';
+  tell(application, key, `Your recovery has reset what a thief may have set: ${reset.join(', ')}. ${advice}.`);
+}
+
+export const SUSPECT_STATUSES = {
+  affected: 'will be suspended',
+  suspended: 'is suspended',
+  stays: 'stays in until all servers run 0.6.0',
+  unknown: 'stays in; see in the audit room who made them an admin',
+};
+
+export const recoveryEffect = query('recovery-effect', {
+  since: VERSION_0_6,
+  summary:
+    "the accounts that somebody's credentials let in or promoted since a time, by default in the last 30 days, which a recovery suspends; `made` has their bots and links; for admins",
+  args: { nick: nameOrId, since: optional(count) },
+  row: {
+    id: count,
+    name: text,
+    role: Role,
+    status: oneOf(['affected', 'suspended', 'stays', 'unknown']),
+    made: listOf(text),
+  },
+  advice: 'give a later time',
+  answer: ({ state, actor, time }, { nick, since }) => {
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see account details');
+    const victim = findPerson(state, nick);
+    if (!victim) return explain(refuse('no-such-person', nick)).message;
+    const by = state.credentialWithKey(actor.device);
+    const { tree, ended, unknown } = suspectsOf(state, victim, { by, since }, time);
+    const ending = new Set(ended);
+    const accounts = accountsIn(state, victim, tree).map(({ key, first, rows }) => {
+      const { nick: name, role } = state.people.get(key) as Person;
+      const made = rows.filter((row) => isLink(row) || row.owner !== key).map((row) => labelOf(state, row));
+      const status = first.isUnconfirmed ? 'suspended' : ending.has(first) ? 'affected' : 'stays';
+      return { id: first.id, name, role, status, made } as const;
+    });
+    const admins = unknown.map(({ nick: name, role }) => ({ id: 0, name, role, status: 'unknown', made: [] }) as const);
+    return [...accounts, ...admins];
+  },
+  format: (rows) =>
+    listed('other accounts that a thief may hold', rows, ({ name, role, status, made }) => {
+      return `${name} (${[role, ...made].join(', ')}) ${SUSPECT_STATUSES[status]}`;
+    }),
+});

@@ -1,0 +1,99 @@
+/** Records which credential gave an existing account its rights, and follows a theft through those records (ADR 96). */
+
+import { count, type Of, oneOf, record } from '../../../lib/schema';
+import { workingBotsOf } from '../../rules/bot-owners';
+import { byId, type Credential, Credentials } from '../../state/credentials';
+import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { VERSION_0_6 } from '../../values/cluster';
+import { PersonKey } from '../../values/ids';
+import { THEFT_MS } from '../../values/limits';
+
+/** How many grants are kept for one person. */
+export const MAX_GRANTS = 256;
+
+/** An `admission` restores or confirms an account. `unknown` marks somebody who was an admin when the records began. */
+const GrantKind = oneOf(['promotion', 'demotion', 'admission', 'unknown']);
+/** `by` is a credential's ID, and `number` orders a person's grants. */
+const Grant = record({ person: PersonKey, number: count, kind: GrantKind, by: count, time: count });
+type Grant = Of<typeof Grant>;
+
+export const Grants = table('grants', {
+  row: Grant,
+  key: ({ person, number }) => `${number} ${person}`,
+  indexes: { person: ({ person }) => person, by: ({ by }) => by || undefined },
+  bounds: (limits) => ({ rows: limits.people * MAX_GRANTS }),
+  deleteOn: { personForgotten: ['person'] },
+  since: VERSION_0_6,
+});
+
+/** A person's grants from this time on, oldest first. */
+export function grantsOf(state: ChatState, person: PersonKey, since = 0): readonly Grant[] {
+  const all = state.table(Grants).find('person', person);
+  return all.filter(({ time }) => time >= since).sort((a, b) => a.number - b.number);
+}
+
+export function recordGrant(state: ChatState, person: PersonKey, kind: Grant['kind'], by = 0): void {
+  const { time } = state;
+  const earlier = grantsOf(state, person);
+  const evicted = earlier.slice(0, 1 - MAX_GRANTS);
+  // A thief must not push out a recent grant. So many recent ones are the thief's anyway, and lead to this person already.
+  if (!state.isEnabled(VERSION_0_6) || evicted.some((one) => one.time >= time - THEFT_MS)) return;
+  state.table(Grants).deleteAll(evicted);
+  state.table(Grants).put({ person, number: (earlier.at(-1)?.number ?? 0) + 1, kind, by, time });
+}
+
+/** Marks the present admins, because nothing has recorded who promoted them. */
+export function markEarlierAdmins(state: ChatState): void {
+  for (const admin of [...state.admins].sort()) recordGrant(state, admin, 'unknown');
+}
+
+interface TheftScope {
+  /** The IDs of trusted credentials. They are left out with their descendants, and grants to their owners do not count. */
+  readonly kept: ReadonlySet<number | undefined>;
+  /** Older credentials and grants do not count. Both are in milliseconds since the epoch. */
+  readonly since: number;
+  readonly grantsSince: number;
+}
+
+/** The roots, all that was made with them, and all credentials of the people to whom any of these gave rights. Oldest first. */
+export function traceTheft(state: ChatState, roots: readonly Credential[], scope: TheftScope): readonly Credential[] {
+  const suspects = new Set(followTheft(state, roots, scope).map(({ id }) => id));
+  // A thief gains nothing by demoting and promoting an admin, and could otherwise have all honest admins suspended.
+  const undoesOwnDemotion = (grant: Grant) => {
+    const previous = state.table(Grants).get(Grants.key({ ...grant, number: grant.number - 1 }));
+    const isRecent = previous?.kind === 'demotion' && previous.time >= scope.grantsSince;
+    return grant.kind === 'promotion' && isRecent && suspects.has(previous.by);
+  };
+  return followTheft(state, roots, scope, undoesOwnDemotion);
+}
+
+/** Like `traceTheft`, but by default every grant counts. */
+export function followTheft(
+  state: ChatState,
+  roots: readonly Credential[],
+  { kept, since, grantsSince }: TheftScope,
+  isHarmless = (_: Grant) => false,
+): readonly Credential[] {
+  const found = new Set(roots);
+  const grantees = new Set<PersonKey>();
+  for (const { id } of found) {
+    for (const child of state.table(Credentials).find('parent', id))
+      if (!kept.has(child.id) && child.since >= since) found.add(child);
+    for (const grant of state.table(Grants).find('by', id)) {
+      const { person, kind, time } = grant;
+      if (kind === 'demotion' || time < grantsSince || grantees.has(person) || isHarmless(grant)) continue;
+      grantees.add(person);
+      const rows = waysInto(state, person);
+      if (!rows.some((row) => kept.has(row.id))) for (const row of rows) found.add(row);
+    }
+  }
+  return [...found].sort(byId);
+}
+
+/** All with which a person can read, or let somebody in. Their webhooks are left out: they read nothing, and may carry alerts. */
+function waysInto(state: ChatState, person: PersonKey): readonly Credential[] {
+  const bots = workingBotsOf(state, person).filter(({ role }) => role === 'bot');
+  const tokens = bots.flatMap(({ key }) => state.credentialsOf(key)).filter(({ creator }) => creator === person);
+  return [...state.everHeldBy(person), ...tokens, ...state.linksOf(person), state.codeOf(person) ?? []].flat();
+}

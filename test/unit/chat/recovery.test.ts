@@ -1,0 +1,390 @@
+import type { Command } from '../../../src/chat/api/commands';
+import { Grants, MAX_GRANTS } from '../../../src/chat/features/credentials/grants';
+import { markerOn } from '../../../src/chat/features/notifications/read-markers';
+import { ownSettings } from '../../../src/chat/features/settings/settings';
+import { allowsUrgent } from '../../../src/chat/rules/urgent-calls';
+import { conversationKey } from '../../../src/chat/state/rooms';
+import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
+import { DAY_MS } from '../../../src/chat/values/limits';
+import { AUDIT_ROOM } from '../../../src/chat/values/names';
+import { keyFor } from '../../support/people';
+import { runQuery } from './queries';
+import { ALICE, BOB, code, id, say, verdicts, World } from './world';
+
+const PHONE = id(1);
+const role = (who: string, role: 'admin' | 'member'): Command => ({ type: 'role', who, role });
+const RECOVER: Command = { type: 'recover', nick: 'bob', code: code('link') };
+const REPORT = { type: 'remove-device', device: 'phone', stolen: true } as const;
+const SIGN_OUT = { ...REPORT, stolen: false } as const;
+const JOIN_LINK: Command = { type: 'add-join-link', days: 7, uses: 9, rooms: [], code: code('team') };
+const bot = (nick: string): Command => ({ type: 'add-bot', nick, room: '', renew: false, code: code(nick) });
+
+/** Alice, Bob and Carl have long been admins. Bob's phone invited Tina then, and Alice invited Max and Nora. Now the phone is stolen. */
+class Team extends World {
+  private readonly devices = new Map([['alice', ALICE]]);
+
+  constructor(version?: number) {
+    super({ sessions: 99, sessionsPerPerson: 9, people: 99, textBytes: 1000 }, version);
+    this.open(ALICE, 'alice');
+    this.open(BOB, 'bob');
+    this.governedBy(ALICE, { mode: 'closed' });
+    this.does(BOB, { type: 'invite', code: code('phone') });
+    this.open(PHONE, '', { code: code('phone'), device: 'phone' });
+    this.devices.set('phone', PHONE).set('bob', BOB);
+    for (const nick of ['carl', 'max', 'nora']) this.invites('alice', nick);
+    this.as('alice', role('bob', 'admin'), role('carl', 'admin'));
+    this.invites('phone', 'tina');
+    this.timeMs += 40 * DAY_MS;
+  }
+
+  as(name: string, ...commands: readonly Command[]): void {
+    const device = this.devices.get(name) as string;
+    expect([this.knock(device, ''), ...verdicts(this.does(device, ...commands))]).toEqual([
+      'in',
+      ...commands.map(() => 'ok'),
+    ]);
+  }
+
+  enters(name: string, secret = name): string {
+    this.devices.set(name, id(0x100 + this.round));
+    return this.knock(this.devices.get(name) as string, name, { code: code(secret) });
+  }
+
+  invites(name: string, nick: string): void {
+    this.as(name, { type: 'invite-person', nick, code: code(nick) });
+    this.enters(nick);
+  }
+
+  get suspended(): readonly string[] {
+    return [...this.devices].flatMap(([name, one]) => (this.knock(one, '') === 'account-unconfirmed' ? name : []));
+  }
+
+  effect(since?: number) {
+    return runQuery(this.state, keyFor(ALICE), 'recovery-effect', { nick: 'bob', since }) ?? [];
+  }
+
+  confirmsAll(name: string): void {
+    const waiting = runQuery(this.state, keyFor(this.devices.get(name) as string), 'waiting-accounts') ?? [];
+    this.as(name, { type: 'confirm-accounts', ids: waiting.map((row) => row.id), on: true });
+  }
+
+  /** The last text in Bob's conversation with himself. */
+  get noticeOfBob() {
+    return this.history.findLast(({ room }) => room === conversationKey(keyFor(BOB), keyFor(BOB)))?.text;
+  }
+
+  get noticeOfAdmins() {
+    return this.history.findLast(({ kind, nick }) => kind === 'message' && nick === '_synod')?.text;
+  }
+}
+
+/** What a thief does, and the devices that must be suspended afterwards. */
+const THEFTS: readonly (readonly [string, (team: Team) => void, readonly string[]])[] = [
+  ['promotes a member', (team) => team.as('phone', role('max', 'admin')), ['max']],
+  [
+    'lets somebody in by a join link, who adds a bot',
+    (team) => {
+      team.as('phone', JOIN_LINK);
+      team.enters('eve', 'team');
+      team.as('eve', bot('robot'));
+      team.enters('robot');
+    },
+    ['eve', 'robot'],
+  ],
+  [
+    'promotes a member who has long had a bot',
+    (team) => {
+      team.as('max', bot('robot'));
+      team.enters('robot');
+      team.timeMs += 40 * DAY_MS;
+      team.as('phone', role('max', 'admin'));
+    },
+    ['max', 'robot'],
+  ],
+  [
+    'takes over an account by recovering it',
+    (team) => {
+      team.as('phone', { type: 'recover', nick: 'carl', code: code('taken') });
+      team.enters('taken');
+    },
+    ['taken'],
+  ],
+  [
+    'has a new admin promote a member, and then renames and removes that admin',
+    (team) => {
+      team.invites('phone', 'eve');
+      team.as('phone', role('eve', 'admin'));
+      team.as('eve', role('max', 'admin'), { type: 'nick', nick: 'ops' });
+      team.as('max', { type: 'remove-person', who: 'ops', text: '' });
+    },
+    ['max'],
+  ],
+  [
+    'has two members promote each other',
+    (team) => {
+      team.as('phone', role('max', 'admin'));
+      team.as('max', role('nora', 'admin'));
+      team.as('nora', role('max', 'member'), role('max', 'admin'));
+    },
+    ['max', 'nora'],
+  ],
+  [
+    'has two accounts confirm each other',
+    (team) => {
+      team.as('phone', { type: 'invite', code: code('second') });
+      team.enters('second');
+      team.invites('second', 'eve');
+      team.as('second', role('eve', 'admin'));
+      team.as('eve', role('max', 'admin'));
+      const keep = team.state.credentialsOf(team.state.personNamed('max')?.key ?? '').map((row) => row.id);
+      team.as('phone', { ...REPORT, device: 'laptop 2', keep });
+      team.confirmsAll('max');
+    },
+    ['max', 'eve'],
+  ],
+  [
+    'confirms an account that was suspended long ago',
+    (team) => {
+      team.invites('max', 'eve');
+      team.as('alice', { type: 'recover', nick: 'max', code: code('unused') });
+      team.timeMs += 40 * DAY_MS;
+      team.confirmsAll('phone');
+    },
+    ['eve'],
+  ],
+  [
+    'demotes and promotes honest admins, to have them suspended',
+    (team) =>
+      team.as('phone', role('carl', 'admin'), role('carl', 'member'), role('carl', 'admin'), role('alice', 'admin')),
+    [],
+  ],
+  [
+    'promotes somebody whom an honest admin has demoted',
+    (team) => {
+      team.as('alice', role('carl', 'member'));
+      team.as('phone', role('carl', 'admin'));
+    },
+    ['carl'],
+  ],
+  [
+    'changes a role more often than is recorded',
+    (team) => {
+      for (let turn = 0; turn < MAX_GRANTS; turn += 1) team.as('phone', role('max', 'admin'), role('max', 'member'));
+      expect(team.state.table(Grants).count('person', team.state.personNamed('max')?.key ?? '')).toBe(MAX_GRANTS);
+    },
+    ['max'],
+  ],
+];
+
+describe.each(THEFTS)('after a thief %s,', (_, steal, expected) => {
+  test('a recovery suspends only the accounts of the theft, and one command lets them back in', () => {
+    const team = new Team();
+    steal(team);
+    team.as('alice', RECOVER);
+    expect(team.suspended).toEqual(expected);
+    team.confirmsAll('alice');
+    expect(team.suspended).toEqual([]);
+  });
+
+  test('a report of the device suspends the same accounts', () => {
+    const team = new Team();
+    const since = team.timeMs;
+    steal(team);
+    team.as('bob', { ...REPORT, since });
+    expect(team.suspended).toEqual(expected);
+  });
+});
+
+describe('the recovery of an admin', () => {
+  test('names the accounts before and afterwards, with the command that undoes it', () => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'));
+    team.as('max', JOIN_LINK);
+    expect(team.effect()).toMatchObject([{ name: 'max', role: 'admin', status: 'affected', made: ['join link'] }]);
+    team.as('alice', RECOVER);
+    const [row] = team.effect();
+    expect(row).toMatchObject({ name: 'max', status: 'suspended' });
+    expect(team.noticeOfAdmins).toMatch(new RegExp(`suspended: max\\..* /people confirm ${row?.id}$`));
+    expect(team.enters('eve', 'team')).not.toBe('in');
+  });
+
+  test('is shown only to admins', () => {
+    expect(runQuery(new Team().state, keyFor(id(99)), 'recovery-effect', { nick: 'bob' })).toBeUndefined();
+  });
+
+  test.each([
+    ['before the team came', 0, ['max', 'tina']],
+    ['after the promotion', 41 * DAY_MS, []],
+  ])('with a time %s suspends those who came since', (_, since, expected) => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'));
+    team.as('alice', { type: 'recover-since', nick: 'bob', code: code('link'), since });
+    expect(team.suspended).toEqual(expected);
+  });
+
+  test('spares a new admin who does it, with their other devices and their invitees', () => {
+    const team = new Team();
+    team.invites('phone', 'dora');
+    team.as('phone', role('dora', 'admin'));
+    team.as('dora', { type: 'invite', code: code('tablet') });
+    team.enters('tablet');
+    team.invites('dora', 'finn');
+    team.as('tablet', RECOVER);
+    expect(team.suspended).toEqual([]);
+  });
+
+  test('whom the thief has demoted suspends the thief, but not the team', () => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'));
+    team.as('max', role('bob', 'member'));
+    team.as('bob', { ...REPORT, since: team.timeMs });
+    expect([team.suspended, team.noticeOfAdmins]).toEqual([[], expect.stringContaining('/people recover bob')]);
+    team.as('alice', RECOVER);
+    expect(team.suspended).toEqual(['max']);
+  });
+
+  test('whom the thief has removed leaves the team in', () => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'));
+    team.as('max', { type: 'remove-person', who: 'bob', text: '' });
+    team.as('alice', RECOVER);
+    expect(team.suspended).toEqual(['max']);
+  });
+
+  test.each([
+    ['the thief', 'max', 'device-removed'],
+    ['an honest admin', 'alice', 'in'],
+  ])('ends their bot that %s has taken over only in the first case', (_, owner, outcome) => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'), bot('robot'));
+    team.open(id(2), '', { code: code('robot') });
+    team.as(owner, { type: 'take-over-bot', nick: 'robot' });
+    team.as('alice', RECOVER);
+    expect(team.knock(id(2), '')).toBe(outcome);
+  });
+
+  test('ends the invitation of somebody whom the thief promoted before they joined', () => {
+    const team = new Team();
+    team.as('alice', { type: 'invite-person', nick: 'eve', code: code('eve') });
+    team.as('phone', role('eve', 'admin'));
+    team.as('alice', RECOVER);
+    expect(team.enters('eve')).toBe('bad-code');
+  });
+
+  test('does not suspend again whom an honest admin has confirmed', () => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'));
+    team.as('alice', RECOVER);
+    team.confirmsAll('alice');
+    team.as('alice', { ...RECOVER, code: code('again') });
+    expect(team.suspended).toEqual([]);
+  });
+
+  test("with a server's key suspends the thief's accounts too", () => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'));
+    const audited = team.state.roomsByKey.get(AUDIT_ROOM)?.messages ?? 0;
+    team.apply({ type: 'rescue', rescue: { nick: 'bob', code: code('link') }, audited });
+    expect(team.suspended).toEqual(['max']);
+  });
+});
+
+test("a member's recovery suspends their invitees, however long ago they came", () => {
+  const team = new Team();
+  team.invites('max', 'eve');
+  team.timeMs += 40 * DAY_MS;
+  team.as('alice', { ...RECOVER, nick: 'max' });
+  expect(team.suspended).toEqual(['eve']);
+});
+
+describe('after a theft under the rules of 0.5.0,', () => {
+  function robbed(): Team {
+    const team = new Team(VERSION_0_5);
+    team.invites('phone', 'eve');
+    team.as('phone', role('eve', 'admin'), role('max', 'admin'));
+    return team;
+  }
+  const statuses = (team: Team) => team.effect().map(({ name, status }) => `${name} ${status}`);
+
+  test('a recovery before the version switch suspends nobody, but the accounts are named', () => {
+    const team = robbed();
+    team.as('alice', RECOVER);
+    expect([team.suspended, statuses(team)]).toEqual([[], ['eve stays', 'carl unknown', 'max unknown']]);
+  });
+
+  test('a recovery after the switch suspends the invitee, and names the earlier admins for 30 days', () => {
+    const team = robbed();
+    team.apply({ type: 'version', version: VERSION_0_6 });
+    team.as('alice', RECOVER);
+    expect(statuses(team)).toEqual(['eve suspended', 'carl unknown', 'max unknown']);
+    expect(team.noticeOfAdmins).toMatch(/audit room.*: carl, max/);
+    team.sweep(31 * DAY_MS);
+    expect(statuses(team)).toEqual([]);
+  });
+});
+
+describe('a device that signs out', () => {
+  const hasUnreadNotice = ({ state }: Team) => {
+    const room = conversationKey(keyFor(BOB), keyFor(BOB));
+    const read = markerOn(state, { person: keyFor(BOB), device: keyFor(BOB) }, room) ?? 0;
+    return read < (state.roomsByKey.get(room)?.messages ?? 0);
+  };
+
+  test.each<[string, Command]>([
+    ['join link', JOIN_LINK],
+    ['invitation for eve', { type: 'invite-person', nick: 'eve', code: code('eve') }],
+    ['token of the bot robot', bot('robot')],
+    ['account of max', role('max', 'admin')],
+  ])('after it has left a way in (%s) is reported on the other devices', (label, command) => {
+    const team = new Team();
+    team.as('phone', command, { ...SIGN_OUT, since: team.timeMs + DAY_MS });
+    expect([team.noticeOfBob, hasUnreadNotice(team)]).toEqual([expect.stringContaining(label), true]);
+  });
+
+  test('is not reported for those whom it invited long ago', () => {
+    const team = new Team();
+    team.as('phone', SIGN_OUT);
+    expect(hasUnreadNotice(team)).toBe(false);
+  });
+
+  test('is listed as removed if it has only promoted somebody', () => {
+    const team = new Team();
+    team.as('bob', { type: 'invite', code: code('tablet') });
+    team.enters('tablet');
+    team.as('tablet', role('max', 'admin'), { ...SIGN_OUT, device: 'laptop 2' });
+    expect(runQuery(team.state, keyFor(BOB), 'devices', { removed: true })).toMatchObject([{ name: 'laptop 2' }]);
+  });
+});
+
+test.each([
+  [VERSION_0_6, true],
+  [VERSION_0_5, false],
+])('in version %i, a recovery resets what holds back pages, and says so: %s', (version, isReset) => {
+  const team = new Team(version);
+  team.as(
+    'phone',
+    { type: 'join', room: 'ops' },
+    { type: 'join', room: 'news' },
+    say('@alice', 'hello'),
+    { type: 'level', room: 'ops', level: 'muted' },
+    { type: 'level', room: '@alice', level: 'mentions' },
+    { type: 'level', room: 'news', level: 'all' },
+    { type: 'allow-urgent', on: false },
+    { type: 'pause', minutes: 600 },
+    { type: 'quiet-hours', from: '00:00', to: '23:59', timeZone: 'UTC' },
+    { type: 'ignore', nick: 'alice', on: true },
+    { type: 'keyword', text: 'disk', on: true },
+  );
+  const settingsOf = ({ state }: Team) => ({
+    ...ownSettings(state, keyFor(BOB)),
+    levels: state.personNamed('bob')?.levels,
+    urgent: allowsUrgent(state, keyFor(BOB)),
+  });
+  const before = settingsOf(team);
+  team.as('alice', RECOVER);
+  const reset = { pausedUntil: 0, quietHours: undefined, ignored: [], urgent: true };
+  const levels = [{ room: 'news', level: 'all' }];
+  expect(settingsOf(team)).toEqual(isReset ? { ...before, ...reset, levels } : before);
+  const names = /urgent messages.*pause.*00:00 to 23:59.*1 ignored account.*2 rooms/;
+  expect(names.test(team.noticeOfBob ?? '')).toBe(isReset);
+});
