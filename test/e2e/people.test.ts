@@ -335,6 +335,21 @@ test('erasing a person needs confirmation, and then leaves nothing that they wro
   expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 messages');
 });
 
+test("the recovery of an admin names and suspends the thief's second admin, and one command undoes that", async () => {
+  const stolen = await newcomer('ada');
+  await run('people', 'role', 'ada', 'admin');
+  const { link } = await does(stolen, '/people invite ops');
+  await cluster.client('ops', String(link), '--room', 'lobby', ...device('ops')).joined('lobby');
+  await does(stolen, '/people role ops admin');
+  expect(await run('people', 'recover', 'ada', '--dry-run')).toContain('ops (admin) will be suspended');
+  expect(await rowsOf('people', 'recover', 'ada', '--since', '2999-01-01')).toMatchObject([{ accounts: [] }]);
+  const { stderr } = await attempt('people', 'recover', 'ada');
+  expect(stderr).toContain('ops (admin) is suspended');
+  expect(await attempt('people', 'list', ...device('ops'))).toMatchObject({ status: 1 });
+  await run('people', 'confirm', /synod people confirm (\d+)/.exec(stderr)?.[1] ?? '');
+  await run('people', 'list', ...device('ops'));
+});
+
 test('an admin who has lost everything gets back in with the key of a server', async () => {
   const link = await run('people', 'recover', 'ann', '--server-key', ...device('new laptop'));
   expect(await refusalOf(ann)).toMatchObject({ code: 'device-removed' });

@@ -257,5 +257,7 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(baseLink(), { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook renew and synod bot renew restore them`);
-  await asHostAdmin(config, targetOf(flags), flags, async (user) => void (await reportSuspects(user, nick)));
+  // The recovery has succeeded even if the list fails, which needs a running balancer.
+  const report = async (user: UserSession) => void (await reportSuspects(user, nick));
+  await asHostAdmin(config, targetOf(flags), flags, report).catch(() => tell(SUSPECTS_UNKNOWN));
 }

@@ -1,14 +1,14 @@
 /** The button for a lost or stolen credential. It first lists what was made with that, and lets the user keep some of it. */
 
 import { useRef, useState } from 'preact/hooks';
-import { queryOf, type RowOf, type RowsOf } from '../../chat/api/queries';
-import { SUSPECT_STATUSES } from '../../chat/features/accounts/recovery';
+import { queryOf, type RowOf } from '../../chat/api/queries';
 import { SUSPECTS_UNKNOWN } from '../../client/commands/people';
+import { answerLines } from '../../client/text/events';
 import { toDate } from '../../lib/format';
 import { useAnswer } from '../view/use-answer';
 import { Button, Field } from './controls';
 import { facts, relative } from './format';
-import { Entry, Placeholder, Summary } from './layout';
+import { Placeholder, Summary } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 interface Selection {
@@ -49,7 +49,6 @@ function MissingSince({ set }: { set(since?: number): void }) {
 export function Suspects({ nick, chosen }: { nick: number; chosen: { current: number | undefined } }) {
   const [since, setSince] = useState<number>();
   const answer = useAnswer(useDialogContext().chat, queryOf('recovery-effect', { nick, since }));
-  const rows = answer?.type === 'answer' ? (answer.rows as RowsOf<'recovery-effect'>) : [];
   chosen.current = since;
   return (
     <div class="affected">
@@ -58,9 +57,7 @@ export function Suspects({ nick, chosen }: { nick: number; chosen: { current: nu
       </p>
       <MissingSince set={setSince} />
       {answer?.type === 'error' && <p>Note: {SUSPECTS_UNKNOWN}.</p>}
-      {rows.map(({ name, role, status, made }) => (
-        <Entry key={name} title={name} tags={[role]} detail={facts(SUSPECT_STATUSES[status], ...made)} />
-      ))}
+      {answer?.type === 'answer' && answerLines(answer).map((line) => <p key={line}>{line}</p>)}
     </div>
   );
 }

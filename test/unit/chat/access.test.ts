@@ -141,6 +141,7 @@ const COMMANDS = `
   revoke-join-link   yes      .      .        .        .     .    .     .      .        .      .       .
   confirm-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
+  recover-since      yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   remove-keeping-links yes    .      .        .        .     .    .     .      .        .      .       .
   export-person      yes      .      .        .        .     .    .     .      .        .      .       .
@@ -243,6 +244,7 @@ const QUERIES = `
   invitation-effect  .P.     .P.    .P.      ...      ...   .P.  ...   ...    ...      ...    ...     ...
   health             yes      .      .        .        .     .    .     .      .        .      .       .
   permissions        yes      .      .        .        .     .    .     .      .        .      .       .
+  recovery-effect    yes      .      .        .        .     .    .     .      .        .      .       .
   waiting-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
   sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   sign-on            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
@@ -540,6 +542,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'uninvite', nick: 'invited' },
     { type: 'role', who, role: 'admin' },
     { type: 'recover', nick, ...hash },
+    { type: 'recover-since', nick, since: 0, ...hash },
     { type: 'add-join-link', days: 1, uses: 1, rooms: [], ...hash },
     { type: 'revoke-join-link', number: 1 },
     { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
@@ -1022,6 +1025,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return lists({}, 'removed');
     case 'invitations':
       return lists({}, 'invited');
+    case 'recovery-effect':
+      return query({ nick: 'lost', since: 0 }).length > 0;
     case 'account':
       return lists({ nick: 'dora' }, 'dora');
     case 'sign-in-methods':

@@ -114,7 +114,7 @@ test('a member has a quota of invitations, and only unused ones are refunded', (
 
 test.each<[string, Command]>([
   ['removed', { type: 'remove-person', who: 'bob', text: '' }],
-  ['recovered', { type: 'recover', nick: 'bob', code: code('for bob') }],
+  ['recovered after a later theft', { type: 'recover-since', nick: 'bob', code: code('for bob'), since: 1 }],
   ['made a member', { type: 'role', who: 'bob', role: 'member' }],
 ])('links are revoked when their creator is %s; people who already joined stay', (_, command) => {
   const world = World.withTwo().governedBy(ALICE);

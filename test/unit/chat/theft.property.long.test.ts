@@ -193,7 +193,8 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
       }
 
       const added = chat.state.everHeldBy(keyFor(BOB)).filter(({ id }) => id > before);
-      if (chat.works(BOB)) expect(chat.showsAlarm).toBe(added.length > 0);
+      const leftWayIn = chat.history.some(({ room, text }) => room === NOTICES && text.includes('ways in remain'));
+      if (chat.works(BOB)) expect(chat.showsAlarm).toBe(added.length > 0 || leftWayIn);
 
       // If the stolen credential is no longer listed, Bob takes any of the thief's for it.
       const listed = chat.state.credentialsOf(keyFor(BOB)).filter(({ id }) => id >= stolen);
@@ -299,8 +300,7 @@ test("after the recovery of an admin, the thief is out of every account, and the
       } else obtains(chat.make(device, what));
     }
 
-    // The thief's own recovery of a demoted Bob may have suspended the team already.
-    const mustWork = [ALICE, ...team.filter(chat.works)];
+    const mustWork = [ALICE, ...team];
     expect(chat.sends(ALICE, { type: 'recover', nick: personOf(BOB).nick, code: code('link') })).toBe(true);
     const late = secrets.flatMap((secret) => chat.use(secret, `late${chat.round}`));
     expect([...devices.filter(chat.works), ...late]).toEqual([]);

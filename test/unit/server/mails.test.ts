@@ -17,6 +17,7 @@ import { subscribing, VAPID } from '../chat/subscribing';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 const [ANN, BOB, BOBS_PHONE, GATEWAY] = [1, 2, 3, 9];
+const ANNS_PHONE = 4;
 const ADDRESS = 'bob@example.org';
 const SET_ADDRESS: Command = { type: 'set-mailbox', email: ADDRESS };
 const UNREAD: Command = { type: 'mail-unread', on: true };
@@ -283,6 +284,16 @@ describe('an address', () => {
     story.server.request(BOB, { ...queryOf('devices', { removed: true }), id: 1 });
     expect(story.server.toldTo(BOB, 'answer').at(-1)?.rows).toMatchObject([{ id: Number(device) }]);
     expect(story.does(BOB, { type: 'remove-device', device, stolen: true }).channels()?.email).toBe('');
+  });
+
+  test('gets no mail while its account is suspended after a theft', () => {
+    const story = Story.withMailbox().does(ANN, { type: 'invite', code: hashOfCode('secret') });
+    story.server.assign(ANNS_PHONE);
+    story.server.open(ANNS_PHONE, ANNS_PHONE, '', { code: 'secret' });
+    story.does(ANNS_PHONE, { type: 'role', who: 'bob', role: 'admin' });
+    const device = String(story.rows(ANNS_PHONE, 'devices').find(({ current }) => current)?.id);
+    story.does(ANN, { type: 'remove-device', device, stolen: true }, urgent('@bob wake up'));
+    expect(story.mails()).toEqual([]);
   });
 
   test.each<Command>([

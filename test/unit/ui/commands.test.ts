@@ -100,7 +100,7 @@ test.each([
     const client = TestClient.online();
     expect(client.enter(typed).effects()).toMatchObject([
       { query: { what: 'owned-bots', args: { owner: 'bob' } } },
-      ...('command' in effect ? [{ query: { what: 'join-links' } }] : []),
+      { query: { what: 'command' in effect ? 'join-links' : 'recovery-effect' } },
     ]);
     client.answer('review', { type: 'answer', what: 'join-links', args: {}, rows: [] });
     expect(client.notices.join('\n')).toContain('enter it again to confirm');

@@ -109,6 +109,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   'report-refusal': 'only gateways send it',
   'accept-issuer': 'whoever changes the configuration sends it with synod people same-as',
   'announce-terminal': 'only gateways send it',
+  'recover-since': 'the client sends it for a recovery with a time',
   'set-picture': 'it ends the upload of a picture',
   tags: 'only IRC clients have them',
   close: 'the session ends by itself',

@@ -99,7 +99,7 @@ export function resetPagingSettings(application: Application, person: EditablePe
   tell(application, key, `Your recovery has reset what a thief may have set: ${reset.join(', ')}. ${advice}.`);
 }
 
-export const SUSPECT_STATUSES = {
+const STATUSES = {
   affected: 'will be suspended',
   suspended: 'is suspended',
   stays: 'stays in until all servers run 0.6.0',
@@ -137,6 +137,6 @@ export const recoveryEffect = query('recovery-effect', {
   },
   format: (rows) =>
     listed('other accounts that a thief may hold', rows, ({ name, role, status, made }) => {
-      return `${name} (${[role, ...made].join(', ')}) ${SUSPECT_STATUSES[status]}`;
+      return `${name} (${[role, ...made].join(', ')}) ${STATUSES[status]}`;
     }),
 });

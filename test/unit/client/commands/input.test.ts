@@ -101,6 +101,11 @@ describe('the chat input parser', () => {
     ['/people invitations bob 2', { type: 'command', command: { type: 'set-invitations', who: 'bob', count: 2 } }],
     ['/people invitations bob 6', problem('/people invitations needs USERNAME, and a number from 0 to 5')],
     ['/people invite bob smith', problem('/people invite needs USERNAME')],
+    [
+      '/people recover bob since 2030-03-01 14:30',
+      { type: 'invite', invitation: { type: 'recover', nick: 'bob', since: new Date(2030, 2, 1, 14, 30).getTime() } },
+    ],
+    ['/people recover bob since 2030-02-31', problem('/people recover needs USERNAME [since YYYY-MM-DD [HH:MM]]')],
     ['/people recover @bob', { type: 'invite', invitation: { type: 'recover', nick: 'bob' } }],
     ['/people remove bob has left us', command({ type: 'remove-person', who: 'bob', text: 'has left us' })],
     ['/people remove bob --keep-links left', command({ type: 'remove-keeping-links', who: 'bob', text: 'left' })],
