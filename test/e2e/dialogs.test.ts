@@ -152,6 +152,9 @@ testPage(
     await olga.keyboard.press('Enter');
     await inviteButton.waitFor();
     await confirm(olga, 'Release', /will lose all locks/);
+    await press(olga, 'Recover');
+    await says(olga, 'other accounts that a thief may hold: none');
+    await press(olga, 'Cancel');
     await press(olga, 'Back');
     await press(bob, 'Close');
     await isClosed(bob);

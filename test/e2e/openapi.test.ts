@@ -81,6 +81,7 @@ test('real API results and events have the fields and types that the OpenAPI doc
   await call('lock', { room, name: 'staging' });
   await bot('unlock', { name: 'staging' });
   await call('invite-person', { nick: 'bob' });
+  expect(await call('recover', { nick: 'bob', since: 0 })).toMatchObject({ accounts: [] });
   await call('set-group', { group: 'oncall', nicks: ['alicia', 'bob'] });
   const urgent = await bot('post', { room, text: '@oncall deploy failed', urgent: true, target: index });
   expect(urgent.unreachable).toHaveLength(1);

@@ -3,6 +3,7 @@ import { Grants, MAX_GRANTS } from '../../../src/chat/features/credentials/grant
 import { markerOn } from '../../../src/chat/features/notifications/read-markers';
 import { ownSettings } from '../../../src/chat/features/settings/settings';
 import { allowsUrgent } from '../../../src/chat/rules/urgent-calls';
+import { newPerson } from '../../../src/chat/state/people';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS } from '../../../src/chat/values/limits';
@@ -64,7 +65,7 @@ class Team extends World {
   }
 
   confirmsAll(name: string): void {
-    const waiting = runQuery(this.state, keyFor(this.devices.get(name) as string), 'waiting-accounts') ?? [];
+    const waiting = runQuery(this.state, keyFor(ALICE), 'waiting-accounts') ?? [];
     this.as(name, { type: 'confirm-accounts', ids: waiting.map((row) => row.id), on: true });
   }
 
@@ -158,6 +159,7 @@ const THEFTS: readonly (readonly [string, (team: Team) => void, readonly string[
       team.as('phone', role('carl', 'admin'), role('carl', 'member'), role('carl', 'admin'), role('alice', 'admin')),
     [],
   ],
+  ['gives members the role that they have', (team) => team.as('phone', role('max', 'member')), []],
   [
     'promotes somebody whom an honest admin has demoted',
     (team) => {
@@ -169,10 +171,12 @@ const THEFTS: readonly (readonly [string, (team: Team) => void, readonly string[
   [
     'changes a role more often than is recorded',
     (team) => {
-      for (let turn = 0; turn < MAX_GRANTS; turn += 1) team.as('phone', role('max', 'admin'), role('max', 'member'));
+      team.as('phone', role('max', 'admin'));
+      team.as('max', role('nora', 'admin'));
+      for (let turn = 0; turn < MAX_GRANTS; turn += 1) team.as('nora', role('max', 'member'), role('max', 'admin'));
       expect(team.state.table(Grants).count('person', team.state.personNamed('max')?.key ?? '')).toBe(MAX_GRANTS);
     },
-    ['max'],
+    ['max', 'nora'],
   ],
 ];
 
@@ -269,6 +273,24 @@ describe('the recovery of an admin', () => {
     team.as('phone', role('eve', 'admin'));
     team.as('alice', RECOVER);
     expect(team.enters('eve')).toBe('bad-code');
+  });
+
+  test('suspends a removed person whom the thief has restored, also if they came back another way', () => {
+    const team = new Team();
+    team.as('alice', { type: 'remove-person', who: 'max', text: '' });
+    team.as('phone', { type: 'recover', nick: 'max', code: code('unused') });
+    // Like a device from single sign-on, this one does not descend from the thief's link.
+    team.state.addCredential({ kind: 'device', owner: team.state.personNamed('max')?.key ?? '', key: keyFor(id(2)) });
+    team.as('alice', RECOVER);
+    expect(team.knock(id(2), '')).toBe('account-unconfirmed');
+  });
+
+  test('demotes an unclaimed imported account that the thief has promoted', () => {
+    const team = new Team();
+    team.state.addPerson(newPerson(keyFor(id(99)), 'ken'));
+    team.as('phone', role('ken', 'admin'));
+    team.as('alice', RECOVER);
+    expect(team.state.personNamed('ken')?.role).toBe('member');
   });
 
   test('does not suspend again whom an honest admin has confirmed', () => {

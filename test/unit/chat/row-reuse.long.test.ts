@@ -151,5 +151,6 @@ test('after random commands, no table mutates a row in place, and the state matc
     'reminders',
     'deviceLinks',
     'incidents',
+    'grants',
   ]);
 });

@@ -10,7 +10,7 @@ import { tell, tellAdmins } from '../../rules/notices';
 import { onlyAdminsMay } from '../../rules/preconditions';
 import { allowsUrgent, UrgentOptOuts } from '../../rules/urgent-calls';
 import { byId, type Credential, Credentials, isLink } from '../../state/credentials';
-import { type EditablePerson, isBot, type Person, Role } from '../../state/people';
+import { type EditablePerson, isBot, People, type Person, Role } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
@@ -22,6 +22,8 @@ import { accountsIn, holderOf, revoke, suspendInvitees, withDescendants } from '
 import { labelOf } from '../credentials/sign-in';
 import { mailboxOf } from '../notifications/mailboxes';
 import { Settings } from '../settings/settings';
+
+const AUTHOR = withoutCommand(NOTICE_SENDER_NICK);
 
 /** `by`: the credential of the admin who recovers. `since`: when the theft began, in milliseconds since the epoch. */
 export interface Recovery {
@@ -50,12 +52,12 @@ function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Rec
     .filter((key) => !isEnabled || grantsOf(state, key, since).some(({ kind }) => kind === 'unknown'))
     .map((key) => state.people.get(key) as Person)
     .sort((a, b) => a.number - b.number);
-  return { tree, ended: isEnabled ? tree : invitees, unknown };
+  return { tree, ended: isEnabled ? tree : invitees, unknown, since };
 }
 
 export function suspendSuspects(application: Application, victim: Person, recovery: Recovery): void {
   const { state } = application;
-  const { tree, ended, unknown } = suspectsOf(state, victim, recovery);
+  const { tree, ended, unknown, since } = suspectsOf(state, victim, recovery);
   if (!state.isEnabled(VERSION_0_6)) return suspendInvitees(application, victim, ended);
   application.work.chargeScan(recovery.by?.owner ?? victim.key, tree.length);
   // The victim's bots end with the recovery, unless an admin has taken them over. That admin must not be a suspect.
@@ -63,13 +65,15 @@ export function suspendSuspects(application: Application, victim: Person, recove
   for (const row of tree.filter((one) => !one.isRevoked && holderOf(state, one) === victim.key)) {
     const bot = state.people.get(row.owner) as Person;
     if (!isBot(bot) || !suspects.has(bot.inviter)) continue;
-    announceStopped(
-      application,
-      withoutCommand(NOTICE_SENDER_NICK),
-      [bot],
-      () => `${victim.nick} made it, and has lost a device`,
-    );
+    announceStopped(application, AUTHOR, [bot], () => `${victim.nick} made it, and has lost a device`);
     revoke(application, row, refuse('owner-locked-out', victim.nick));
+  }
+  // An imported account that nobody has claimed has no credential to suspend, so it loses the role instead.
+  const ids = new Set(tree.map(({ id }) => id));
+  for (const key of [...state.table(People).keys('adminState', 'invited')].sort()) {
+    if (!grantsOf(state, key, since).some(({ by }) => ids.has(by))) continue;
+    state.updatePerson(state.editPerson(key), { role: 'member' });
+    application.audit(AUTHOR, `made ${state.nickOf(key)} a member`);
   }
   suspendInvitees(application, victim, tree);
   const check = `Look in the audit room whether ${victim.nick} promoted these admins, which is not recorded elsewhere`;
