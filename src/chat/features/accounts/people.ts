@@ -104,11 +104,11 @@ export function changeRole(application: Application, author: Author, found: Pers
 const RECOVERY = { nick: nameOrId, code: text };
 
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
-const recover = adminCommand('recover', RECOVERY, recoverNamed);
+const recover = adminCommand('recover', RECOVERY, (request, given) => recoverNamed(request, given));
 
 /** Like `recover`. `since`: when the theft began, in milliseconds since the epoch. */
 const recoverSince = {
-  ...adminCommand('recover-since', { ...RECOVERY, since: count }, recoverNamed),
+  ...adminCommand('recover-since', { ...RECOVERY, since: count }, (request, given) => recoverNamed(request, given)),
   since: VERSION_0_6,
 };
 
