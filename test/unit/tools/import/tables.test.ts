@@ -11,7 +11,7 @@ const APPLIED = 'deletedMessages replacedTexts movedFloors erasedAuthors deleted
 const TRANSIENT = `sessions endedSessions usedKeys pushSender identityProvider terminals alerts lastBackup backupReports incidents
   accountRequests alarms deviceLinks urgentMessages urgentAllowances letters notificationTests monitorAlerts alertCards exportGrants`;
 /** docs/reference/export.md tells users that these are left out. Of the settings, the time zone is kept. */
-const LEFT_OUT = `markers conversationMarkers threadReaders markedReplies inbox settled outsideMentions reminders settings locks
+const LEFT_OUT = `grants markers conversationMarkers threadReaders markedReplies inbox settled outsideMentions reminders settings locks
   subscribers mailboxes joinLinks`;
 
 test('each table of the state is either exported or left out on purpose', () => {
