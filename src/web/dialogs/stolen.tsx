@@ -1,8 +1,11 @@
 /** The button for a lost or stolen credential. It first lists what was made with that, and lets the user keep some of it. */
 
 import { useRef, useState } from 'preact/hooks';
-import type { RowOf } from '../../chat/api/queries';
+import { queryOf, type RowOf } from '../../chat/api/queries';
+import { SUSPECTS_UNKNOWN } from '../../client/commands/people';
+import { answerLines } from '../../client/text/events';
 import { toDate } from '../../lib/format';
+import { useAnswer } from '../view/use-answer';
 import { Button, Field } from './controls';
 import { facts, relative } from './format';
 import { Placeholder, Summary } from './layout';
@@ -32,6 +35,33 @@ export function ReportStolen({ id, name }: RowOf<'devices'>) {
   );
 }
 
+function MissingSince({ set }: { set(since?: number): void }) {
+  return (
+    <Field
+      label="Missing since (keeps all that is older)"
+      type="datetime-local"
+      onInput={({ currentTarget }) => set(Math.max(0, toDate(currentTarget.value).getTime()) || undefined)}
+    />
+  );
+}
+
+/** Lists the other accounts that a recovery suspends. @param chosen receives the time that the admin enters */
+export function Suspects({ nick, chosen }: { nick: number; chosen: { current: number | undefined } }) {
+  const [since, setSince] = useState<number>();
+  const answer = useAnswer(useDialogContext().chat, queryOf('recovery-effect', { nick, since }));
+  chosen.current = since;
+  return (
+    <div class="affected">
+      <p>
+        Accounts that they let in or promoted, by default in the last 30 days, are suspended until you confirm them.
+      </p>
+      <MissingSince set={setSince} />
+      {answer?.type === 'error' && <p>Note: {SUSPECTS_UNKNOWN}.</p>}
+      {answer?.type === 'answer' && answerLines(answer).map((line) => <p key={line}>{line}</p>)}
+    </div>
+  );
+}
+
 function MadeWith({ selection, select }: { selection: Selection; select(selection: Selection): void }) {
   const { model } = useDialogContext().chat;
   const { device, keep } = selection;
@@ -40,13 +70,7 @@ function MadeWith({ selection, select }: { selection: Selection; select(selectio
   if (all?.length === 0) return <p>Nothing that was made with it is left.</p>;
   return (
     <div class="affected">
-      <Field
-        label="Missing since (keeps all that is older)"
-        type="datetime-local"
-        onInput={({ currentTarget }) =>
-          select({ ...selection, since: Math.max(0, toDate(currentTarget.value).getTime() || 0) })
-        }
-      />
+      <MissingSince set={(since = 0) => select({ ...selection, since })} />
       {!ending && <Placeholder refusal={refusal} />}
       {(all ?? ending)?.map(({ id, name, since, isPerson }) => {
         const [isKept, ends] = [keep.includes(id), ending?.some((one) => one.id === id)];
