@@ -55,18 +55,27 @@ const NO_FACTS: Facts = { checked: [], resolved: [] };
 /** @see ChatMachine.apply */
 export function applyBatch(application: Application, batch: Batch): void {
   const { state, round } = application;
-  const versionBefore = state.cluster.version;
+  let erases = false;
   for (const entry of batch.entries) {
     const hadAdmin = state.hasAdmin;
+    const { version } = state.cluster;
     applyEntry(application, entry);
     if (!hadAdmin && state.hasAdmin) cancelRescueLinks(application);
+    // The first round of a restored log can switch the version too.
+    const hasSwitched = version > 0 && state.cluster.version > version && state.isEnabled(VERSION_0_6);
+    if (hasSwitched) onVersionSwitch(application, version);
+    erases ||= hasSwitched || entry.type === 'erase';
   }
-  // An erasure makes each server take a checkpoint, and remove all earlier rounds and snapshots. After a switch to a new version,
-  // no server therefore needs the rules of the old one again (ADR 26).
-  const hasSwitched = versionBefore > 0 && state.cluster.version > versionBefore && state.isEnabled(VERSION_0_6);
-  if (hasSwitched) state.unerased.hasCopies = true;
-  if (hasSwitched || batch.entries.some(({ type }) => type === 'erase'))
-    application.erasure = state.takeErasure(round + 1);
+  if (erases) application.erasure = state.takeErasure(round + 1);
+}
+
+/**
+ * Converts the state for a new protocol version, and makes the round an erasure. Each server then takes a checkpoint, and removes all
+ * earlier rounds and snapshots, so that it never needs the rules of the old version again (ADR 26).
+ */
+function onVersionSwitch({ state }: Application, from: number): void {
+  if (from < VERSION_0_6) markEarlierAdmins(state);
+  state.unerased.hasCopies = true;
 }
 
 function applyEntry(application: Application, entry: Entry): void {
@@ -101,11 +110,9 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'limits':
       state.limits = entry.limits;
       return;
-    case 'version': {
-      const hadGrants = state.isEnabled(VERSION_0_6);
+    case 'version':
       state.cluster = withVersion(state.cluster, entry.version);
-      return hadGrants ? undefined : markEarlierAdmins(state);
-    }
+      return;
     case 'members':
       state.cluster = withChange(state.cluster, entry.change);
       return;

@@ -685,6 +685,7 @@ export class ServerCore {
       throw new RoundError(this.options.id, round, cause);
     }
     if (this.applier.applied > next) this.divergence.onApplied(round, value, since);
+    this.members.maybeRaiseFormat();
   }
 
   /** Continues from a peer's snapshot, which replaces the chat's state here. */

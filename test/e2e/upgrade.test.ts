@@ -20,6 +20,8 @@ import { installRelease } from './releases/program';
 
 const URGENT: Command = { type: 'say', room: 'lobby', text: '@oncall wake up', kind: 'urgent' };
 const MENTION: Command = { ...URGENT, text: '@oncall no hurry', kind: 'message' };
+/** A command that the previous release cannot decode. */
+const NEW_COMMAND: Command = { type: 'recover-since', nick: 'nobody', code: '0'.repeat(32), since: 0 };
 
 afterEach(closeAll);
 
@@ -55,16 +57,13 @@ testWith(
     // Until this build has a protocol of its own, a renumbered copy of it shows the switch.
     const next = PROTOCOL_VERSION > release.protocol ? BIN : installNextVersion(cluster.folder);
     cluster.bin = release.bin;
-    // The release's own `init` leaves the data folders empty.
-    for (const id of cluster.serverIds) cluster.wipe(id);
     cluster.startAll();
     await cluster.untilServing();
     const [load, { admin, sleeper, pushed }] = await Promise.all([Load.start(cluster, 1), startOnCall(cluster)]);
-    const expectUrgentRefused = async () =>
-      expect(await Promise.all([admin.post(URGENT), admin.post({ ...MENTION, text: 'still here' })])).toMatchObject([
-        { type: 'error', message: NOT_UPGRADED },
-        { type: 'ack' },
-      ]);
+    const expectNewCommandRefused = async () =>
+      expect(
+        await Promise.all([admin.post(NEW_COMMAND), admin.post({ ...MENTION, text: 'still here' })]),
+      ).toMatchObject([{ type: 'error', message: NOT_UPGRADED }, { type: 'ack' }]);
     cluster.bin = next;
     const newer = cluster.client('newer');
     await newer.joined();
@@ -81,14 +80,14 @@ testWith(
       await load.acks(200);
     };
 
-    await expectUrgentRefused();
+    await expectNewCommandRefused();
     await restart(1, next);
     await restart(2, next);
     expect(await version()).toBe(release.protocol);
     // An old server gets everything from new ones, and reads what a new one wrote.
     await restart(3, release.bin, true);
     // That has moved the admin to a new server.
-    await expectUrgentRefused();
+    await expectNewCommandRefused();
     await restart(2, release.bin);
     await restart(3, next);
     expect(await version()).toBe(release.protocol);
@@ -96,6 +95,8 @@ testWith(
     for (const id of cluster.serverIds)
       await cluster.until(() => formatOf(id) === release.format + 1, `a new format at ${id}`);
     expect(await version()).toBe(release.protocol + 1);
+
+    expect(await admin.post(NEW_COMMAND)).toMatchObject({ type: 'error', message: expect.stringContaining('nobody') });
 
     // The gateway and the poster are still those of the release.
     await admin.post({ type: 'set-group', group: 'oncall', nicks: ['sleeper', 'poster1'] });
@@ -114,7 +115,7 @@ testWith(
     await load.acks(200);
     await load.stop();
     checkTranscripts(load.clients);
-    expect(JSON.stringify(poster.events)).not.toMatch(/urgen|"type":"error"/);
+    expect(JSON.stringify(poster.events)).not.toContain('"type":"error"');
     await newer.sees(load.clients.flatMap(({ posted }) => posted.slice(-1000)));
     await cluster.untilEqual();
     expect([...cluster.logs.values()].join()).not.toMatch(/different history|damaged|PUB of server/);

@@ -10,8 +10,8 @@ import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import type { Request } from './application';
 
-/** What raises an alarm besides a new credential: a change of the e-mail address, and an export of a person. */
-const Action = record({ kind: oneOf(['mail', 'export']), credential: count });
+/** What raises an alarm besides a new credential: a change of the e-mail address, an export of a person, and a sign-out that leaves a way in. */
+const Action = record({ kind: oneOf(['mail', 'export', 'sign-out']), credential: count });
 export type Action = Of<typeof Action>;
 
 const Alarm = record({
@@ -31,7 +31,7 @@ export const Alarms = table('alarms', {
   row: Alarm,
   key: ({ id }) => String(id),
   indexes: { owner: ({ owner }) => owner },
-  bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 2) }),
+  bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 3) }),
   deleteOn: { personRemoved: ['owner'], personForgotten: ['owner'] },
   since: VERSION_0_5,
 });

@@ -62,14 +62,20 @@ export class Members {
     if (isRestoring) this.lastCheck = undefined;
     else if (!this.lastCheck || nowMs - this.lastCheck.atMs >= LOST_MS) this.warnIfLost(nowMs);
     if (!this.context.chat.isEnabled(this.maxVersion) && nowMs >= this.proposeDueMs) this.maybeEnableVersion(nowMs);
-    // Raise the folder's format only once this server's version is enabled. Until then a downgrade must be able to open it.
-    if (this.version >= this.maxVersion && this.version > this.folderVersion) {
-      this.folderVersion = this.version;
-      this.context.send({ type: 'raiseFormat' });
-    }
+    this.maybeRaiseFormat();
     if (this.hasRequestedTicket) return;
     this.hasRequestedTicket = true;
     this.issueTicket();
+  }
+
+  /**
+   * Raises the folder's format once this server's version is enabled. Until then a downgrade must be able to open the folder.
+   * Call this after each round too, because the older version cannot read the snapshot that the switch takes.
+   */
+  maybeRaiseFormat(): void {
+    if (this.version < this.maxVersion || this.version <= this.folderVersion) return;
+    this.folderVersion = this.version;
+    this.context.send({ type: 'raiseFormat' });
   }
 
   /** Proposes a membership change. The proposal may be lost, so the requester has to retry. */

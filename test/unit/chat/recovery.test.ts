@@ -2,6 +2,7 @@ import type { Command } from '../../../src/chat/api/commands';
 import { Grants, MAX_GRANTS } from '../../../src/chat/features/credentials/grants';
 import { markerOn } from '../../../src/chat/features/notifications/read-markers';
 import { ownSettings } from '../../../src/chat/features/settings/settings';
+import { Alarms } from '../../../src/chat/rules/alarms';
 import { allowsUrgent } from '../../../src/chat/rules/urgent-calls';
 import { newPerson } from '../../../src/chat/state/people';
 import { conversationKey } from '../../../src/chat/state/rooms';
@@ -343,6 +344,14 @@ describe('after a theft under the rules of 0.5.0,', () => {
     team.sweep(31 * DAY_MS);
     expect(statuses(team)).toEqual([]);
   });
+
+  test('a recovery after the backup was restored into this version names the earlier admins too', () => {
+    const team = robbed();
+    team.state.logId = '';
+    team.apply({ type: 'log-id', id: id(0xeee), version: VERSION_0_6 });
+    team.as('alice', RECOVER);
+    expect(statuses(team)).toEqual(['eve suspended', 'carl unknown', 'max unknown']);
+  });
 });
 
 describe('a device that signs out', () => {
@@ -361,6 +370,16 @@ describe('a device that signs out', () => {
     const team = new Team();
     team.as('phone', command, { ...SIGN_OUT, since: team.timeMs + DAY_MS });
     expect([team.noticeOfBob, hasUnreadNotice(team)]).toEqual([expect.stringContaining(label), true]);
+  });
+
+  test('does not dismiss the security notice about an export that it has made', () => {
+    const team = new Team();
+    team.as('phone', { type: 'export-person', who: 'bob' }, JOIN_LINK, SIGN_OUT);
+    const kinds = team.state
+      .table(Alarms)
+      .rows()
+      .flatMap(({ action }) => action?.kind ?? []);
+    expect(kinds).toEqual(['export', 'sign-out']);
   });
 
   test('is not reported for those whom it invited long ago', () => {

@@ -159,8 +159,7 @@ function reportLeftovers(request: Request, device: string): void {
   if (names.length === 0) return;
   const more = names.length > LISTED_ADDITIONS ? ` and ${names.length - LISTED_ADDITIONS} more` : '';
   const text = `Your ${device === '*' ? 'other devices were' : `${labelOf(state, roots[0] as Credential)} was`} signed out, but these ways in remain: ${names.slice(0, LISTED_ADDITIONS).join(', ')}${more}. If you do not know them, report it as stolen under Removed devices (/devices removed).`;
-  // The stored kinds of notices are fixed. This one is treated like that of an export, which is also posted if no other device is left.
-  raiseActionAlarm(application, credential, 'export', text);
+  raiseActionAlarm(application, credential, 'sign-out', text);
 }
 
 /**

@@ -65,7 +65,7 @@ export function raiseActionAlarm(application: Application, maker: Credential, ki
   raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, { kind, credential: id });
 }
 
-/** Posts a notice that is unread only on the older credentials besides `maker`. If there are none, only an export is announced. */
+/** Posts a notice that is unread only on the older credentials besides `maker`. If there are none, only an export or a sign-out is announced. */
 function raiseAlarm(
   application: Application,
   maker: Credential,
@@ -75,7 +75,8 @@ function raiseAlarm(
 ): void {
   const [{ state }, { id, owner }] = [application, added];
   const others = state.credentialsOf(owner).filter((row) => row.id !== id && row !== maker && opensSessions(row));
-  if ((others.length === 0 && action?.kind !== 'export') || owner === HOST_ADMIN) return;
+  const isAlwaysAnnounced = action?.kind === 'export' || action?.kind === 'sign-out';
+  if ((others.length === 0 && !isAlwaysAnnounced) || owner === HOST_ADMIN) return;
   const knownTo = [maker.key, added.key].filter(Boolean);
   const { room, index } = tellQuietly(application, owner, text, knownTo);
   const alarms = state.table(Alarms);

@@ -75,6 +75,14 @@ test('the switch to a new version leaves no earlier round or snapshot on the dis
   expect(cuts.at(-1)).toBe(switchRound + 1);
 });
 
+test("the data folder's format is raised with the round that switches the version, before its snapshot is written", () => {
+  const server = new ServerHarness({}, undefined, undefined, undefined, OLDEST_VERSION);
+  server.options.maxVersion = PROTOCOL_VERSION;
+  server.effects.length = 0;
+  server.propose(encodeEntry({ type: 'version', version: PROTOCOL_VERSION }));
+  expect(server.effects).toContainEqual({ type: 'raiseFormat' });
+});
+
 test('a new log starts at the newest protocol version that all connected servers support', () => {
   const { members } = leader(0);
   members.onPeerVersion(2, NEXT_VERSION);
