@@ -18,12 +18,13 @@ import {
   unbatched,
 } from './api/commands';
 import { applySignInRules } from './features/accounts/identities';
-import { applyRescue } from './features/accounts/people';
+import { applyRescue, ErasedPeople } from './features/accounts/people';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
 import { isHeartbeat, takeHeartbeat } from './features/alerts/heartbeats';
 import { applyIncident } from './features/alerts/incidents';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
+import { eraseInviteeAddresses } from './features/notifications/mailboxes';
 import { applyActive } from './features/notifications/push';
 import { onPosted } from './features/notifications/urgent';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
@@ -96,6 +97,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return;
     case 'version':
       state.cluster = withVersion(state.cluster, entry.version);
+      // 0.5.0 has kept the addresses of the invitees whom it erased.
+      if (state.table(ErasedPeople).size > 0) eraseInviteeAddresses(state);
       return;
     case 'members':
       state.cluster = withChange(state.cluster, entry.change);

@@ -13,6 +13,7 @@ import { signOnSetup } from '../features/accounts/sign-on-setup';
 import { alerts } from '../features/alerts/alerts';
 import { healthNotices } from '../features/alerts/health-notices';
 import { incidents } from '../features/alerts/incidents';
+import { lockedOut } from '../features/alerts/locked-out';
 import { devices } from '../features/credentials/devices';
 import { passkeys } from '../features/credentials/passkeys';
 import { terminals } from '../features/credentials/terminals';
@@ -94,4 +95,5 @@ export const FEATURES = [
   cards,
   alerts,
   personExports,
+  lockedOut,
 ] as const;

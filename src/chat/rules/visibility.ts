@@ -9,6 +9,7 @@ import { isBot, type Membership, type Person } from '../state/people';
 import { conversationOf, type Room } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import { type Actor, asPerson } from '../values/actor';
+import { VERSION_0_6 } from '../values/cluster';
 import type { ChatEvent, EventRun } from '../values/events';
 import { NOTICE_SENDER, type PersonKey, type PersonRef } from '../values/ids';
 import { AUDIT_ROOM, isConversation } from '../values/names';
@@ -116,6 +117,16 @@ export function refuseAccess(state: ChatState, person: Person): Refusal | undefi
 export function hasAccess(state: ChatState, key: PersonKey): boolean {
   const person = state.people.get(key);
   return person !== undefined && !refuseAccess(state, person);
+}
+
+/**
+ * Whether the account with this number is removed or suspended, or has no credential that works. Such an account pages nobody (ADR 98).
+ * Always false until all servers are upgraded, because those of 0.5.0 let its pages go on.
+ */
+export function isLockedOut(state: ChatState, number: number): boolean {
+  const person = state.personNumbered(number);
+  if (!person || !state.isEnabled(VERSION_0_6)) return false;
+  return !hasAccess(state, person.key) || !state.credentialsOf(person.key).some((row) => state.isUsable(row));
 }
 
 /** Whether the owner of a bot is allowed to see what the bot reads in a room. An admin is, because admins may join any room. */

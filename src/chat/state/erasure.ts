@@ -146,7 +146,7 @@ export const ERASURE_TABLES = [DeletedMessages, ReplacedTexts, MovedFloors, Eras
 
 export class Erasure {
   private readonly tables;
-  /** Whether a late retry or edit may have written already erased text to the log again, so that another erasure is needed. */
+  /** Whether the log may have erased text that no table here lists, such as a late retry or an address, so that another erasure is needed. */
   hasCopies = false;
 
   /** @param state is given for the erasure that the state still collects, whose tables are replicated */

@@ -16,7 +16,7 @@ import { Settings } from '../../chat/features/settings/settings';
 import { isAlarmOn } from '../../chat/rules/alarms';
 import { isTest } from '../../chat/rules/notification-tests';
 import { allowsUrgent, callOf, type UrgentMessage } from '../../chat/rules/urgent-calls';
-import { isReachable, mayRead } from '../../chat/rules/visibility';
+import { isLockedOut, isReachable, mayRead } from '../../chat/rules/visibility';
 import type { Person } from '../../chat/state/people';
 import type { ChatState } from '../../chat/state/state';
 import { personalKey } from '../../chat/state/table';
@@ -88,7 +88,7 @@ export function endedNotification(
 
 /**
  * Whether a notification no longer applies, because the person cannot read its message any more or has muted the room. A reminder
- * applies until it is removed, and an urgent message until it is acknowledged.
+ * applies until it is removed, and an urgent message until it is acknowledged or its sender is locked out.
  */
 export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
   const person = chat.people.get(actor.person) as Person;
@@ -102,7 +102,8 @@ export function isLost(chat: ChatState, actor: Actor, notification: PushNotifica
   const [call, isMuted] = [callIn(chat, person.key, notification), levelOf(person, room) === 'muted'];
   if (!call) return isMuted || !mayBePushed(chat, actor, notification);
   const mayReadIt = isReachable(chat, person, room) && mayRead(chat, actor, room);
-  return call.state === 'acknowledged' || !mayReadIt || (isMuted && !allowsUrgent(chat, person.key));
+  const isOver = call.state === 'acknowledged' || isLockedOut(chat, call.author);
+  return isOver || !mayReadIt || (isMuted && !allowsUrgent(chat, person.key));
 }
 
 /** For how much longer the person counts as active. */

@@ -3,6 +3,7 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { mailboxOf, mailProblem } from '../../../src/chat/features/notifications/mailboxes';
 import { presentSender } from '../../../src/chat/features/notifications/push';
+import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
 import { VAPID } from './subscribing';
@@ -13,8 +14,8 @@ const [FIRST, SECOND, EVE] = [id(0xd00), id(0xd01), id(0xe)];
 const offer = (problem = ''): Command => ({ type: 'send-mail', problem });
 
 /** The first of two gateways sends the pushes. */
-function withGateways(): World {
-  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { gatewayKey: keyFor(FIRST) });
+function withGateways(version?: number): World {
+  const world = World.withTwo(FIRST_LIMITS, version).governedBy(ALICE, { gatewayKey: keyFor(FIRST) });
   world.apply({ type: 'sign-in-rules', rules: RULES });
   for (const session of [FIRST, SECOND]) world.open(session, '', { key: keyFor(FIRST), visit: 'reading' });
   world.does(FIRST, { type: 'send-pushes', vapid: VAPID, position: 0 });
@@ -74,4 +75,16 @@ describe('an address that single sign-on has verified', () => {
     world.does(BOB, { type: 'set-mailbox', email });
     expect(addressOf(world, BOB)).toBeUndefined();
   });
+});
+
+test('the address of an invitee who was erased under the rules of 0.5.0 is erased with the upgrade', () => {
+  const world = withGateways(VERSION_0_5);
+  const hasAddress = () => JSON.stringify(world.state.image().lists).includes('eve@example.org');
+  world.does(FIRST, offer());
+  world.does(ALICE, { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org' });
+  world.does(ALICE, { type: 'erase-person', who: 'eve', confirmed: true });
+  world.apply({ type: 'erase' });
+  expect([hasAddress(), world.state.unerased.isEmpty]).toEqual([true, true]);
+  world.apply({ type: 'version', version: VERSION_0_6 });
+  expect([hasAddress(), world.state.unerased.isEmpty]).toEqual([false, false]);
 });

@@ -295,6 +295,13 @@ describe('an address', () => {
   });
 });
 
+test('a page that waits for the mail server is dropped when its sender is removed', () => {
+  const story = new Story().confirms(ANN).does(BOB, urgent('@ann wake up'));
+  expect(story.mails('deferred')).toHaveLength(1);
+  story.does(ANN, { type: 'remove-person', who: 'bob', text: '' }).passMinutes(1);
+  expect(story.mails()).toEqual([]);
+});
+
 describe('an invitation by mail', () => {
   const INVITE: Command = { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org', firstRoom: 'lobby' };
 

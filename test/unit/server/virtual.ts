@@ -47,6 +47,7 @@ export interface VirtualOptions {
   readonly scrubMs?: number;
   /** By default three. */
   readonly servers?: number;
+  readonly gatewayKey?: string;
   /** The chat limits in the configuration of a server. */
   readonly chat?: (server: number) => Partial<ChatLimits>;
   /** Decides whether a message between servers gets lost. */
@@ -138,7 +139,11 @@ export class VirtualCluster {
       balancers: ['the balancer'],
       balancerKey: () => '',
       scrubMs: this.options.scrubMs,
-      access: { ...OPEN_TO_ALL, firstAdmin: personKey(1) },
+      access: {
+        ...OPEN_TO_ALL,
+        firstAdmin: personKey(1),
+        gatewayKey: this.options.gatewayKey ?? OPEN_TO_ALL.gatewayKey,
+      },
       limits: {
         transport: LIMITS.transport,
         paxos: LIMITS.paxos,

@@ -26,6 +26,7 @@ import { raiseMailAlarm } from '../credentials/sign-in';
 import {
   confirmationOf,
   endConfirmation,
+  eraseInviteeAddresses,
   isCurrent,
   type Letter,
   Letters,
@@ -209,6 +210,12 @@ export const mail = feature({
   ],
   queries: [enabledVersion],
   tables: [Mailboxes, Letters, MailService],
+  triggers: {
+    personErased: eraseInviteeAddresses,
+    personForgotten(state, { role }) {
+      if (role !== 'anonymous') eraseInviteeAddresses(state);
+    },
+  },
   access: {
     guests: ['set-mailbox', 'confirm-mailbox', 'mail-unread'],
     credentials: ['set-mailbox', 'confirm-mailbox'],

@@ -46,6 +46,7 @@ import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand }
 import { PEOPLE_ROWS, THEFT_MS } from '../../values/limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../../values/names';
 import { explain, type Refusal, refuse } from '../../values/refusals';
+import { endPagesOf } from '../alerts/locked-out';
 import { deviceLinkOf, endDeviceLink, isLinkEnded } from '../credentials/device-links';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from '../credentials/devices';
 import { isWayIn } from '../credentials/passkeys';
@@ -164,6 +165,7 @@ export function expel(application: Application, person: EditablePerson, why: str
   person.consumers = [];
   application.removeEverywhere(person, why);
   state.updatePerson(person, { role: person.role === 'admin' ? 'member' : person.role, state: 'removed' });
+  endPagesOf(application, [person, ...ownedBy(state, person.key)]);
   state.trigger('personRemoved', person);
   if (!isBot(person)) return;
   // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
@@ -278,6 +280,7 @@ function recoverPerson(
   const { key, nick, state: before } = person;
   announceOwnerGone(application, author, person, 'had their account recovered');
   lockOut(application, person, refuse('account-recovered', nick, by ? author.nick : ''));
+  endPagesOf(application, [person, ...ownedBy(state, key)]);
   // A thief may have used up the allowance.
   renewDeviceAllowance(state, person);
   recoverLink(application, author, person);

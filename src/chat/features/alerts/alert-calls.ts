@@ -3,6 +3,7 @@
 import type { Application } from '../../rules/application';
 import type { Now } from '../../rules/feature';
 import { UrgentMessages } from '../../rules/urgent-calls';
+import { isLockedOut } from '../../rules/visibility';
 import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -65,6 +66,8 @@ export function onCardResolved(application: Application, card: AlertCard): void 
 /** The held cards that can call now, because others were resolved or went unanswered, or the allowance is back. The oldest first. */
 export function dueCalls(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
   const cards = state.table(AlertCards).find('held', 1);
-  const due = cards.filter((card) => card.held && !whyHeld(state, card, card.held, monotonicTime));
+  const due = cards.filter(
+    (card) => card.held && !isLockedOut(state, card.author) && !whyHeld(state, card, card.held, monotonicTime),
+  );
   return due.sort((a, b) => a.position - b.position);
 }

@@ -10,6 +10,7 @@ import { count, countFrom, flag, type Of, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import type { Now } from '../../rules/feature';
 import { refuseInRoom, roomOf } from '../../rules/preconditions';
+import { isLockedOut } from '../../rules/visibility';
 import { Alerts, alertKey } from '../../state/alerts';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -35,7 +36,7 @@ const Heartbeat = record({
   lastAt: count,
   /** When the next request is overdue, on the log's monotonic clock. */
   dueAt: count,
-  /** The log's two clocks at the last look. */
+  /** The log's two clocks at the last look. Both are 0 while the heartbeat is paused. */
   lookedAt: record({ time: count, monotonicTime: count }),
   /** Whether an outage has restarted the interval since the last request. */
   isRestarted: flag,
@@ -61,6 +62,16 @@ export function expectHeartbeat(application: Application, webhook: Person, secon
   if (seconds === 0) return heartbeats.delete(key);
   const times = { lastAt: lastAt ?? before?.lastAt ?? 0, dueAt: monotonicTime + 1000 * seconds };
   heartbeats.put({ key, seconds, ...times, lookedAt: { time, monotonicTime }, isRestarted: false, isOverdue: false });
+}
+
+/** Whether an account has a heartbeat that is not paused. */
+export function hasRunningHeartbeat(state: ChatState, key: PersonKey): boolean {
+  return (state.table(Heartbeats).get(key)?.lookedAt.time ?? 0) > 0;
+}
+
+/** Makes the next look, which comes when the webhook has access again, see an outage and restart the interval. */
+export function pauseHeartbeat(state: ChatState, key: PersonKey): void {
+  state.table(Heartbeats).merge({ key, lookedAt: { time: 0, monotonicTime: 0 }, isRestarted: false });
 }
 
 /** A command as a heartbeat sees it. */
@@ -104,6 +115,7 @@ function report(application: Application, { key, seconds }: Heartbeat, alertStat
 /** An overdue heartbeat fires again if its alert is gone, as after its card was deleted or has expired. */
 function isWaiting(state: ChatState, { key, isOverdue }: Heartbeat): boolean {
   const { number, rooms } = state.people.get(key) as Person;
+  if (isLockedOut(state, number)) return false;
   return (
     !isOverdue || ![...rooms.keys()].some((room) => state.table(Alerts).has(alertKey(number, room, HEARTBEAT_KEY)))
   );

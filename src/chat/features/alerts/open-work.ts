@@ -3,6 +3,7 @@
 import { counted } from '../../../lib/format';
 import type { Application } from '../../rules/application';
 import { type UrgentMessage, UrgentMessages } from '../../rules/urgent-calls';
+import { isLockedOut } from '../../rules/visibility';
 import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
 import { type Mark, retentionOf } from '../../state/retention';
 import { listenersOf, type Room } from '../../state/rooms';
@@ -29,10 +30,13 @@ export function expireHistory(application: Application, room: string, floor: Mar
   const mayRepeat = retentionOf(state, found) >= MIN_REPOST_MS;
   const isFromMonitor = ({ cardKey, isExpired }: AlertCard) => cardKey !== SUMMARY && !isExpired;
   const open = expiring(state.table(AlertCards).ofRoom(room)).filter(({ resolvedAt }) => resolvedAt === undefined);
+  const hasSender = ({ author }: AlertCard | UrgentMessage) => !isLockedOut(state, author);
   // Nobody could resolve a card in an archived room.
-  const cards = found.options.includes('archived') ? [] : open.filter((card) => mayRepeat || isFromMonitor(card));
+  const cards = found.options.includes('archived')
+    ? []
+    : open.filter(hasSender).filter((card) => mayRepeat || isFromMonitor(card));
   const urgent = expiring(state.table(UrgentMessages).ofRoom(room)).filter((row) => row.state !== 'acknowledged');
-  const calls = urgent.filter((row) => row.state === 'waiting' || mayRepeat);
+  const calls = urgent.filter(hasSender).filter((row) => row.state === 'waiting' || mayRepeat);
   const ended = {
     'open alert card': open.length - cards.length,
     'unanswered urgent message': urgent.length - calls.length,

@@ -59,7 +59,7 @@ const test = command('test-notifications', {}, ({ application, state, person: { 
   'send a test to each device that gets your pushes, and to your mailbox; notification-channels has the results',
 );
 
-const deliveryOf = ({ to, status, problem }: Delivery) => ({ to, status, problem });
+const deliveryOf = ({ to, status, problem }: Delivery) => ({ to: to || '(erased address)', status, problem });
 
 const own = query('notification-channels', {
   since: VERSION_0_5,

@@ -6,7 +6,7 @@ import { hasAccess } from '../../rules/visibility';
 import { Credentials } from '../../state/credentials';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { DAY_MS, HOUR_MS, LETTERS_OF_ALL } from '../../values/limits';
 import { DELIVERY, MAIL_ADDRESS, Problem } from '../../values/mail';
@@ -135,6 +135,20 @@ export function confirmationOf(state: ChatState, person: PersonKey): Letter | un
 export function endConfirmation(state: ChatState, person: PersonKey): void {
   const letter = confirmationOf(state, person);
   if (letter) state.table(Letters).put({ ...letter, to: '', hash: '', status: 'failed' });
+}
+
+/**
+ * Erases the addresses of all invitations that have ended, also from the disks. A used invitation no longer names its account, so one
+ * person's cannot be picked. The rows stay, to count against the daily limits.
+ */
+export function eraseInviteeAddresses(state: ChatState): void {
+  if (!state.isEnabled(VERSION_0_6)) return;
+  const letters = state.table(Letters);
+  const hasEnded = ({ invitation }: Letter) => invitation > 0 && !state.table(Credentials).has(String(invitation));
+  for (const letter of letters.rows().filter((one) => one.to !== '' && hasEnded(one)))
+    letters.put({ ...letter, to: '' });
+  // A letter's row expires long before its invitation does, so the disks may have addresses that the state no longer has.
+  state.unerased.hasCopies = true;
 }
 
 /** Whether a letter's code may still be used: an invitation's while that exists, and a confirmation's for an hour. @param now the log's monotonic clock */

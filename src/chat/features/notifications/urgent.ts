@@ -12,7 +12,7 @@ import { isExempt, OwnBudgets, payerOf } from '../../rules/budgets';
 import { command, event, feature, listed, personalScope, query, type Result, roomCommand } from '../../rules/feature';
 import { refuseResponse } from '../../rules/preconditions';
 import { allowsUrgent, type UrgentMessage, UrgentMessages, UrgentOptOuts } from '../../rules/urgent-calls';
-import { isReachable, mayRead } from '../../rules/visibility';
+import { isLockedOut, isReachable, mayRead } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';
 import { partnersIn, type Room } from '../../state/rooms';
@@ -35,6 +35,7 @@ import { pushCall } from './push';
 
 /** How long after it was posted an unanswered message stays in the inboxes, and can be acknowledged. */
 const KEPT_MS = 7 * DAY_MS;
+const UNANSWERED_REPLY = 'Nobody has acknowledged this urgent message within an hour. It is no longer repeated.';
 
 /** When each account has sent its latest urgent messages, on the log's monotonic clock. Deleting a message gives nothing back. */
 const UrgentAllowances = table('urgentAllowances', {
@@ -206,17 +207,16 @@ function inTurns(lists: readonly (readonly number[])[]): readonly number[] {
   return [...new Set(Array.from({ length: longest }, (_, at) => lists.flatMap((list) => list[at] ?? [])).flat())];
 }
 
-/** Ends the calls, and tells the room in a reply, which notifies the sender. Every kind of client shows that. */
-function giveUp(application: Application, row: UrgentMessage): void {
+/** Ends the calls, and tells the room in a reply, which every kind of client shows. @param notified the numbers of those whom the reply notifies */
+export function giveUp(application: Application, row: UrgentMessage, reply: string, notified: readonly number[]): void {
   const { state, runs } = application;
-  const { room, index: target, root, author } = row;
+  const { room, index: target, root } = row;
   save(application, { ...row, state: 'unanswered' });
   announce(application, row, { state: 'unanswered' });
-  const to = isReachable(state, state.personNumbered(author), room) ? [author] : [];
+  const to = notified.filter((one) => isReachable(state, state.personNumbered(one), room));
   const details = { bot: true, threadOnly: false, root: root === target ? undefined : root, notified: { mention: to } };
-  const texts = Texts.of(['Nobody has acknowledged this urgent message within an hour. It is no longer repeated.']);
   const sender = withoutCommand(NOTICE_SENDER_NICK);
-  application.addRun(state.editRoom(room), sender, 'message', texts, target, JSON.stringify(details));
+  application.addRun(state.editRoom(room), sender, 'message', Texts.of([reply]), target, JSON.stringify(details));
   const { index, position } = runs.at(-1) as EventRun;
   const facts = { author: 0, isOfBot: true, hasMentions: false, root, threadOnly: false };
   if (!isConversation(room)) setRecipients(state, { room, index, position, ...facts, to, late: [], addressed: [] });
@@ -253,6 +253,7 @@ function dueMessages(state: ChatState, time: number): readonly UrgentMessage[] {
   const waiting = state
     .table(UrgentMessages)
     .find('state', 'waiting')
+    .filter(({ author }) => !isLockedOut(state, author))
     .map((row) => rescheduled(row, time));
   return waiting.filter(({ dueAt }) => dueAt <= time).sort((a, b) => a.dueAt - b.dueAt || a.position - b.position);
 }
@@ -263,7 +264,7 @@ function takeSteps(application: Application): void {
   for (const [taken, row] of dueMessages(state, time).entries()) {
     if (taken > 0 && work.isSpent) application.cleanUp = 'partial';
     else if (time < row.postedAt + HOUR_MS) call(application, row);
-    else giveUp(application, row);
+    else giveUp(application, row, UNANSWERED_REPLY, [row.author]);
   }
 }
 
@@ -345,6 +346,7 @@ const list = query('urgent-messages', {
       .table(UrgentMessages)
       .find('asked', state.people.get(person)?.number ?? 0)
       .filter(({ room }) => isReachable(state, state.people.get(person), room) && mayRead(state, actor, room))
+      .filter(({ author }) => !isLockedOut(state, author))
       .sort((a, b) => a.position - b.position)
       .map((row) => ({
         room: state.nameFor(person, row.room),
