@@ -120,8 +120,8 @@ export function hasAccess(state: ChatState, key: PersonKey): boolean {
 }
 
 /**
- * Whether the account with this number is removed or suspended, or has no credential that works. Such an account pages nobody (ADR 98).
- * Always false until all servers are upgraded, because those of 0.5.0 let its pages go on.
+ * Whether the account with this number is removed or suspended, or has no credential that works. Such an account neither pages
+ * nor is paged (ADR 98). Always false until all servers are upgraded, because those of 0.5.0 do not know this rule.
  */
 export function isLockedOut(state: ChatState, number: number): boolean {
   const person = state.personNumbered(number);

@@ -92,6 +92,8 @@ export function endedNotification(
  */
 export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
   const person = chat.people.get(actor.person) as Person;
+  // A suspension after a theft ends the pushes of an account's devices, but keeps its mailbox.
+  if (isLockedOut(chat, person.number)) return true;
   if (isTest(chat, person.key, notification)) return !mayRead(chat, actor, notification.room);
   if (notification.isReminder)
     return (

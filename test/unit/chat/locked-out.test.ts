@@ -9,7 +9,7 @@ import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { storedDetails } from '../../../src/chat/values/notified';
 import { keyFor } from '../../support/people';
 import { alert, pass, START_MS, urgencies } from './monitor';
-import { GATEWAY, nicksOf, post, setGroup } from './on-call';
+import { GATEWAY, nicksOf, post, setFallback, setGroup } from './on-call';
 import { runQuery } from './queries';
 import { checking, RULES, vouching } from './vouching';
 import { ALICE, BOB, code, type Done, id, sweepDue, verdicts, World } from './world';
@@ -172,6 +172,14 @@ test("a thief's pages do not resume when the owner of the recovered account retu
   must(world, ALICE, { type: 'recover', nick: 'max', code: code('recovery') });
   expect(world.knock(id(0x3b), '', { code: code('recovery') })).toBe('in');
   expect(pagesIn(pass(world, 2 * HOUR_MS))).toEqual([]);
+});
+
+test('a group whose only member is suspended escalates to its fallback at once', () => {
+  const world = withMax();
+  must(world, ALICE, setGroup('first', 'max'), setFallback('first', 'oncall'));
+  reportTheft(world);
+  post(world, ALICE, { type: 'say', room: 'lobby', text: '@first wake up', kind: 'urgent' });
+  expect(listedFor(world, CAROL)).toHaveLength(1);
 });
 
 describe('alerts whose pages end', () => {

@@ -302,6 +302,18 @@ test('a page that waits for the mail server is dropped when its sender is remove
   expect(story.mails()).toEqual([]);
 });
 
+test('an account that is suspended after a theft gets no more mail, and counts as unreachable', () => {
+  const story = new Story().addsToBob('invite');
+  story.does(BOBS_PHONE, { type: 'invite-person', nick: 'eve', code: hashOfCode('eve') });
+  story.server.assign(4);
+  story.server.open(4, 4, '', { code: 'eve' });
+  story.confirms(4, 'eve@example.org').does(4, { type: 'join', room: 'lobby' });
+  story.does(ANN, { type: 'set-group', group: 'oncall', nicks: ['eve'] }).does(ANN, urgent('@oncall wake up'));
+  expect(story.mails('deferred')).toHaveLength(1);
+  story.does(BOB, { type: 'remove-device', device: personKey(BOBS_PHONE), stolen: true }).passMinutes(1);
+  expect([story.mails(), story.unreachable()]).toEqual([[], ['no-device']]);
+});
+
 describe('an invitation by mail', () => {
   const INVITE: Command = { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org', firstRoom: 'lobby' };
 

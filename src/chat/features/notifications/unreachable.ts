@@ -15,7 +15,7 @@ import {
 import { type DateOf, feature, listed, type QueryContext, query } from '../../rules/feature';
 import { noSuchRoom, readableRoom } from '../../rules/preconditions';
 import { allowsUrgent } from '../../rules/urgent-calls';
-import { hasAccess, isReachable, maySee } from '../../rules/visibility';
+import { hasAccess, isLockedOut, isReachable, maySee } from '../../rules/visibility';
 import { isBot, type Person } from '../../state/people';
 import { partnersIn } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
@@ -62,7 +62,7 @@ export function hasOpenClient(state: ChatState, { key }: Person): boolean {
 export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, time: number): Obstacle | undefined {
   const { key } = person;
   if (person.state === 'invited') return 'not-joined';
-  if (!hasAccess(state, key)) return 'no-device';
+  if (!hasAccess(state, key) || isLockedOut(state, person.number)) return 'no-device';
   const settings = state.table(Settings).of(key);
   if (!(isUrgent && allowsUrgent(state, key)) && isPaused(settings, time))
     return time < settings.pausedUntil ? 'paused' : 'quiet-hours';

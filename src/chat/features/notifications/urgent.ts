@@ -146,7 +146,7 @@ function peopleNamedBy(state: ChatState, sender: Person, room: string, details: 
 
 /** Whether an urgent message in a room may call somebody. @param author its author's number */
 function mayBeCalled(state: ChatState, person: Person | undefined, room: string, author: number): boolean {
-  if (!isReachable(state, person, room) || person.number === author) return false;
+  if (!isReachable(state, person, room) || person.number === author || isLockedOut(state, person.number)) return false;
   return person.state === 'active' && !isBot(person) && !ignores(state, person.key, author);
 }
 
