@@ -182,6 +182,31 @@ test('a group whose only member is suspended escalates to its fallback at once',
   expect(listedFor(world, CAROL)).toHaveLength(1);
 });
 
+test('a held alert whose turn has come does not page if its sender is suspended before the sweep', () => {
+  const world = withMax();
+  storm(HOOK)(world);
+  post(world, HOOK, alert({ key: 'a', state: 'resolved' }));
+  reportTheft(world);
+  expect(pagesIn(world.sweep(0))).toEqual([]);
+});
+
+test('pages that do not fit into the round of the removal end in the sweeps that follow at once', () => {
+  const world = withMax();
+  for (const session of [MAX, BOT, HOOK]) urgent(session)(world);
+  world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 1024 } });
+  expect(must(world, ALICE, REMOVAL).cleanUp).toBe('partial');
+  expect(repliesIn(world).length).toBeLessThan(3);
+  for (let sweep = 0; sweep < 3; sweep += 1) world.sweep(0);
+  expect(repliesIn(world)).toHaveLength(3);
+});
+
+test("the end of a removed person's urgent message does not notify its recipient once more", () => {
+  const world = withMax();
+  urgent(MAX)(world);
+  must(world, ALICE, REMOVAL);
+  expect(repliesIn(world).map((run) => storedDetails(run).notified?.mention)).toEqual([[]]);
+});
+
 describe('alerts whose pages end', () => {
   test('say so in replies, which notify those who were paged, and the admins get one notice', () => {
     const world = withMax();

@@ -3,6 +3,7 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { mailboxOf, mailProblem } from '../../../src/chat/features/notifications/mailboxes';
 import { presentSender } from '../../../src/chat/features/notifications/push';
+import { ANONYMOUS_MS } from '../../../src/chat/state/people';
 import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
@@ -75,6 +76,14 @@ describe('an address that single sign-on has verified', () => {
     world.does(BOB, { type: 'set-mailbox', email });
     expect(addressOf(world, BOB)).toBeUndefined();
   });
+});
+
+test('an anonymous user who leaves causes no erasure of the disks', () => {
+  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { anonymousUsers: true });
+  expect(world.knock(EVE, 'eve', { anonymous: true })).toBe('in');
+  world.does(EVE, { type: 'close' });
+  world.sweep(2 * ANONYMOUS_MS);
+  expect([world.state.people.size, world.state.unerased.isEmpty]).toEqual([2, true]);
 });
 
 test('the address of an invitee who was erased under the rules of 0.5.0 is erased with the upgrade', () => {
