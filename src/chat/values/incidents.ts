@@ -13,6 +13,11 @@ export const INCIDENT_FIELDS = { id: textTo(128), kind: oneOf(INCIDENT_KINDS), t
 export const Incident = record(INCIDENT_FIELDS);
 export type Incident = Of<typeof Incident>;
 
+/** An incident as the query `health` lists it. */
+export function formatIncident(incident: Incident): string {
+  return `${INCIDENT_PREFIX}${incident.text}.`;
+}
+
 /** How the ID of an incident begins whose server has set aside what may be a last copy. */
 const LAST_COPY = 'last copy ';
 

@@ -172,6 +172,7 @@ const COMMANDS = `
   report-refusal      .       .      .        .        .     .    .     .      .        .      .       .
   accept-issuer      yes      .      .        .        .     .    .     .      .        .      .       .
   acknowledge-incidents yes   .      .        .        .     .    .     .      .        .      .       .
+  acknowledge-incident yes    .      .        .        .     .    .     .      .        .      .       .
   report-check        .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
@@ -558,6 +559,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'report-refusal', lack: text },
     { type: 'accept-issuer', sameAs: '' },
     { type: 'acknowledge-incidents' },
+    { type: 'acknowledge-incident', shown: text },
     { type: 'acknowledge', room, index: 1 },
     { type: 'allow-urgent', on },
     { type: 'post-cards', room, cards: [{ text }], urgent: false },

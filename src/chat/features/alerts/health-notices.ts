@@ -13,7 +13,7 @@ import { singleRow, table } from '../../state/table';
 import { ALERT_REPORT } from '../../values/alerts';
 import { type BackupHealth, type BackupReport, MAX_BACKUP_SUBJECTS, REPORT_FIELDS } from '../../values/backup-report';
 import { VERSION_0_5 } from '../../values/cluster';
-import { INCIDENT_PREFIX } from '../../values/incidents';
+import { formatIncident } from '../../values/incidents';
 import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
 import { openIncidents } from './incidents';
@@ -112,7 +112,7 @@ const health = query('health', {
   answer: ({ state, actor }) => {
     if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and health notices');
     const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(HealthNotices).rows()];
-    const incidents = openIncidents(state, state.monotonicTime).map((one) => `${INCIDENT_PREFIX}${one.text}.`);
+    const incidents = openIncidents(state, state.monotonicTime).map(formatIncident);
     const notices = all.flatMap((one) => (one.announced.length > 0 ? one.text : []));
     return [{ lastBackup: round && time, alerts: [...incidents, ...notices] }];
   },

@@ -3,14 +3,14 @@
  * outlives the server that saw it.
  */
 
-import { count, flag, record, typed } from '../../../lib/schema';
+import { count, flag, record, text, typed } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { feature } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
-import { adviceOn, INCIDENT_FIELDS, type Incident } from '../../values/incidents';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
+import { adviceOn, formatIncident, INCIDENT_FIELDS, type Incident } from '../../values/incidents';
 import { shorten } from '../../values/text';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { alertAdmins } from './admin-alerts';
@@ -63,20 +63,33 @@ export function openIncidents(state: ChatState, now: number): readonly Incident[
     .map(({ id, kind, text }) => ({ id, kind, text }));
 }
 
+function acknowledgeIncidents(application: Application, isMeant: (incident: Incident) => boolean): void {
+  const incidents = application.state.table(Incidents);
+  for (const row of incidents.rows().filter((one) => !one.isAcknowledged && isMeant(one))) {
+    incidents.put({ ...row, isAcknowledged: true });
+    tellOf(application, row, 'resolved');
+  }
+}
+
 const acknowledge = {
-  ...adminCommand('acknowledge-incidents', {}, ({ application, state }): AdminResult => {
-    const incidents = state.table(Incidents);
-    for (const row of incidents.rows().filter(({ isAcknowledged }) => !isAcknowledged)) {
-      incidents.put({ ...row, isAcknowledged: true });
-      tellOf(application, row, 'resolved');
-    }
+  ...adminCommand('acknowledge-incidents', {}, ({ application }): AdminResult => {
+    acknowledgeIncidents(application, () => true);
     return 'acknowledged the incidents of the disks';
   }).publish('take the losses, reverts and repairs of disks off the health notices; for admins'),
   since: VERSION_0_5,
 };
 
+/** `shown`: the incident as the query `health` lists it. One that its sender has not seen stays open. */
+const acknowledgeOne = {
+  ...adminCommand('acknowledge-incident', { shown: text }, ({ application }, { shown }): AdminResult => {
+    acknowledgeIncidents(application, (incident) => formatIncident(incident) === shown);
+    return 'acknowledged an incident of the disks';
+  }),
+  since: VERSION_0_6,
+};
+
 export const incidents = feature({
-  commands: [acknowledge],
+  commands: [acknowledge, acknowledgeOne],
   tables: [Incidents],
-  access: { accounts: ['acknowledge-incidents'] },
+  access: { accounts: ['acknowledge-incidents', 'acknowledge-incident'] },
 });

@@ -1,0 +1,72 @@
+/** What `synod acknowledge` acknowledges, prints and exits with. */
+
+import type { Command } from '../../../../src/chat/api/commands';
+import { openIncidents } from '../../../../src/chat/features/alerts/incidents';
+import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
+import type { Incident } from '../../../../src/chat/values/incidents';
+import { asAdmin } from '../../../../src/cli/chat/admin-session';
+import { targetOf } from '../../../../src/cli/chat/target';
+import { print } from '../../../../src/cli/common/context';
+import { acknowledge } from '../../../../src/cli/maintain/acknowledge';
+import { fetchFullReport } from '../../../../src/cli/maintain/status';
+import { keyFor } from '../../../support/people';
+import { runQuery } from '../../chat/queries';
+import { ALICE, BOB, verdicts, World } from '../../chat/world';
+
+jest.mock('../../../../src/cli/chat/admin-session', () => ({ asAdmin: jest.fn() }));
+jest.mock('../../../../src/cli/chat/target', () => ({ targetOf: jest.fn() }));
+jest.mock('../../../../src/cli/maintain/status', () => ({ fetchFullReport: jest.fn() }));
+jest.mock('../../../../src/cli/common/security', () => ({ statusKeys: () => ({}) }));
+jest.mock('../../../../src/cli/common/context', () => ({
+  print: jest.fn(),
+  tell: jest.fn(),
+  transportOf: () => ({ close: () => {} }),
+}));
+
+const loss = (text: string): Incident => ({ id: text, kind: 'loss', text });
+
+/** A chat whose log has the loss `one`, and the command on a server's host. */
+function setUp({ version = VERSION_0_6, user = ALICE, afterQuery = [] as Incident[], shown = [] as Incident[] } = {}) {
+  const world = World.withTwo({}, version).governedBy(ALICE);
+  const log = (incident: Incident) => world.apply({ type: 'incident', ...incident });
+  const open = () => openIncidents(world.state, world.timeMs);
+  log(loss('one'));
+  const sendQuery = async () => {
+    const rows = user === ALICE && runQuery(world.state, keyFor(user), 'health', {});
+    afterQuery.forEach(log);
+    return rows ? { type: 'answer', rows } : { type: 'error', code: 'not-found', message: 'only admins may see it' };
+  };
+  const post = async (command: Command) => {
+    if (command.type === 'acknowledge-incident' && version < VERSION_0_6) return { type: 'error', code: 'upgrading' };
+    const [code] = verdicts(world.does(user, command));
+    return code === 'ok' ? { type: 'ack' } : { type: 'error', code };
+  };
+  const done = async (outcome: Promise<{ type: string; message?: string }>) => {
+    const event = await outcome;
+    if (event.type === 'error') throw new Error(event.message);
+    return event;
+  };
+  const session = {
+    session: { post, sendQuery },
+    done,
+    inTime: (answer: unknown) => answer,
+    query: () => done(sendQuery()),
+  };
+  jest.mocked(print).mockClear();
+  jest.mocked(asAdmin).mockImplementation((_, __, work) => work(session as never));
+  jest.mocked(targetOf).mockReturnValue({ hostConfig: {} } as never);
+  jest.mocked(fetchFullReport).mockImplementation(async () => ({ incidents: [...open(), ...shown] }) as never);
+  return { open, printed: () => jest.mocked(print).mock.calls.flat() };
+}
+
+test.each([VERSION_0_5, VERSION_0_6])('a logged loss is acknowledged and printed with protocol %i', async (version) => {
+  const { open, printed } = setUp({ version });
+  await acknowledge({});
+  expect([printed(), open()]).toEqual([['acknowledged: one.'], []]);
+});
+
+test('an incident that is logged after the query is neither acknowledged nor printed', async () => {
+  const { open, printed } = setUp({ afterQuery: [loss('two')] });
+  await acknowledge({}).catch(() => {});
+  expect([printed(), open()]).toEqual([['acknowledged: one.'], [loss('two')]]);
+});
