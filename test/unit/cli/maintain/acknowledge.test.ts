@@ -70,3 +70,14 @@ test('an incident that is logged after the query is neither acknowledged nor pri
   await acknowledge({}).catch(() => {});
   expect([printed(), open()]).toEqual([['acknowledged: one.'], [loss('two')]]);
 });
+
+test('the command fails if a server shows a loss that the log does not have yet', async () => {
+  const { printed } = setUp({ shown: [loss('two')] });
+  await expect(acknowledge({})).rejects.toMatchObject({ status: 1, message: expect.stringContaining('two') });
+  expect(printed()).toEqual(['acknowledged: one.']);
+});
+
+test('the command succeeds if a slow server still shows the acknowledged loss, or a new repair', async () => {
+  setUp({ shown: [loss('one'), { ...loss('two'), kind: 'repair' }] });
+  await expect(acknowledge({})).resolves.toBeUndefined();
+});
