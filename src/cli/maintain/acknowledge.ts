@@ -10,9 +10,13 @@ import { print, tell, transportOf } from '../common/context';
 import { statusKeys } from '../common/security';
 import { fetchFullReport } from './status';
 
+const NOT_AN_ADMIN = 'only admins may acknowledge incidents; ask one, or run this on the host of a server';
+
 export function acknowledge(flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'command', async ({ session, done, inTime, query }) => {
-    const { rows } = await query('health');
+    const { rows } = await query('health').catch((error) => {
+      throw error.cause?.code === 'not-found' ? new ExitError(EXIT.failure, NOT_AN_ADMIN) : error;
+    });
     const incidents = rows.flatMap(({ alerts }) => alerts).filter((text) => text.startsWith(INCIDENT_PREFIX));
     if (incidents.length === 0) tell('no incident is open in the log');
     for (const shown of incidents) {

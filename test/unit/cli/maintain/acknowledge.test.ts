@@ -43,14 +43,14 @@ function setUp({ version = VERSION_0_6, user = ALICE, afterQuery = [] as Inciden
   };
   const done = async (outcome: Promise<{ type: string; message?: string }>) => {
     const event = await outcome;
-    if (event.type === 'error') throw new Error(event.message);
+    if (event.type === 'error') throw new Error(event.message, { cause: event });
     return event;
   };
   const session = {
-    session: { post, sendQuery },
+    session: { post },
+    query: () => done(sendQuery()),
     done,
     inTime: (answer: unknown) => answer,
-    query: () => done(sendQuery()),
   };
   jest.mocked(print).mockClear();
   jest.mocked(asAdmin).mockImplementation((_, __, work) => work(session as never));
@@ -80,4 +80,9 @@ test('the command fails if a server shows a loss that the log does not have yet'
 test('the command succeeds if a slow server still shows the acknowledged loss, or a new repair', async () => {
   setUp({ shown: [loss('one'), { ...loss('two'), kind: 'repair' }] });
   await expect(acknowledge({})).resolves.toBeUndefined();
+});
+
+test('somebody who is not an admin is told who may acknowledge', async () => {
+  setUp({ user: BOB });
+  await expect(acknowledge({})).rejects.toThrow(/^only admins may acknowledge/);
 });
