@@ -4,11 +4,12 @@ import { say } from '../../../src/client/commands/actions';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { ChatModel } from '../../../src/ui/model';
 import { onEvent } from '../../../src/ui/on-event';
-import { roomsOf } from '../../../src/ui/rooms';
+import { changeCurrent, roomsOf } from '../../../src/ui/rooms';
 import { run } from '../../../src/ui/run-command';
 import { opening } from '../../../src/ui/update';
 import { offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from '../../../src/web/core/offline-copy';
-import { message, OWN, roomEvent, TIME } from '../client/events';
+import { message, OWN, roomEvent, sidebar, TIME } from '../client/events';
+import { TestClient } from '../ui/driver';
 
 const fresh = () => opening({ nick: '', room: 'dev', isDefaultRoom: true, greeting: [] }, TIME).model;
 const welcome = (rooms: readonly string[]) =>
@@ -79,4 +80,33 @@ test.each([
   );
   const seen = kept(hear(fresh(), [welcome(['dev']), ...messages]), keptMs);
   expect(shown(withOfflineCopy(fresh(), seen))).toEqual([['dev', ...texts]]);
+});
+
+test('missed messages stay unread when the saved ones to which the user has scrolled expire', () => {
+  jest.useFakeTimers({ now: TIME });
+  const saved = kept(hear(fresh(), [welcome(['lobby']), message({ room: 'lobby', time: TIME, text: 'saved' })]), 1000);
+  const stored = { 'last seen 3': JSON.stringify(saved) };
+  Object.assign(globalThis, { addEventListener: () => {}, localStorage: stored });
+  // The store uses the browser's types, which the tests are not compiled with.
+  const { OfflineCopyStore } = jest.requireActual('../../../src/web/core/offline-copy-store');
+  const client = TestClient.online().hear(sidebar({ read: 1 }));
+  const store = new OfflineCopyStore({
+    get model() {
+      return client.chat;
+    },
+    set model(model) {
+      client.chat = model;
+    },
+    act: client.act.bind(client),
+    redraw: () => {},
+  });
+  store.show();
+  client.act((model) =>
+    changeCurrent(model, (room) => ({ ...room, scrolled: { below: room.entries.length - 1, hidden: 0 } })),
+  );
+  client.hear(message({ index: 2, position: 5 }), message({ index: 3, position: 6 }));
+  expect([shown(client.chat), client.room.unread]).toEqual([[['lobby', 'saved']], 2]);
+  jest.advanceTimersByTime(60_000);
+  jest.useRealTimers();
+  expect([shown(client.chat), client.room.unread]).toEqual([[['lobby']], 2]);
 });
