@@ -274,3 +274,13 @@ test('a heartbeat is paused with one notice during a suspension, and gets a whol
   expect(pagesIn(pass(world, 59 * MINUTE_MS))).toEqual([]);
   expect(pagesIn(pass(world, 2 * MINUTE_MS))).toHaveLength(1);
 });
+
+test("the replies to one account's many held alerts are spread over several rounds", () => {
+  const world = withMax();
+  for (let key = 0; key < 40; key += 1) post(world, HOOK, alert({ key: `${key}` }));
+  world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 4096 } });
+  must(world, ALICE, REMOVAL);
+  expect(repliesIn(world).length).toBeLessThan(20);
+  expect(pagesIn(pass(world, 6 * MINUTE_MS))).toEqual([]);
+  expect(repliesIn(world)).toHaveLength(40);
+});

@@ -156,6 +156,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   },
   { weight: 3, arbitrary: mailCommands },
   { weight: 1, arbitrary: fc.constant({ type: 'acknowledge-incidents' as const }) },
+  { weight: 1, arbitrary: fc.constant({ type: 'acknowledge-incident' as const, shown: 'Incident: lost.' }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('export-person' as const), who }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('erase-person' as const), who, confirmed: fc.boolean() }) },
   {

@@ -13,42 +13,54 @@ import { VERSION_0_6 } from '../../values/cluster';
 import { HOST_ADMIN, withoutCommand } from '../../values/ids';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { giveUp } from '../notifications/urgent';
-import { isCalling } from './alert-calls';
 import { Heartbeats, hasRunningHeartbeat, pauseHeartbeat } from './heartbeats';
 
 const REPLY = 'This message pages nobody any more, because its sender has lost access.';
 
 /** What exceeds the round's budget is left to a sweep, which follows at once. */
 export function endPagesOf(application: Application, accounts: readonly Person[]): void {
-  for (const account of application.state.isEnabled(VERSION_0_6) ? accounts : []) {
-    if (application.work.isSpent) application.cleanUp = 'partial';
-    else endPages(application, account);
+  const { state } = application;
+  for (const account of state.isEnabled(VERSION_0_6) ? accounts : []) {
+    const stopped = stopPaging(application, account);
+    if (stopped > 0)
+      tellOwner(
+        application,
+        account,
+        `paging has stopped for ${counted(stopped, 'open alert card')}. Look at the alerts in its rooms`,
+      );
+    if (!hasRunningHeartbeat(state, account.key) || isLeftToSweep(application)) continue;
+    pauseHeartbeat(state, account.key);
+    tellOwner(application, account, 'nobody is paged if its heartbeat is missing');
   }
 }
 
-function endPages(application: Application, account: Person): void {
+function isLeftToSweep(application: Application): boolean {
+  if (application.work.isSpent) application.cleanUp = 'partial';
+  return application.work.isSpent;
+}
+
+/** Ends an account's urgent messages and held alerts. @returns how many of them were alert cards */
+function stopPaging(application: Application, { number }: Person): number {
   const { state } = application;
-  const messages = state.table(UrgentMessages);
   const cards = state.table(AlertCards);
-  const stopped = cards.find('author', account.number).filter((card) => card.held || isCalling(state, card));
-  const paging = messages.find('author', account.number).filter((row) => row.state === 'waiting');
-  for (const row of paging.sort((a, b) => a.position - b.position))
-    giveUp(application, row, REPLY, cards.ofMessage(row).length > 0 ? row.called : []);
-  for (const card of stopped.sort((a, b) => a.position - b.position)) {
+  const paging = state
+    .table(UrgentMessages)
+    .find('author', number)
+    .filter((row) => row.state === 'waiting');
+  const held = cards.find('author', number).filter((card) => card.held);
+  let stopped = 0;
+  for (const row of [...paging, ...held].sort((a, b) => a.position - b.position)) {
+    if (isLeftToSweep(application)) break;
+    const [card] = cards.ofMessage(row);
+    const reply = { kind: 'message', target: row.index, text: REPLY, threadOnly: true, bot: true } as const;
+    if ('called' in row) giveUp(application, row, REPLY, card ? row.called : []);
+    else application.addEvent(state.editRoom(row.room), withoutCommand(NOTICE_SENDER_NICK), reply);
+    if (!card) continue;
     // Without `calledAt`, the next alert on this card pages at once if the account returns.
     cards.put({ ...card, held: undefined, calledAt: undefined });
-    const reply = { kind: 'message', target: card.index, text: REPLY, threadOnly: true, bot: true } as const;
-    if (card.held) application.addEvent(state.editRoom(card.room), withoutCommand(NOTICE_SENDER_NICK), reply);
+    stopped += 1;
   }
-  if (stopped.length > 0)
-    tellOwner(
-      application,
-      account,
-      `paging has stopped for ${counted(stopped.length, 'open alert card')}. Look at the alerts in its rooms`,
-    );
-  if (!hasRunningHeartbeat(state, account.key)) return;
-  pauseHeartbeat(state, account.key);
-  tellOwner(application, account, 'nobody is paged if its heartbeat is missing');
+  return stopped;
 }
 
 /** Tells the admins instead if the owner cannot read the notice. */
