@@ -36,6 +36,8 @@ const SMALL: ChatLimits = {
 };
 /** The most work of one command or opening: an event in each room and conversation of a person. */
 const COMMAND_WORK = 8192;
+/** What one report is charged in addition for the row of each of its alerts. */
+const ALERT_WORK = 64;
 const PAUSES_MS = [0, 0, 0, 0, 500, 70_000, 11 * 60_000, 15 * 86_400_000];
 const DEVICES = [1, 2, 3, 4, 5].map((number) => keyFor(id(0x100 + number)));
 
@@ -68,7 +70,9 @@ class Crowd {
     const { opened, work } = world.apply(...wanted);
     this.history.append(world.runs.slice(before));
     expect(opened.filter(({ session, refusal }) => !refusal && !world.state.sessions.has(session))).toEqual([]);
-    expect(work.total).toBeLessThan(SMALL.roundWork + COMMAND_WORK);
+    const commands = wanted.flatMap((entry) => (entry.type === 'group' ? entry.commands : []));
+    const alerts = Math.max(0, ...commands.map((one) => (one.type === 'alert' ? one.alerts.length : 0)));
+    expect(work.total).toBeLessThan(SMALL.roundWork + COMMAND_WORK + ALERT_WORK * alerts);
   }
 
   private entry(): Entry {
