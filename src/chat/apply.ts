@@ -18,13 +18,14 @@ import {
   unbatched,
 } from './api/commands';
 import { applySignInRules } from './features/accounts/identities';
-import { applyRescue } from './features/accounts/people';
+import { applyRescue, ErasedPeople } from './features/accounts/people';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
 import { isHeartbeat, takeHeartbeat } from './features/alerts/heartbeats';
 import { applyIncident } from './features/alerts/incidents';
 import { markEarlierAdmins } from './features/credentials/grants';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
+import { eraseInviteeAddresses } from './features/notifications/mailboxes';
 import { applyActive } from './features/notifications/push';
 import { onPosted } from './features/notifications/urgent';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
@@ -74,8 +75,11 @@ export function applyBatch(application: Application, batch: Batch): void {
  * earlier rounds and snapshots, so that it never needs the rules of the old version again (ADR 26).
  */
 function onVersionSwitch({ state }: Application, from: number): void {
-  if (from < VERSION_0_6) markEarlierAdmins(state);
   state.unerased.hasCopies = true;
+  if (from >= VERSION_0_6) return;
+  markEarlierAdmins(state);
+  // 0.5.0 has kept the addresses of the invitees whom it erased.
+  if (state.table(ErasedPeople).size > 0) eraseInviteeAddresses(state);
 }
 
 function applyEntry(application: Application, entry: Entry): void {

@@ -3,6 +3,8 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { mailboxOf, mailProblem } from '../../../src/chat/features/notifications/mailboxes';
 import { presentSender } from '../../../src/chat/features/notifications/push';
+import { ANONYMOUS_MS } from '../../../src/chat/state/people';
+import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
 import { VAPID } from './subscribing';
@@ -13,8 +15,8 @@ const [FIRST, SECOND, EVE] = [id(0xd00), id(0xd01), id(0xe)];
 const offer = (problem = ''): Command => ({ type: 'send-mail', problem });
 
 /** The first of two gateways sends the pushes. */
-function withGateways(): World {
-  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { gatewayKey: keyFor(FIRST) });
+function withGateways(version?: number): World {
+  const world = World.withTwo(FIRST_LIMITS, version).governedBy(ALICE, { gatewayKey: keyFor(FIRST) });
   world.apply({ type: 'sign-in-rules', rules: RULES });
   for (const session of [FIRST, SECOND]) world.open(session, '', { key: keyFor(FIRST), visit: 'reading' });
   world.does(FIRST, { type: 'send-pushes', vapid: VAPID, position: 0 });
@@ -74,4 +76,24 @@ describe('an address that single sign-on has verified', () => {
     world.does(BOB, { type: 'set-mailbox', email });
     expect(addressOf(world, BOB)).toBeUndefined();
   });
+});
+
+test('an anonymous user who leaves causes no erasure of the disks', () => {
+  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { anonymousUsers: true });
+  expect(world.knock(EVE, 'eve', { anonymous: true })).toBe('in');
+  world.does(EVE, { type: 'close' });
+  world.sweep(2 * ANONYMOUS_MS);
+  expect([world.state.people.size, world.state.unerased.isEmpty]).toEqual([2, true]);
+});
+
+test('the address of an invitee who was erased under the rules of 0.5.0 is erased with the upgrade', () => {
+  const world = withGateways(VERSION_0_5);
+  const hasAddress = () => JSON.stringify(world.state.image().lists).includes('eve@example.org');
+  world.does(FIRST, offer());
+  world.does(ALICE, { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org' });
+  world.does(ALICE, { type: 'erase-person', who: 'eve', confirmed: true });
+  world.apply({ type: 'erase' });
+  expect([hasAddress(), world.state.unerased.isEmpty]).toEqual([true, true]);
+  world.apply({ type: 'version', version: VERSION_0_6 });
+  expect([hasAddress(), world.state.unerased.isEmpty]).toEqual([false, false]);
 });

@@ -25,6 +25,7 @@ import { raiseMailAlarm } from '../credentials/sign-in';
 import {
   confirmationOf,
   endConfirmation,
+  eraseInviteeAddresses,
   isCurrent,
   type Letter,
   Letters,
@@ -195,6 +196,12 @@ export const mail = feature({
   commands: [setAddress, confirm, mailUnread, mailTexts, inviteByMail, sendMail, mailCode, mailed],
   queries: [enabledVersion],
   tables: [Mailboxes, Letters, MailService],
+  triggers: {
+    personErased: eraseInviteeAddresses,
+    personForgotten(state, { role }) {
+      if (role !== 'anonymous') eraseInviteeAddresses(state);
+    },
+  },
   access: {
     guests: ['set-mailbox', 'confirm-mailbox', 'mail-unread'],
     credentials: ['set-mailbox', 'confirm-mailbox'],

@@ -93,13 +93,6 @@ export function accountsIn(state: ChatState, victim: Person, all: readonly Crede
   });
 }
 
-/** Whether all credentials of a person are suspended after a theft, or an admin has declined them. */
-export function isSuspect(state: ChatState, person: PersonKey): boolean {
-  const current = state.credentialsOf(person);
-  if (current.length > 0) return current.every((row) => row.isUnconfirmed);
-  return state.revokedOf(person).some((row) => row.isUnconfirmed);
-}
-
 /** Locks those of `rows` that other people hold, because a thief of the victim's credential may be any of them. */
 export function suspendInvitees(application: Application, victim: Person, rows: readonly Credential[]): void {
   const { state } = application;

@@ -1,0 +1,93 @@
+/** Ends the pages of accounts that have lost their access, and tells people of it, because an alert may be real (ADR 98). */
+
+import { counted } from '../../../lib/format';
+import type { Application } from '../../rules/application';
+import { feature } from '../../rules/feature';
+import { tell, tellAdmins } from '../../rules/notices';
+import { UrgentMessages } from '../../rules/urgent-calls';
+import { isLockedOut } from '../../rules/visibility';
+import { AlertCards } from '../../state/alerts';
+import { isBot, type Person } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { VERSION_0_6 } from '../../values/cluster';
+import { HOST_ADMIN, withoutCommand } from '../../values/ids';
+import { NOTICE_SENDER_NICK } from '../../values/names';
+import { giveUp } from '../notifications/urgent';
+import { Heartbeats, hasRunningHeartbeat, pauseHeartbeat } from './heartbeats';
+
+const REPLY = 'This message pages nobody any more, because its sender has lost access.';
+
+/** What exceeds the round's budget is left to a sweep, which follows at once. */
+export function endPagesOf(application: Application, accounts: readonly Person[]): void {
+  const { state } = application;
+  for (const account of state.isEnabled(VERSION_0_6) ? accounts : []) {
+    const stopped = stopPaging(application, account);
+    if (stopped > 0)
+      tellOwner(
+        application,
+        account,
+        `paging has stopped for ${counted(stopped, 'open alert card')}. Look at the alerts in its rooms`,
+      );
+    if (!hasRunningHeartbeat(state, account.key) || isLeftToSweep(application)) continue;
+    pauseHeartbeat(state, account.key);
+    tellOwner(application, account, 'nobody is paged if its heartbeat is missing');
+  }
+}
+
+function isLeftToSweep(application: Application): boolean {
+  if (application.work.isSpent) application.cleanUp = 'partial';
+  return application.work.isSpent;
+}
+
+/** Ends an account's urgent messages and held alerts. @returns how many of them were alert cards */
+function stopPaging(application: Application, { number }: Person): number {
+  const { state } = application;
+  const cards = state.table(AlertCards);
+  const paging = state
+    .table(UrgentMessages)
+    .find('author', number)
+    .filter((row) => row.state === 'waiting');
+  const held = cards.find('author', number).filter((card) => card.held);
+  let stopped = 0;
+  for (const row of [...paging, ...held].sort((a, b) => a.position - b.position)) {
+    if (isLeftToSweep(application)) break;
+    const [card] = cards.ofMessage(row);
+    const reply = { kind: 'message', target: row.index, text: REPLY, threadOnly: true, bot: true } as const;
+    if ('called' in row) giveUp(application, row, REPLY, card ? row.called : []);
+    else application.addEvent(state.editRoom(row.room), withoutCommand(NOTICE_SENDER_NICK), reply);
+    if (!card) continue;
+    // Without `calledAt`, the next alert on this card pages at once if the account returns.
+    cards.put({ ...card, held: undefined, calledAt: undefined });
+    stopped += 1;
+  }
+  return stopped;
+}
+
+/** Tells the admins instead if the owner cannot read the notice. */
+function tellOwner(application: Application, account: Person, consequence: string): void {
+  const { state } = application;
+  const owner = isBot(account) ? state.people.get(account.inviter) : undefined;
+  const text = `${account.nick} has lost access, so ${consequence}.`;
+  if (owner && owner.key !== HOST_ADMIN && !isLockedOut(state, owner.number)) tell(application, owner.key, text);
+  else tellAdmins(application, text);
+}
+
+/** The accounts that are locked out, and still have a page, a held alert or a running heartbeat. The oldest come first. */
+function lockedOutSenders(state: ChatState): readonly Person[] {
+  const pages = [...state.table(UrgentMessages).find('state', 'waiting'), ...state.table(AlertCards).find('held', 1)];
+  const webhooks = [...state.table(Heartbeats).byKey.keys()].filter((key) => hasRunningHeartbeat(state, key));
+  const senders = new Set([
+    ...pages.map(({ author }) => author),
+    ...webhooks.map((key) => (state.people.get(key) as Person).number),
+  ]);
+  const found = [...senders].filter((number) => isLockedOut(state, number)).sort((a, b) => a - b);
+  return found.map((number) => state.personNumbered(number) as Person);
+}
+
+export const lockedOut = feature({
+  timedWork: {
+    order: 7,
+    isDue: (state) => lockedOutSenders(state).length > 0,
+    run: (application) => endPagesOf(application, lockedOutSenders(application.state)),
+  },
+});
