@@ -219,14 +219,18 @@ async function buildWebApp(outdir) {
   if (missing.length > 0) throw new Error(`the web app uses ${missing.join(', ')}, which it does not have`);
   const [, main] = outputs.find(([file]) => path.basename(file) === 'main.js');
   preload(outdir, main.imports);
-  await esbuild.build({ ...COMMON, entryPoints: [path.join(page, 'theme.ts')], outdir });
+  const standalone = ['theme.ts', 'syntax-worker.ts'].map((name) => path.join(page, name));
+  const others = await esbuild.build({ ...COMMON, entryPoints: standalone, outdir });
   await buildWorker(outdir);
   await Promise.all(
     filesIn(outdir)
       .filter((file) => !file.endsWith('.png'))
       .map(compress),
   );
-  writeFileSync(path.join(outdir, 'LICENSES.txt'), licencesOf(Object.keys(metafile.inputs)));
+  writeFileSync(
+    path.join(outdir, 'LICENSES.txt'),
+    licencesOf(Object.keys({ ...metafile.inputs, ...others.metafile.inputs })),
+  );
 }
 
 /** Of the packages that these files belong to. */

@@ -41,7 +41,7 @@ export function webAppFiles(branding: Pick<BrandingCache, 'get'>, view: Pick<Clu
 
 /** A hash by which the web app detects upgrades. It covers all scripts, since `main.js` contains the hashes of its parts. */
 async function version(): Promise<string> {
-  const files = await Promise.all(['main.js.br', 'theme.js.br', 'style.css.br'].map(read));
+  const files = await Promise.all(['main.js.br', 'theme.js.br', 'syntax-worker.js.br', 'style.css.br'].map(read));
   return hashOf(Buffer.concat(files.filter((file) => file !== undefined)));
 }
 

@@ -1,9 +1,63 @@
-/** Syntax highlighting for code blocks. */
+/**
+ * Syntax highlighting for code blocks. Some grammars take very long on hostile text, and a regular expression can be stopped only by
+ * ending its thread. So a worker highlights one block at a time, and a block stays plain if that exceeds `LIMIT_MS`.
+ */
 
-import { useMemo } from 'preact/hooks';
-import { codeParts } from '../../client/text/syntax';
+import { useEffect, useState } from 'preact/hooks';
+import type { CodePart } from '../../client/text/syntax';
+import { setBounded } from '../../lib/bounded-map';
+
+const LIMIT_MS = 500;
+/** The rest after a block is this many times as long as the work on it, so that many slow blocks do not keep a processor busy. */
+const REST_FACTOR = 4;
+const MAX_KNOWN_BLOCKS = 500;
+
+/** Has undefined for a block that stays plain. */
+const known = new Map<string, readonly CodePart[] | undefined>();
+let worker: Worker | undefined;
+let queue = Promise.resolve();
 
 export function Highlighted({ text, language }: { text: string; language: string }) {
-  const parts = useMemo(() => codeParts(text, language), [text, language]);
-  return parts?.map((part) => <span class={part.kind}>{part.text}</span>) ?? text;
+  const key = `${language}\n${text}`;
+  const [, setFinishedKey] = useState('');
+  useEffect(() => {
+    let isShown = true;
+    queue = queue.then(async () => {
+      if (!isShown) return;
+      const workMs = known.has(key) ? 0 : await highlight(key, text, language);
+      setFinishedKey(key);
+      if (workMs > 0) await new Promise((resolve) => setTimeout(resolve, REST_FACTOR * workMs));
+    });
+    return () => {
+      isShown = false;
+    };
+  }, [key, text, language]);
+  return known.get(key)?.map((part) => <span class={part.kind}>{part.text}</span>) ?? text;
+}
+
+/** Adds a block to `known`. @returns how many milliseconds the worker has spent on it */
+function highlight(key: string, text: string, language: string): Promise<number> {
+  worker ??= new Worker('syntax-worker.js');
+  const running = worker;
+  return new Promise((resolve) => {
+    let beganMs = performance.now();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const finish = (parts?: readonly CodePart[]) => {
+      clearTimeout(timer);
+      setBounded(known, key, parts, MAX_KNOWN_BLOCKS);
+      resolve(Math.min(performance.now() - beganMs, LIMIT_MS));
+    };
+    const giveUp = () => {
+      running.terminate();
+      worker = undefined;
+      finish();
+    };
+    running.onerror = giveUp;
+    running.onmessage = ({ data }) => {
+      if (data !== 'began') return finish(data);
+      beganMs = performance.now();
+      timer = setTimeout(giveUp, LIMIT_MS);
+    };
+    running.postMessage({ text, language });
+  });
 }
