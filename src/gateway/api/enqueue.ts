@@ -7,10 +7,10 @@ import { fail, type Problem } from '../http/error';
 import { readBodyWithToken } from '../http/input';
 import { parseJson } from '../http/parse-json';
 import type { PendingRequest } from '../http/requests';
-import { respond, statusOf } from '../http/responses';
+import { orThrow, respond, statusOf } from '../http/responses';
 import { readEvent } from '../webhooks/pagerduty';
 import { keyOf } from './operations';
-import { postMessage, webhookError } from './webhooks';
+import { webhookError } from './webhooks';
 
 /** PagerDuty's limit, which senders such as Alertmanager keep to. */
 const MAX_EVENT_BYTES = 512 * 1024;
@@ -18,20 +18,21 @@ const MAX_EVENT_BYTES = 512 * 1024;
 /** @throws HttpError, SchemaError */
 export async function enqueue(request: PendingRequest, callers: Callers): Promise<Response> {
   const { headers } = request.http.incoming;
-  const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details');
-  const event = Object(parseJson(decodeText(body, headers['content-type'] ?? '')));
+  const parse = (sent: Buffer) => Object(parseJson(decodeText(sent, headers['content-type'] ?? '')));
+  const advice = 'send fewer custom_details';
+  const { body, parsed: event } = await readBodyWithToken(request, callers, parse, MAX_EVENT_BYTES, advice);
   if (typeof event.routing_key !== 'string')
     fail('bad-request', "send a JSON object with a webhook's secret as 'routing_key'");
   return callers.serve(event.routing_key, request, async (caller) => {
     const { limits, machine } = caller.connection;
     caller.hold(request, REQUEST_BYTES + body.length);
     await caller.until('writable', request);
-    caller.chargeParsing(body.length);
     const key = keyOf(headers, caller);
-    const message = readEvent(event, key ?? hexOf(machine.randomBytes(16)), limits.textBytes);
+    const newKey = key ?? hexOf(machine.randomBytes(16));
+    const { report, dedupKey } = await caller.parse(request, () => readEvent(event, newKey, limits.textBytes));
     request.markSubmitted();
-    await postMessage(caller, message, key, key ? caller.hashOf('body', body) : '');
-    return answer(202, { status: 'success', message: 'Event processed', dedup_key: message.key });
+    orThrow(await caller.post({ type: 'alert', room: '', ...report }, key, () => caller.hashOf('body', body)));
+    return answer(202, { status: 'success', message: 'Event processed', dedup_key: dedupKey });
   });
 }
 

@@ -83,7 +83,8 @@ async function query(operation: Operation, request: PendingRequest, caller: Call
 async function command(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
   const { name, fields, more, takesKey } = operation;
   const { headers, socket } = request.http.incoming;
-  const values = fromExactJson(fields, jsonOf(await readBody(request, caller), headers['content-type']), more);
+  const body = await readBody(request, caller);
+  const values = await caller.parse(request, () => fromExactJson(fields, jsonOf(body, headers['content-type']), more));
   const key = keyOf(headers, caller);
   if (key && !takesKey) throw new SchemaError(`/api/${name} takes no Idempotency-Key; remove that header`);
   if (caller.isSlowed) throw tooMany('this token has exceeded its rate limit');

@@ -52,19 +52,22 @@ export async function uploadPicture(request: PendingRequest, caller: Caller, use
 }
 
 /** Finds the file: the raw body, or the single file of a form. A form's fields and file name are merged into the query. */
-async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ query: string; content: FileContent }> {
+async function sourceOf(
+  request: PendingRequest,
+  caller: Caller,
+): Promise<{ query: string | URLSearchParams; content: FileContent }> {
   if (!isMultipart(request)) {
     await caller.until('writable', request);
     if (encodingOf(request) === '') return { query: queryOf(request), content: streamedBody(request) };
     fail('unsupported-type', 'send the file without a Content-Encoding');
   }
   const body = await readBody(request, caller);
-  const { fields, files } = await parseForm(body, request.http.incoming.headers['content-type'] ?? '');
+  const { fields, files } = await parseForm(request, caller, body);
   const [file] = files;
   if (!file || files.length > 1) throw new SchemaError('the form has to have exactly one file that is not empty');
   const query = new URLSearchParams([...new URLSearchParams(queryOf(request)), ...Object.entries(fields)]);
   if (!query.has('name')) query.set('name', file.name);
-  return { query: String(query), content: inMemory(file.content) };
+  return { query, content: inMemory(file.content) };
 }
 
 /**

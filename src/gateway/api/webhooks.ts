@@ -38,24 +38,27 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const contentType = headers['content-type'] ?? '';
   const event = hostEventOf(headers);
   const body = await readBody(request, caller, MAX_WEBHOOK_BYTES);
-  const form = isMultipart(request) ? await parseForm(body, contentType) : undefined;
+  const form = isMultipart(request) ? await parseForm(request, caller, body) : undefined;
   const files = form?.files ?? [];
-  const message = form
-    ? readForm(form.fields, files.length > 0, textBytes)
-    : readWebhook(body, contentType, textBytes, event);
+  const message = await caller.parse(request, () =>
+    form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes, event),
+  );
   if (!message) return new Response(null, { status: 204 });
   const { text } = message;
   // GitHub keeps the ID when it redelivers an event. Gitea does not, and GitLab sends an Idempotency-Key.
   const delivery = event?.host === 'github' && headers['x-github-delivery'];
   const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
-  const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
+  const ofFiles = files.flatMap((file) => [file.name, file.content]);
+  const content = form ? [message.reports ? JSON.stringify(form.fields) : text, ...ofFiles] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
   if (files.length === 0) {
+    const commands = await commandsOf(request, caller, message);
     request.markSubmitted();
-    const ack = await postMessage(caller, message, key, digest);
-    // Alerts may only change a card, or be repetitions, so their position says nothing about a call.
-    const isUrgent = message.kind === 'urgent' && !message.reports;
+    const ack = await (commands.length > 0
+      ? postAll(caller, commands, key, digest).then(orThrow)
+      : postHeartbeat(caller));
+    const isUrgent = message.kind === 'urgent';
     return confirmation(request, caller, text, ack, isUrgent ? await calledHeader(caller, ack.position) : {});
   }
   const stored: CommandOf<'share'>[] = [];
@@ -70,33 +73,27 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   }
 }
 
-/**
- * Posts a request without files, and resolves when all of it is committed. While a server of 0.4.0 is in the cluster, cards and
- * alerts are posted as text. The servers take any of these commands as a heartbeat if the webhook expects one. @throws HttpError
- */
-export async function postMessage(
+/** The commands for a request without files; none if it is empty. A webhook that expects heartbeats takes each as one. */
+async function commandsOf(
+  request: PendingRequest,
   caller: Caller,
   { text, kind, cards, reports }: WebhookMessage,
-  key: string | undefined,
-  digest: string,
-): Promise<AckEvent> {
-  if (text === '') {
-    const outcome = await caller.session.post({ type: 'heartbeat' });
-    if (outcome.type === 'error' && ['bad-text', 'upgrading'].includes(outcome.code)) fail('bad-request', EMPTY);
-    return orThrow(outcome);
-  }
-  const commands: PlainCommand[] = (reports ?? []).map((report) => ({ type: 'alert', room: '', ...report }));
-  if (cards) commands.push({ type: 'post-cards', room: '', cards, urgent: kind === 'urgent' });
-  if (commands.length > 0) {
-    const outcome = await postAll(caller, commands, key, digest, commands.length > 1);
-    if (outcome.type === 'ack' || outcome.code !== 'upgrading') return orThrow(outcome);
-  }
-  return orThrow(await postAll(caller, [say(text, kind)], key, digest, false));
+): Promise<readonly PlainCommand[]> {
+  if (reports) return (await caller.parseInSteps(request, reports)).map((one) => ({ type: 'alert', room: '', ...one }));
+  if (text === '') return [];
+  return [cards ? { type: 'post-cards', room: '', cards, urgent: kind === 'urgent' } : say(text, kind)];
+}
+
+/** @throws HttpError 400 unless the webhook expects heartbeats */
+async function postHeartbeat({ session }: Caller): Promise<AckEvent> {
+  const outcome = await session.post({ type: 'heartbeat' });
+  if (outcome.type === 'error' && outcome.code === 'bad-text') fail('bad-request', EMPTY);
+  return orThrow(outcome);
 }
 
 /**
- * Posts the commands of one request. Two attempts may turn it into different numbers of commands: with its files or without, as
- * alerts or as text. One of the two forms is `isVariant`, and has another request hash, so that a retry does not add to the other.
+ * Posts the commands of one request. Two attempts may turn it into different numbers of commands: with its files or without.
+ * The form without them is `isVariant`, and has another request hash, so that a retry does not add to the other.
  * @returns the outcome of the first command @throws HttpError if a later one fails
  */
 async function postAll(
@@ -104,7 +101,7 @@ async function postAll(
   commands: readonly PlainCommand[],
   key: string | undefined,
   digest: string,
-  isVariant: boolean,
+  isVariant = false,
 ): Promise<AckEvent | ErrorEvent> {
   const postFirst = (asVariant: boolean) =>
     caller.post(commands[0] as PlainCommand, key, () => (asVariant ? caller.hashOf('fallback', digest) : digest));

@@ -21,7 +21,8 @@ import type { ClusterConnection } from '../sessions/cluster-connection';
 import { LoginThrottle } from '../sessions/login-throttle';
 import { WorkBudgets } from '../sessions/work-budgets';
 import { HttpError, type Problem } from './error';
-import { FairBudget } from './fairness';
+import { FairBudget, FairQueue } from './fairness';
+import { advance, Pacer, type Steps } from './pacer';
 import type { PendingRequest } from './requests';
 import { tooMany } from './responses';
 
@@ -33,6 +34,9 @@ const TOKEN_BYTES = 16 * 1024 * 1024;
 const BUSY_BYTES = 32 * 1024 * 1024;
 const SHARE_BYTES = 10 * REQUEST_BYTES;
 const TOTAL_BYTES = 64 * 1024 * 1024;
+/** Beyond this, the tokens of one budget owner get only `SMALL_BYTES` each, so that one member cannot reach `BUSY_BYTES` alone. */
+const OWNER_BYTES = 20 * 1024 * 1024;
+const SMALL_BYTES = 4 * REQUEST_BYTES;
 /** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;
 /** An API token's chat session is closed after this long without a request. */
@@ -51,11 +55,15 @@ const BAD_TOKEN: Problem = {
   code: 'bad-token',
   message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
 };
+const DELAYED: Problem = { code: 'unavailable', message: 'earlier requests of this sender are still being converted' };
 
 /** The memory held by all requests, and their work. Unauthenticated requests are accounted per client address. */
 interface Budgets {
   readonly work: WorkBudgets;
+  readonly pacer: Pacer;
   authenticatedBytes: number;
+  /** The memory that the tokens of one budget owner hold. */
+  bytesOf(payer: number): number;
   readonly unauthenticated: FairBudget<PendingRequest>;
 }
 
@@ -72,7 +80,10 @@ export class Callers {
   constructor(private readonly connection: ClusterConnection) {
     this.budgets = {
       work: new WorkBudgets(connection.machine),
+      pacer: new Pacer(connection.machine),
       authenticatedBytes: 0,
+      bytesOf: (payer) =>
+        [...this.bySecret.values()].reduce((sum, one) => sum + (one.session.state.payer === payer ? one.bytes : 0), 0),
       unauthenticated: new FairBudget(TOKEN_BYTES, (request) =>
         request.abort(tooMany('too many requests are waiting for their token to be checked')),
       ),
@@ -93,6 +104,14 @@ export class Callers {
   /** Sets the bytes charged to a request whose token is not known yet; 0 releases it. It may be evicted, now or later. */
   holdWithoutToken(request: PendingRequest, bytes: number): void {
     this.budgets.unauthenticated.set(request.http.address, request, bytes);
+  }
+
+  /** Parses a request whose token is not known yet, at the expense of its IP address. @throws HttpError if it is aborted first */
+  parseWithoutToken<Result>(request: PendingRequest, parse: () => Result): Promise<Result> {
+    return this.budgets.pacer.run(request.http.address, '', () => {
+      request.throwIfAborted();
+      return parse();
+    });
   }
 
   /** Returns the caller for a token, opening a session on first use. @throws HttpError 401, 429 */
@@ -139,7 +158,9 @@ export class Caller {
   readonly isLostByClaim = new Map<string, boolean>();
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
-  private bytes = 0;
+  bytes = 0;
+  /** Runs one conversion at a time. That keeps the order of the requests, and bounds the memory of half-converted ones. */
+  private readonly conversions = new FairQueue(1);
   private hasMajority = false;
   /** Wakes the requests that wait for a change of the session's state. */
   private readonly waiting = new Set<() => void>();
@@ -188,8 +209,7 @@ export class Caller {
     const { budgets } = this;
     const more = bytes - (this.requests.get(request) ?? 0);
     const total = budgets.authenticatedBytes + more;
-    const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
-    if (this.isValid && more > 0 && this.bytes + more > limit)
+    if (this.isValid && more > 0 && !this.mayHold(more, total))
       throw tooMany('too many requests with this token are still in progress');
     if (this.isValid && !this.requests.has(request)) request.http.admit();
     this.requests.set(request, bytes);
@@ -198,14 +218,39 @@ export class Caller {
     else budgets.unauthenticated.set(request.http.address, request, bytes);
   }
 
-  /** Charges for parsing a request. The session must be open. @throws HttpError 429 */
-  chargeParsing(bytes: number): void {
-    if (!this.budgets.work.take(this.session.state.payer, bytes))
-      throw tooMany("this token's owner and their bots have sent too many large requests");
+  private mayHold(more: number, total: number): boolean {
+    const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
+    if (this.bytes + more > limit) return false;
+    if (this.bytes + more <= SMALL_BYTES || total <= OWNER_BYTES) return true;
+    return this.budgets.bytesOf(this.session.state.payer) + more <= OWNER_BYTES;
   }
 
-  refundParsing(bytes: number): void {
-    this.budgets.work.refund(this.session.state.payer, bytes);
+  /** Parses or converts a request at its owner's expense. The session must be open. @throws HttpError if it is aborted first */
+  parse<Result>(request: PendingRequest, work: () => Result | Promise<Result>): Promise<Result> {
+    return this.enqueue(request, () => this.inTurn(request, work));
+  }
+
+  /** Like `parse`, for work that lets others run between its steps. */
+  parseInSteps<Result>(request: PendingRequest, steps: Steps<Result>): Promise<Result> {
+    return this.enqueue(request, async () => {
+      for (;;) {
+        const step = await this.inTurn(request, () => advance(steps, this.connection.machine.clock));
+        if (step.done) return step.value;
+      }
+    });
+  }
+
+  private enqueue<Result>(request: PendingRequest, conversion: () => Promise<Result>): Promise<Result> {
+    request.delayedBy = DELAYED;
+    const [result] = this.conversions.add('', '', conversion);
+    return result.finally(() => (request.delayedBy = undefined));
+  }
+
+  private inTurn<Result>(request: PendingRequest, work: () => Result | Promise<Result>): Promise<Result> {
+    return this.budgets.pacer.run(String(this.session.state.payer), this.secret, () => {
+      request.throwIfAborted();
+      return work();
+    });
   }
 
   /** Resolves when the owner's budget has paid for work that must not fail, such as converting an event. */

@@ -46,7 +46,11 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
 }
 
 /** Parses and validates a query string. A list repeats its parameter. @param subject as in `Operation` @throws SchemaError */
-export function fromQuery<Given extends Fields>(fields: Given, query: string, subject = 'name'): ValuesOf<Given> {
+export function fromQuery<Given extends Fields>(
+  fields: Given,
+  query: string | URLSearchParams,
+  subject = 'name',
+): ValuesOf<Given> {
   const given = new Map<string, string[]>();
   for (const [name, value] of new URLSearchParams(query)) pushTo(given, name === 'name' ? subject : name, value);
   const shapeOf = (name: string) => (Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : {});
@@ -95,31 +99,37 @@ export async function readBody(
   const sent = await request.wait(receive(request, declared, hold));
   await caller.until('writable', request);
   const encoding = encodingOf(request);
-  caller.chargeParsing(queryOf(request).length + (encoding === '' ? sent.length : maxBytes));
   if (encoding === '') return sent;
-  const body = decompress(sent, encoding, maxBytes);
-  if (body) caller.refundParsing(maxBytes - body.length);
+  const body = await caller.parse(request, () => decompress(sent, encoding, maxBytes));
   hold(body?.length ?? Number.POSITIVE_INFINITY);
   return body as Buffer;
 }
 
 /**
- * Reads a small body that has the token in it, within the budget of unauthenticated requests.
+ * Reads and parses a small body that has the token in it, within the budgets of unauthenticated requests.
  * @param advice for the sender of a larger body @throws HttpError 408, 413, 429
  */
-export async function readBodyWithToken(
+export async function readBodyWithToken<Parsed>(
   request: PendingRequest,
   callers: Callers,
+  parse: (body: Buffer) => Parsed,
   maxBytes = EAGER_BYTES,
   advice = 'send the token as Authorization: Bearer TOKEN',
-): Promise<Buffer> {
+): Promise<{ readonly body: Buffer; readonly parsed: Parsed }> {
   const hold = (bytes: number) => {
     if (bytes > maxBytes) fail('too-large', `the body exceeds ${maxBytes} bytes; ${advice}`);
     if (!request.isAnswered) callers.holdWithoutToken(request, REQUEST_BYTES + bytes);
   };
   request.setTimeout(BODY_MS, TOO_SLOW);
   hold(0);
-  return request.wait(receive(request, 0, hold)).finally(() => callers.holdWithoutToken(request, 0));
+  try {
+    const body = await request.wait(receive(request, 0, hold));
+    // A usual event costs less than its HTTP request, and must not wait for a stranger who has the same IP address.
+    const isSmall = body.length <= REQUEST_BYTES;
+    return { body, parsed: isSmall ? parse(body) : await callers.parseWithoutToken(request, () => parse(body)) };
+  } finally {
+    callers.holdWithoutToken(request, 0);
+  }
 }
 
 /** @param hold called with the size whenever the body grows beyond `declared`; it throws to reject the body */
@@ -163,7 +173,11 @@ function decompress(body: Buffer, encoding: string, maxOutputLength: number): Bu
 }
 
 /** Parses a multipart form. Values of a repeated field become lines of one text. @throws HttpError 413, 415, SchemaError */
-export async function parseForm(body: Buffer, contentType: string): Promise<Form> {
+export function parseForm(request: PendingRequest, caller: Caller, body: Buffer): Promise<Form> {
+  return caller.parse(request, () => request.wait(formOf(body, request.http.incoming.headers['content-type'] ?? '')));
+}
+
+async function formOf(body: Buffer, contentType: string): Promise<Form> {
   const fields = new Map<string, string>();
   const files: Form['files'][number][] = [];
   for (const { headers, chunks } of await partsOf(body, parameterOf('boundary', contentType))) {

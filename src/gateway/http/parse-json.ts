@@ -3,7 +3,7 @@ import { attempt } from '../../lib/attempt';
 import { fail } from './error';
 
 /** Parsing blocks the gateway in proportion to the number of values, so JSON that is longer than an ordinary body has a limit on them. */
-const MAX_JSON_VALUES = 200_000;
+const MAX_JSON_VALUES = 300_000;
 const LONG_JSON_UNITS = 1024 * 1024;
 
 /** @returns undefined if the text is not valid JSON @throws HttpError 413 */

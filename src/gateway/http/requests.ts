@@ -37,6 +37,8 @@ export class PendingRequest {
   /** True for an event stream. It never ends by itself, so a shutdown does not wait for it. */
   isEndless = false;
   isAnswered = false;
+  /** While the request waits for something other than the cluster: the error to give if it times out. */
+  delayedBy: Problem | undefined;
   private abortedBy: HttpError | undefined;
   private interrupt: ((error: HttpError) => void) | undefined;
   private cancelTimeout: Cancel | undefined;
@@ -64,7 +66,7 @@ export class PendingRequest {
   /** Aborts the request after `ms`. Replaces the previous timeout. */
   setTimeout(ms = HOLD_MS, why = NO_MAJORITY): void {
     this.clearTimeout();
-    if (!this.isAnswered) this.cancelTimeout = this.timers.after(ms, () => this.abort(why));
+    if (!this.isAnswered) this.cancelTimeout = this.timers.after(ms, () => this.abort(this.delayedBy ?? why));
   }
 
   clearTimeout(): void {
@@ -87,8 +89,12 @@ export class PendingRequest {
 
   /** Call this right before posting a command. @throws HttpError if the request was aborted, so the command must not be posted */
   markSubmitted(): void {
-    if (this.abortedBy) throw this.abortedBy;
+    this.throwIfAborted();
     this.isSubmitted = true;
+  }
+
+  throwIfAborted(): void {
+    if (this.abortedBy) throw this.abortedBy;
   }
 
   /** Sends an error response, unless a response was already sent. The handler's current or next `wait` then throws. */

@@ -1,6 +1,6 @@
 /**
- * Bounds the text that a gateway parses, converts and matches for one person and all their tokens and bots (ADR 48). The servers'
- * rate limits do not see this work. Costs are in bytes of a request body, and are charged before the work is done.
+ * Bounds the messages that a gateway converts and the patterns that it matches for one person and all their tokens and bots (ADR 48).
+ * The servers' rate limits do not see this work. Its size is known, so it is charged in bytes before it is done.
  */
 import { type Machine, pause } from '../../lib/machine';
 import { TokenBucket } from '../../lib/rate';
@@ -15,19 +15,10 @@ export class WorkBudgets {
 
   constructor(private readonly machine: Machine) {}
 
-  /** Charges a payer, unless their budget is spent. @returns whether the work may be done */
-  take(payer: number, bytes: number): boolean {
-    return this.bucketOf(payer).take(bytes, this.nowMs);
-  }
-
   /** Resolves when the payer has been charged. */
   async wait(payer: number, bytes: number): Promise<void> {
-    while (!this.take(payer, bytes)) await pause(this.machine, this.bucketOf(payer).waitMs(bytes, this.nowMs));
-  }
-
-  /** Returns the unused part of a charge that was an upper bound. */
-  refund(payer: number, bytes: number): void {
-    this.bucketOf(payer).giveBack(bytes);
+    while (!this.bucketOf(payer).take(bytes, this.nowMs))
+      await pause(this.machine, this.bucketOf(payer).waitMs(bytes, this.nowMs));
   }
 
   private get nowMs(): number {

@@ -9,6 +9,7 @@ import { plainMessage } from '../../client/text/slack/slack-message';
 import { hexOf } from '../../lib/format';
 import type { Caller } from '../http/callers';
 import { fail } from '../http/error';
+import { parseJson } from '../http/parse-json';
 import { HOLD_MS, type PendingRequest } from '../http/requests';
 import { orThrow } from '../http/responses';
 import { cleanText } from '../webhooks/literal';
@@ -58,11 +59,14 @@ export class Call extends Lookup {
   /** An argument that a form has as a JSON string. */
   json(name: string, error = `invalid_${name}`): unknown {
     const value = this.args[name] || undefined;
-    try {
-      return typeof value === 'string' ? JSON.parse(value) : value;
-    } catch {
-      return fail(error, `${name} is not valid JSON`);
-    }
+    if (typeof value !== 'string') return value;
+    const parsed = parseJson(value);
+    return parsed === undefined ? fail(error, `${name} is not valid JSON`) : parsed;
+  }
+
+  /** Runs work whose cost depends on the arguments, at the expense of the bot's owner. */
+  parse<Result>(work: () => Result): Promise<Result> {
+    return this.caller.parse(this.request, work);
   }
 
   /** Refuses arguments that would change what the call does, and have no equivalent here. */
@@ -86,13 +90,13 @@ export class Call extends Lookup {
 
   /** The Markdown for a text argument together with `blocks` and `attachments`; '' if they show nothing. */
   async content(argument = 'text'): Promise<string> {
-    return this.markdownOf(this.sent(argument));
+    return this.markdownOf(await this.parse(() => this.sent(argument)));
   }
 
   /** The cards for `text`, `blocks` and `attachments`; undefined if they need none, or if the token is a person's. */
   async cards(): Promise<readonly Card[] | undefined> {
-    const { value, workspace } = await this.resolved(this.sent('text'));
-    const cards = cardsOfSlack(value, this.caller.connection.limits.textBytes, workspace);
+    const { value, workspace } = await this.resolved(await this.parse(() => this.sent('text')));
+    const cards = await this.parse(() => cardsOfSlack(value, this.caller.connection.limits.textBytes, workspace));
     return cards && (await this.user(userId(this.self))).bot ? cards : undefined;
   }
 
@@ -110,7 +114,7 @@ export class Call extends Lookup {
 
   /** Checks the size of a message in Slack's format, and looks up the names for its IDs. */
   private async resolved(sent: Fields) {
-    const { value, isCut } = truncateJson(sent, []);
+    const { value, isCut } = await this.parse(() => truncateJson(sent, []));
     const ids = new Set(JSON.stringify(value).match(/(?<=<[@#]|<!subteam\^|_id":")[UCS]0[\dA-Z]{9,11}/g));
     if (isCut || ids.size > MAX_REFERENCES)
       fail('msg_too_long', 'the message has too much text, or too many blocks or mentions');
@@ -126,7 +130,7 @@ export class Call extends Lookup {
   /** Converts a message in Slack's format. It mentions only those whom it would mention at Slack. */
   async markdownOf(sent: Fields): Promise<string> {
     const { value, workspace } = await this.resolved(sent);
-    const text = trimMarks(cleanText(plainMessage(markPlain(value), workspace)));
+    const text = await this.parse(() => trimMarks(cleanText(plainMessage(markPlain(value), workspace))));
     const name = leadingName(text);
     if (!name) return text;
     const isKnown =

@@ -11,7 +11,7 @@ import { orThrow } from '../http/responses';
 import { groupOf, parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf } from './ids';
 import { messageObject } from './objects';
 
-/** Converting a character of a message to mrkdwn costs as much as parsing this many bytes of a request. */
+/** Converting a character of a message to mrkdwn is charged as this many bytes of the owner's work budget. */
 const CONVERSION_COST = 8;
 
 /** How commands refer to a room. A conversation has no ID before its first message. */

@@ -10,7 +10,7 @@ import { linkTo } from '../../client/text/history-location';
 import { fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import { hexOf } from '../../lib/format';
-import { fail, type HttpError } from '../http/error';
+import { fail } from '../http/error';
 import { orThrow } from '../http/responses';
 import type { Call } from './call';
 import { channelId, channelType, fileId, parseFileId, personOf, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
@@ -72,8 +72,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     const edited = await call.toSlackMessage(room, { ...message, text, mentions: [], groups: [], edited: true });
     // Only the servers find mentions, so the bot's own mrkdwn is more exact, if it sent any.
     edited.text = call.text('text') || edited.text;
-    const asText = () => call.submit({ type: 'edit', ...at, text });
-    await (cards ? call.submit({ type: 'edit-cards', ...at, cards }).catch(ifUpgrading(asText)) : asText());
+    await call.submit(cards ? { type: 'edit-cards', ...at, cards } : { type: 'edit', ...at, text });
     return { channel: channelId(room), ts: edited.ts, text: edited.text, message: edited };
   },
   'chat.delete': async (call) => {
@@ -196,17 +195,12 @@ async function textOf(call: Call): Promise<string> {
   return (await call.content()) || fail('no_text', 'the message has no text, and no blocks or attachments with text');
 }
 
-/** `text` is posted if there are no `cards`, or if the servers cannot take them. */
+/** `text` is posted if there are no `cards`. */
 type Content = { readonly text: string; readonly cards?: readonly Card[] | undefined };
 
 async function contentOf(call: Call): Promise<Content> {
-  const isLaidOut = Boolean(call.json('blocks') ?? call.json('attachments'));
+  const isLaidOut = await call.parse(() => Boolean(call.json('blocks') ?? call.json('attachments')));
   return { text: await textOf(call), cards: isLaidOut ? await call.cards() : undefined };
-}
-
-/** A handler for the refusal of cards while a server of 0.4.0 runs. */
-function ifUpgrading<Result>(instead: () => Promise<Result>) {
-  return (error: HttpError) => (error.code === 'upgrading' ? instead() : Promise.reject(error));
 }
 
 /** The first message of the thread that `thread_ts` names, if any; or the named reply, if the room no longer keeps that. */
@@ -224,10 +218,9 @@ async function postMessage(call: Call, kind: 'message' | 'action', read: (call: 
     target: root?.index,
     inRoom: (root && call.flag('reply_broadcast')) || undefined,
   };
-  const asText = () => call.post({ type: 'say', ...where, text, kind });
-  const posted = await (cards
-    ? call.post({ type: 'post-cards', ...where, cards, urgent: false }).catch(ifUpgrading(asText))
-    : asText());
+  const posted = await call.post(
+    cards ? { type: 'post-cards', ...where, cards, urgent: false } : { type: 'say', ...where, text, kind },
+  );
   return { channel: channelId(room), ts: tsOf(posted), message: messageObject(posted, root, call.url) };
 }
 

@@ -13,6 +13,8 @@ const SKIN_TONES = [...'🏻🏼🏽🏾🏿'];
 /** Stands for a mention while the text around it is converted. No message can contain these control characters. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
 const MENTION = /\u0003([^\u0004]*)\u0004/g;
+/** A mark before `(` or `//` keeps a monitor's text from becoming a link (ADR 95), so it stays until links are converted. */
+const MARK_OUTSIDE_LINK = new RegExp(`${NO_MENTION}(?![(/])`, 'g');
 const LABELLED_LINK = /\[([^[\]<>\n]+)\]\(<([^<>|]+)>\)/g;
 /** Captures the mark and the text of `**bold**`, `*italics*` and `~~strikethrough~~`. The first alternative skips links. */
 const STYLED = new RegExp(String.raw`${MARKED.source}|(?<![*~])(\*\*?|~~)(?!\s)([^*~\n]+)(?<!\s)\2(?![\w*~])`, 'g');
@@ -30,7 +32,7 @@ function withMentions({ text, mentions = [], groups = [] }: Text): string {
       'group' in one ? `!subteam^${groupId(one.group)}|@${name}` : one.person ? `@${userId(one.person)}` : everyone;
     return `${rest.slice(0, one.from)}\u0003${reference}\u0004${rest.slice(one.to)}`;
   }, text);
-  return marked.replaceAll(NO_MENTION, '');
+  return marked.replace(MARK_OUTSIDE_LINK, '');
 }
 
 /** The `markdown_text` that yields a message. What only looks like a reference stays plain, unless more text can complete it. */
@@ -47,7 +49,8 @@ export function splitAtOpenCode(text: string): readonly [settled: string, open: 
 }
 
 export function mrkdwnOf(message: Text): string {
-  return mapProse(withMentions(message), proseOf, escaped).replaceAll(NO_KEYWORDS, '').replace(MENTION, '<$1>');
+  const converted = mapProse(withMentions(message), proseOf, escaped);
+  return converted.replaceAll(NO_MENTION, '').replaceAll(NO_KEYWORDS, '').replace(MENTION, '<$1>');
 }
 
 function proseOf(text: string): string {

@@ -95,8 +95,9 @@ export class SlackService {
 
   private async call(request: PendingRequest, name: string, requestUrl: string): Promise<Response> {
     const { headers } = request.http.incoming;
-    const form = bearerOf(headers) ? undefined : await readBodyWithToken(request, this.callers);
-    const token = bearerOf(headers) ?? new URLSearchParams(String(form)).get('token');
+    const tokenIn = (body: Buffer) => new URLSearchParams(String(body)).get('token');
+    const form = bearerOf(headers) ? undefined : await readBodyWithToken(request, this.callers, tokenIn);
+    const token = bearerOf(headers) ?? form?.parsed;
     if (!token) fail('not_authed', 'send the token as Authorization: Bearer TOKEN, or as the field token of a form');
     const method = Object.hasOwn(METHODS, name) && METHODS[name];
     if (!method) fail('unknown_method', `${name.slice(0, 64)} is not supported by Synod; see docs/reference/slack.md`);
@@ -113,11 +114,13 @@ export class SlackService {
     };
     return this.callers.serve(token, request, async (caller) => {
       if (form) {
-        caller.hold(request, REQUEST_BYTES + form.length);
+        caller.hold(request, REQUEST_BYTES + form.body.length);
         await caller.until('writable', request);
-        caller.chargeParsing(queryOf(request).length + form.length);
       }
-      const args = await argumentsOf(request, form ?? (await readBody(request, caller)));
+      const body = form?.body ?? (await readBody(request, caller));
+      // Methods split and compare their arguments outside of `Caller.parse`. That work is proportional to their size.
+      await request.wait(caller.waitForBudget(body.length));
+      const args = await argumentsOf(request, caller, body);
       const queue = this.queues.get(caller) ?? new FairQueue(MAX_RUNNING_CALLS);
       this.queues.set(caller, queue);
       const [result, withdraw] = queue.add('', '', () => method(new Call(caller, url, request, args, grant)));
@@ -156,11 +159,15 @@ export class SlackService {
 }
 
 /** Merges the query string with the body, which is JSON or a form. @throws HttpError, SchemaError */
-async function argumentsOf(request: PendingRequest, body: Buffer): Promise<Fields> {
+async function argumentsOf(request: PendingRequest, caller: Caller, body: Buffer): Promise<Fields> {
   const type = request.http.incoming.headers['content-type'] ?? '';
-  const query = Object.fromEntries(new URLSearchParams(queryOf(request)));
-  if (isMultipart(request)) return { ...query, ...(await parseForm(body, type)).fields };
-  const text = decodeText(body, type);
-  if (!/json/i.test(type) || text === '') return { ...query, ...Object.fromEntries(new URLSearchParams(text)) };
-  return { ...query, ...fieldsOf(parseJson(text) ?? fail('invalid_json', 'the body is not valid JSON')) };
+  const parts = isMultipart(request) && (await parseForm(request, caller, body)).fields;
+  return caller.parse(request, () => {
+    const query = Object.fromEntries(new URLSearchParams(queryOf(request)));
+    if (parts) return { ...query, ...parts };
+    const text = decodeText(body, type);
+    if (!/json/i.test(type) || text === '') return { ...query, ...Object.fromEntries(new URLSearchParams(text)) };
+    const json = parseJson(text) ?? fail('invalid_json', 'the body is not valid JSON');
+    return { ...query, ...fieldsOf(json) };
+  });
 }

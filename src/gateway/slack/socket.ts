@@ -5,12 +5,10 @@
 
 import { MAX_CONSUMERS } from '../../chat/state/people';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
-import { fieldsOf, stringOf } from '../../client/text/slack/json';
 import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
 import { fail } from '../http/error';
-import { parseJson } from '../http/parse-json';
 import { orThrow, statusOf } from '../http/responses';
 import type { WebSocket } from '../net/websockets';
 import { envelopeOf, type LoggedEvent, slackEventsOf } from './events';
@@ -37,6 +35,8 @@ export const BUSY_PAUSE_MS = 500;
 /** A connection remembers this many people, and introduces others again. */
 const MAX_INTRODUCED = 1000;
 const MARKER = `${CONSUMER}-socket.`;
+/** Captures the ID in an acknowledgement. Parsing it as JSON would let a bot spend the gateway's time without a budget. */
+const ENVELOPE_ID = /"envelope_id"\s*:\s*"?(\d+)/;
 /** A connection that cannot be served stays open for this long, because some clients reconnect without a pause. */
 export const REFUSAL_MS = 900;
 
@@ -79,7 +79,7 @@ export class SlackSocket {
   /** Runs until the socket is closed. @throws HttpError if the ticket was used before, or the bot loses access */
   async run(ticketId: string): Promise<void> {
     const { socket, caller } = this;
-    socket.on('message', (data) => this.onAck(Number(stringOf(fieldsOf(parseJson(String(data))).envelope_id))));
+    socket.on('message', (data) => this.onAck(Number(ENVELOPE_ID.exec(String(data))?.[1])));
     socket.on('pong', (data) => this.onPong(String(data)));
     socket.on('close', () => this.arrived.resolve()).on('close', () => this.wasRead.resolve());
     // The ticket is the idempotency key, so the servers refuse its second use.

@@ -23,7 +23,7 @@ function chunksOf(call: Call): Fields[] {
 }
 
 /** The text of a stream with more chunks. Earlier text is converted again, because a chunk can end inside a mention or code. */
-export function streamText(call: Call, chunks = chunksOf(call), earlier = '', end = OPEN_END): Promise<string> {
+export async function streamText(call: Call, chunks = chunksOf(call), earlier = '', end = OPEN_END): Promise<string> {
   const blocks: unknown[] = [];
   let text = earlier.replace(WAITING_HALF, shiftedBy(-WAITING_OFFSET));
   for (const chunk of chunks) {
@@ -33,8 +33,9 @@ export function streamText(call: Call, chunks = chunksOf(call), earlier = '', en
     text = '';
   }
   // A notification cannot be taken back, so a reference waits while it may still become code.
-  const [settled, open] = splitAtOpenCode(text);
-  if (end) text = (settled + marked(open, 'keywords')).replace(HALF_PAIR, shiftedBy(WAITING_OFFSET));
+  const [settled, open] = await call.parse(() => splitAtOpenCode(text));
+  const waiting = await call.parse(() => marked(open, 'keywords'));
+  if (end) text = (settled + waiting).replace(HALF_PAIR, shiftedBy(WAITING_OFFSET));
   return call.markdownOf({ blocks: [...blocks, { type: 'markdown', text: text + end }] });
 }
 

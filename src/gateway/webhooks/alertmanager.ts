@@ -6,18 +6,21 @@
 import {
   type AlertEvent,
   type AlertReport,
+  MAX_ALERT_LABEL_UNITS,
   MAX_ALERTS_IN_REPORT,
   MAX_LISTED_ALERTS,
   SEVERITIES,
 } from '../../chat/values/alerts';
 import type { Card } from '../../chat/values/cards';
-import { utf8Length } from '../../chat/values/text';
+import { clipped, utf8Length } from '../../chat/values/text';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
 import { lines, named } from '../../client/text/slack/text-layout';
 import { toDate } from '../../lib/format';
 import { pushTo } from '../../lib/multimap';
-import { alertCard, alertKeyOf, hashOf, lineOf, severityOf, textInsteadOf } from './alerts';
-import { isUrgent, outline } from './formats';
+import type { Steps } from '../http/pacer';
+import { alertCard, alertKeyOf, hashOf, lineOf, severityOf } from './alerts';
+import { outline } from './formats';
+import { inert } from './inert';
 import { literalUrl } from './literal';
 
 /** The servers post no more cards of one sender at a time. Alerts of further names go to the summary card. */
@@ -28,6 +31,11 @@ const EVENT_BYTES = 32;
 const MIN_LIST_BYTES = 1024;
 /** The labels that say where an alert is, the most exact first. */
 const PLACES = ['pod', 'instance', 'host', 'hostname', 'node', 'service', 'job'];
+/** These are read first, so that no other label or annotation can displace them. */
+const FIRST_LABELS = ['alertname', ...PLACES, 'severity', 'priority'];
+const FIRST_ANNOTATIONS = ['summary', 'runbook_url', 'description'];
+/** A card reads this many different annotations of its alerts. That is more than it can show. */
+const MAX_NOTES = 256;
 /** Match Grafana's default title and message, which only repeat the alerts. */
 const DEFAULT_TITLE = /^\[(?:FIRING:\d|RESOLVED).*/s;
 const DEFAULT_MESSAGE = /^\s*\*\*(?:Firing|Resolved)\*\*\s+Value:.*/s;
@@ -35,7 +43,9 @@ const DEFAULT_MESSAGE = /^\s*\*\*(?:Firing|Resolved)\*\*\s+Value:.*/s;
 type Texts = ReadonlyMap<string, string>;
 
 interface Alert {
-  readonly sent: Fields;
+  readonly links: Fields;
+  /** Whether some of its text was not read. */
+  readonly isCut: boolean;
   readonly labels: Texts;
   readonly annotations: Texts;
   readonly event: AlertEvent;
@@ -49,50 +59,69 @@ function isAlert(value: unknown): boolean {
   return Boolean(fieldsOf(value).labels);
 }
 
-/** @returns the reports, the most important first, and a text that says the same */
-export function readAlerts(sent: Fields, textBytes: number): { reports: readonly AlertReport[]; text: string } {
+/** @returns the reports, the most important first */
+export function* readAlerts(sent: Fields, textBytes: number): Steps<readonly AlertReport[]> {
   const { groupKey, truncatedAlerts, externalURL, title, message } = sent;
   const payload = fieldsOf(truncateJson({ truncatedAlerts, externalURL, title, message }, []).value);
   const group = hashOf(stringOf(groupKey));
+  const leftOut = Number(stringOf(payload.truncatedAlerts)) || 0;
+  const all: Alert[] = [];
+  for (const one of listOf(sent.alerts).filter(isAlert)) {
+    all.push(alertOf(fieldsOf(one)));
+    yield;
+  }
   const byName = new Map<string, Alert[]>();
-  const all = listOf(sent.alerts).filter(isAlert).map(alertOf);
   for (const alert of all.sort((a, b) => rankOf(b) - rankOf(a)))
     pushTo(byName, alert.labels.get('alertname') ?? '', alert);
-  const groups = Array.from(byName, ([name, alerts]) => ({ name, alerts, events: eventsOf(alerts) }));
-  const leftOut = Number(stringOf(payload.truncatedAlerts)) || 0;
-  const withCards = groups.slice(0, MAX_NAMES_WITH_CARDS).map(({ name, alerts, events }) => ({
-    card: alertCard(cardOf(name, alerts, payload), textBytes),
-    cardKey: hashOf([group, name]),
-    alerts: events,
-  }));
-  const others = groups
-    .slice(MAX_NAMES_WITH_CARDS)
-    .flatMap(({ name, events }) => events.map((one) => ({ ...one, label: lineOf(named(name, one.label)) })));
-  const rest = others.length > 0 ? [{ alerts: others }] : [];
-  const complete = withCards.map((one) => ({ ...one, alerts: [...one.alerts, truncationOf(one, leftOut)] }));
-  return {
-    reports: [...complete, ...rest].flatMap((one) => split({ ...one, urgent: isUrgent(sent) }, textBytes)),
-    text: lines([...withCards, ...rest].map(textInsteadOf), leftOut > 0 ? `and ${leftOut} more` : ''),
-  };
+  const reports: Omit<AlertReport, 'urgent'>[] = [];
+  const others: AlertEvent[] = [];
+  for (const [name, alerts] of byName) {
+    const hasCard = reports.length < MAX_NAMES_WITH_CARDS;
+    const events = yield* eventsOf(alerts, hasCard ? '' : name);
+    if (!hasCard) {
+      for (const event of events) others.push(event);
+      continue;
+    }
+    const cardKey = hashOf([group, name]);
+    const card = cardOf(name, alerts, payload, textBytes);
+    reports.push({ card, cardKey, alerts: [...events, truncationOf(cardKey, events, leftOut)] });
+  }
+  return [...reports, { alerts: others }].flatMap((one) => split({ ...one, urgent: false }, textBytes));
 }
 
-function alertOf(value: unknown): Alert {
-  const sent = fieldsOf(truncateJson(value, ['status', 'fingerprint', 'startsAt', 'endsAt', 'labels']).value);
-  const labels = textsOf(sent.labels);
+/** The event is read from all that was sent, so that no limit can change an alert's key, state, severity or times. */
+function alertOf(sent: Fields): Alert {
+  const label = (name: string) => stringOf(fieldsOf(sent.labels)[name]).trim();
+  const allLabels = () =>
+    Object.keys(fieldsOf(sent.labels))
+      .sort()
+      .map((name) => [name, label(name)])
+      .filter(([, value]) => value !== '');
   const event = {
-    key: stringOf(sent.fingerprint) ? alertKeyOf(stringOf(sent.fingerprint)) : hashOf([...labels].sort()),
+    key: stringOf(sent.fingerprint) ? alertKeyOf(stringOf(sent.fingerprint)) : hashOf(allLabels()),
     state: sent.status === 'resolved' ? 'resolved' : 'firing',
-    severity: severityOf(labels.get('severity') ?? labels.get('priority')),
+    severity: severityOf(label('severity') || label('priority')),
     label: '',
     startsAt: timeOf(sent.startsAt),
     endsAt: timeOf(sent.endsAt),
   } as const;
-  return { sent, labels, annotations: textsOf({ ...fieldsOf(sent.annotations), values: sent.values }), event };
+  const { generatorURL, silenceURL, dashboardURL, panelURL, imageURL } = sent;
+  const labels = truncateJson(sent.labels, FIRST_LABELS);
+  const annotations = truncateJson(sent.annotations, FIRST_ANNOTATIONS);
+  const values = truncateJson({ values: sent.values }, []);
+  return {
+    event,
+    links: { generatorURL, silenceURL, dashboardURL, panelURL, imageURL },
+    // A line break in a label could pose as a further label.
+    labels: new Map(textsOf(labels.value).map(([name, value]) => [name, value.replace(/\s+/g, ' ')])),
+    annotations: new Map([...textsOf(annotations.value), ...textsOf(values.value)]),
+    isCut: labels.isCut || annotations.isCut || values.isCut,
+  };
 }
 
-function textsOf(value: unknown): Texts {
+function textsOf(value: unknown): readonly (readonly [name: string, text: string])[] {
   const entries = Object.entries(fieldsOf(value)).map(([name, one]) => [name, outline(one)] as const);
-  return new Map(entries.filter(([, text]) => text !== ''));
+  return entries.filter(([, text]) => text !== '');
 }
 
 /** undefined for `0001-01-01T00:00:00Z`, which stands for no time. */
@@ -115,23 +144,30 @@ function placeOf(labels: Texts): string {
   return PLACES.map((name) => labels.get(name)).find(Boolean) ?? '';
 }
 
-/** Labels each alert with what tells it from the others. One that comes alone gets a label too, because others may join its card. */
-function eventsOf(alerts: readonly Alert[]): readonly AlertEvent[] {
+/**
+ * Labels each alert with what tells it from the others. One that comes alone gets a label too, because others may join its card.
+ * @param heading begins each label
+ */
+function* eventsOf(alerts: readonly Alert[], heading: string): Steps<readonly AlertEvent[]> {
   const isAlone = alerts.length === 1;
   const common = isAlone ? new Map() : commonTo(alerts, 'labels');
   const hasOneSummary = !isAlone && commonTo(alerts, 'annotations').has('summary');
-  return alerts.map(({ labels, annotations, event }) => {
+  const events: AlertEvent[] = [];
+  for (const { labels, annotations, event } of alerts) {
     const own = [...labels].filter(([name]) => !common.has(name) && !/^(?:alertname|severity|__.*)$/.test(name));
     const place = placeOf(new Map(own));
     const others = isAlone && place ? [] : own.filter(([, value]) => value !== place).map((pair) => pair.join('='));
     const summary = hasOneSummary ? '' : (annotations.get('summary') ?? '');
-    return { ...event, label: lineOf([place, summary, ...others].filter(Boolean).join(' · ')) };
-  });
+    const label = lineOf(named(heading, [place, summary, ...others].filter(Boolean).join(' · ')));
+    events.push({ ...event, label: clipped(inert(label), MAX_ALERT_LABEL_UNITS) });
+    yield;
+  }
+  return events;
 }
 
 /** @param alerts those of one name. The links are those of the first, which is the most important */
-function cardOf(name: string, alerts: readonly Alert[], payload: Fields): Card {
-  const [{ sent, annotations: ofFirst }] = alerts as readonly [Alert];
+function cardOf(name: string, alerts: readonly Alert[], payload: Fields, textBytes: number): Card {
+  const [first] = alerts as readonly [Alert];
   const [labels, annotations] = [commonTo(alerts, 'labels'), commonTo(alerts, 'annotations')];
   const summary = annotations.get('summary') ?? '';
   const what = summary || name;
@@ -143,8 +179,13 @@ function cardOf(name: string, alerts: readonly Alert[], payload: Fields): Card {
   ];
 
   const notes = new Map<string, string[]>();
-  for (const alert of alerts) for (const [key, value] of alert.annotations) pushTo(notes, key, value);
-  const links = [...ofFirst].filter(([, value]) => literalUrl(value));
+  for (const alert of alerts)
+    for (const [key, value] of alert.annotations)
+      if (notes.size < MAX_NOTES || notes.has(key)) pushTo(notes, key, value);
+  // A button would put the operator's word on an address that was copied from a label. A field shows the address itself.
+  const ofLabels = new Set(first.labels.values());
+  const links = [...first.annotations].filter(([, value]) => literalUrl(value) && !ofLabels.has(value));
+  const sent = fieldsOf(truncateJson(first.links, []).value);
   const shownElsewhere = ['summary', annotations.has('description') ? 'description' : '', ...links.map(([key]) => key)];
   const fields = [
     ...[...labels].filter(
@@ -156,18 +197,20 @@ function cardOf(name: string, alerts: readonly Alert[], payload: Fields): Card {
   ];
   const buttons = [
     ...links.map(
-      ([key, url]) => [key.replace(/_?url$/i, '').replace(/^./, (first) => first.toUpperCase()), url] as const,
+      ([key, url]) => [key.replace(/_?url$/i, '').replace(/^./, (letter) => letter.toUpperCase()), url] as const,
     ),
     ...Object.entries({ Dashboard: sent.dashboardURL, Panel: sent.panelURL, Image: sent.imageURL }),
-    ...Object.entries({ Source: sent.generatorURL, Silence: silenceOf(alerts, labels, payload) }),
+    ...Object.entries({ Source: sent.generatorURL, Silence: sent.silenceURL || silenceOf(labels, payload) }),
   ];
-  return {
+  const card = {
     title,
     text: lines(title.includes(summary) ? '' : summary, annotations.get('description') ?? '', custom),
     fields: fields.filter(([key]) => !key.startsWith('__')).map(([key, value]) => ({ name: key, value })),
     buttons: buttons.map(([label, url]) => ({ label, url: stringOf(url) })).filter(({ url }) => url !== ''),
     footer: summary && name,
   };
+  const isCut = notes.size === MAX_NOTES || alerts.some((one) => one.isCut);
+  return alertCard(card, textBytes, isCut);
 }
 
 /** The different values that alerts have for one annotation, one on each line. */
@@ -178,8 +221,8 @@ function firstOf(values: readonly string[]): string {
 }
 
 /** Grafana sends a link for each alert. Alertmanager's own page takes the labels to be silenced. */
-function silenceOf([first]: readonly Alert[], labels: Texts, { externalURL }: Fields): unknown {
-  if (first?.sent.silenceURL || !literalUrl(externalURL)) return first?.sent.silenceURL;
+function silenceOf(labels: Texts, { externalURL }: Fields): string {
+  if (!literalUrl(externalURL)) return '';
   const matchers = Array.from(labels, ([name, value]) => `${name}=${JSON.stringify(value)}`).join(',');
   return literalUrl(
     `${stringOf(externalURL)}/#/silences/new?filter=${encodeURIComponent(`{${matchers.toWellFormed()}}`)}`,
@@ -190,10 +233,7 @@ function silenceOf([first]: readonly Alert[], labels: Texts, { externalURL }: Fi
  * Stands for the alerts that `max_alerts` has cut off. It is an alert and not a line of the card, because a card does not change
  * for a report that only repeats its alerts. The servers ignore its end if it has not fired.
  */
-function truncationOf(
-  { cardKey, alerts }: { cardKey: string; alerts: readonly AlertEvent[] },
-  count: number,
-): AlertEvent {
+function truncationOf(cardKey: string, alerts: readonly AlertEvent[], count: number): AlertEvent {
   const { state, severity } = alerts[0] as AlertEvent;
   const key = `${cardKey} truncated`;
   if (count > 0 && state === 'firing')

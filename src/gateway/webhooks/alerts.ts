@@ -1,26 +1,21 @@
 /** What the converters of Alertmanager's and PagerDuty's formats share: they make valid reports of alerts (ADR 84). Pure. */
 
+import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, type Severity } from '../../chat/values/alerts';
 import {
-  type AlertEvent,
-  type AlertReport,
-  MAX_ALERT_KEY_UNITS,
-  MAX_ALERT_LABEL_UNITS,
-  type Severity,
-} from '../../chat/values/alerts';
-import {
-  CARD_SIGNS,
   type Card,
   MAX_CARD_BUTTONS,
   MAX_CARD_FIELDS,
+  mapCard,
   maxCardBytes,
   textOfCards,
 } from '../../chat/values/cards';
-import { clipped, isLongerThan, shorten, utf8Length } from '../../chat/values/text';
+import { clipped, isLongerThan } from '../../chat/values/text';
 import { sanitize } from '../../client/text/sanitize';
 import { stringOf } from '../../client/text/slack/json';
 import { lines } from '../../client/text/slack/text-layout';
 import { sha256 } from '../../lib/crypto';
 import { shortened, TRUNCATION_NOTE, tidied, withoutLeadingName } from './cards';
+import { inert } from './inert';
 import { READ_UNITS } from './literal';
 
 /** The share of a message that an alert's card may fill. The servers add the state and the list of alerts. */
@@ -51,27 +46,27 @@ export function lineOf(value: unknown): string {
   return clipped(sanitize(stringOf(value).slice(0, READ_UNITS)).replace(/\s+/g, ' ').trim(), MAX_ALERT_LABEL_UNITS);
 }
 
-/** Makes a card valid. What is too long is shortened, then fields are dropped, and then buttons. @param sent its title is a `lineOf` */
-export function alertCard(sent: Card, textBytes: number): Card {
+/**
+ * Makes a card valid and inert. What is too long is shortened, then fields are dropped, then buttons, and then the title's end.
+ * @param sent its title is a `lineOf` @param isCut whether some of the report was not read
+ */
+export function alertCard(sent: Card, textBytes: number, isCut: boolean): Card {
   const maxBytes = Math.floor(CARD_SHARE * maxCardBytes({ textBytes }));
-  const fits = (card: Card) => !isLongerThan(textOfCards([card]), maxBytes);
-  const [whole = {}] = withoutLeadingName(tidied([{ ...sent, title: sent.title || 'Alert' }]));
+  // Marks are added after cutting, because a cut could undo them.
+  const finished = (card: Card) => withoutLeadingName([mapCard(card, inert)])[0] as Card;
+  const isShort = (card: Card) => !isLongerThan(textOfCards([card]), maxBytes);
+  const fits = (card: Card) => isShort(card) && isShort(finished(card));
+  const noted = (card: Card) => ({ ...card, footer: lines(card.footer ?? '', TRUNCATION_NOTE.trim()) });
+  const [whole = {}] = tidied([{ ...sent, title: sent.title || 'Alert' }]);
   const { title = '', fields = [], buttons = [] } = whole;
   const surplus = textOfCards([{ fields: fields.slice(MAX_CARD_FIELDS), buttons: buttons.slice(MAX_CARD_BUTTONS) }]);
   const kept = { fields: fields.slice(0, MAX_CARD_FIELDS), buttons: buttons.slice(0, MAX_CARD_BUTTONS) };
-  const [card = {}] = tidied([{ ...whole, ...kept, footer: lines(surplus, whole.footer ?? '') }]);
-  if (fits(card)) return card;
-  const [short = {}] = shortened([card], maxBytes - utf8Length(TRUNCATION_NOTE));
-  let cut: Card = { ...short, footer: lines(short.footer ?? '', TRUNCATION_NOTE.trim()) };
+  const [card = {}] = tidied([{ ...whole, ...kept, footer: lines(whole.footer ?? '', surplus) }]);
+  if (!isCut && fits(card)) return finished(card);
+  const [short = {}] = shortened([card], maxBytes, ([one = {}]) => fits(noted(one)));
+  let cut: Card = noted(short);
   while (!fits(cut) && cut.fields?.length) cut = { ...cut, fields: cut.fields.slice(0, -1) };
   while (!fits(cut) && cut.buttons?.length) cut = { ...cut, buttons: cut.buttons.slice(0, -1) };
-  return fits(cut) ? cut : { title: `${shorten(title, maxBytes - utf8Length('…'))}…` };
-}
-
-/** What is posted for a report while a server of 0.4.0 is in the cluster. */
-export function textInsteadOf({ card, alerts }: Pick<AlertReport, 'card' | 'alerts'>): string {
-  const { state, key } = alerts.find((one) => one.state === 'firing') ?? (alerts[0] as AlertEvent);
-  const list = alerts.map((one) => one.label && `${CARD_SIGNS[one.state === 'firing' ? 'red' : 'green']} ${one.label}`);
-  const title = `[${state.toUpperCase()}] ${card?.title ?? (lines(list) ? '' : key)}`.trimEnd();
-  return textOfCards([{ ...card, title, text: lines(card?.text ?? '', list) }]);
+  for (let units = title.length; !fits(cut); units -= 1) cut = { title: clipped(title, units) };
+  return finished(cut);
 }

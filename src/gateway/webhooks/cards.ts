@@ -13,7 +13,7 @@ import {
   textOfCards,
 } from '../../chat/values/cards';
 import { leadingName, NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/values/mentions';
-import { clipped, isLongerThan } from '../../chat/values/text';
+import { clipped } from '../../chat/values/text';
 import { stringOf } from '../../client/text/slack/json';
 import { lines, link } from '../../client/text/slack/text-layout';
 import { cleanText, literalUrl } from './literal';
@@ -121,12 +121,15 @@ function movesCode(cards: readonly Card[]): boolean {
   return Array.from(apart.matchAll(/[\0\u2063]/g)).some(({ index }) => together[index] !== apart[index]);
 }
 
-/** Shortens the longest texts, fields and footers until the cards' text has at most `maxBytes`, if it can. Titles and links stay. */
-export function shortened(cards: readonly Card[], maxBytes: number, units = maxBytes): readonly Card[] {
+/** Shortens the longest texts, fields and footers, to at most `units`, until the cards fit, if they can. Titles and links stay. */
+export function shortened(
+  cards: readonly Card[],
+  units: number,
+  areShort: (cards: readonly Card[]) => boolean,
+): readonly Card[] {
   const cut = cards.map((card) => {
     const { title, buttons } = card;
     return { ...mapCard(card, (text) => clipped(text, units)), title, buttons };
   });
-  const isDone = units < MIN_PART_UNITS || !isLongerThan(textOfCards(cut), maxBytes);
-  return isDone ? cut : shortened(cut, maxBytes, Math.floor(0.8 * units));
+  return units < MIN_PART_UNITS || areShort(cut) ? cut : shortened(cut, Math.floor(0.8 * units), areShort);
 }

@@ -5,10 +5,8 @@ import type { Card } from '../../chat/values/cards';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
 import { lines } from '../../client/text/slack/text-layout';
 import { fail } from '../http/error';
-import { alertCard, alertKeyOf, lineOf, severityOf, textInsteadOf } from './alerts';
-import { TRUNCATION_NOTE } from './cards';
+import { alertCard, alertKeyOf, lineOf, severityOf } from './alerts';
 import { outline } from './formats';
-import { truncateText, type WebhookMessage } from './parse';
 
 const STATES = new Map<unknown, AlertEvent['state']>([
   ['trigger', 'firing'],
@@ -18,8 +16,8 @@ const STATES = new Map<unknown, AlertEvent['state']>([
 /** Matches the state that Alertmanager and Grafana put before a summary. It would stay on the card after the alert has ended. */
 const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
 
-/** @param newKey the key for a trigger that has none @returns the message, and the key for the response @throws HttpError 400 */
-export function readEvent(event: Fields, newKey: string, textBytes: number): WebhookMessage & { readonly key: string } {
+/** @param newKey the key for a trigger that has none @returns the report, and the key for the response @throws HttpError 400 */
+export function readEvent(event: Fields, newKey: string, textBytes: number): { report: AlertReport; dedupKey: string } {
   const state =
     STATES.get(event.event_action) ?? fail('bad-request', "'event_action' must be trigger, acknowledge or resolve");
   const payload = fieldsOf(event.payload);
@@ -29,12 +27,11 @@ export function readEvent(event: Fields, newKey: string, textBytes: number): Web
     stringOf(event.dedup_key) || (state === 'firing' ? newKey : fail('bad-request', "'dedup_key' is missing"));
   // The event's `timestamp` is no `startsAt`: senders give each repetition a new one, which would count as a new outage.
   const alert = { key: alertKeyOf(key), state, severity: severityOf(payload.severity), label: '' };
-  const card = summary ? alertCard(cardOf(summary, event), textBytes) : undefined;
-  const report: AlertReport = { alerts: [alert], card, urgent: false };
-  return { key, kind: 'message', text: truncateText(textInsteadOf(report), textBytes), reports: [report] };
+  const card = summary ? cardOf(summary, event, textBytes) : undefined;
+  return { report: { alerts: [alert], card, urgent: false }, dedupKey: key };
 }
 
-function cardOf(summary: string, event: Fields): Card {
+function cardOf(summary: string, event: Fields, textBytes: number): Card {
   const { source, component, group, class: kind, custom_details } = fieldsOf(event.payload);
   const links = [
     { text: stringOf(event.client) || 'Source', href: event.client_url },
@@ -53,11 +50,11 @@ function cardOf(summary: string, event: Fields): Card {
   const buttons = listOf(kept)
     .map(fieldsOf)
     .map(({ text, href }) => ({ label: lineOf(text) || 'Link', url: stringOf(href) }));
-  return {
+  const card = {
     title: lineOf(summary),
     text: lines(lineOf(summary) === summary ? '' : summary, hasNames ? '' : outline(details)),
     fields: fields.map(([name, one]) => ({ name, value: outline(one) })).filter((one) => one.value !== ''),
     buttons: buttons.filter(({ url }) => url !== ''),
-    footer: isCut ? TRUNCATION_NOTE : '',
   };
+  return alertCard(card, textBytes, isCut);
 }

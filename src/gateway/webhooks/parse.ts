@@ -10,6 +10,7 @@ import { isLongerThan, shorten, utf8Length } from '../../chat/values/text';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
 import { decodeText } from '../http/charset';
 import { fail } from '../http/error';
+import type { Steps } from '../http/pacer';
 import { parseJson } from '../http/parse-json';
 import { hasAlerts, readAlerts } from './alertmanager';
 import { finished, hasFrame, shortened, TRUNCATION_NOTE, tidied, withoutLeadingName } from './cards';
@@ -40,11 +41,12 @@ const MISDIRECTED_EVENT = "This is an event of PagerDuty's Events API. Send it t
 const BAD_TYPE = 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.';
 
 export interface WebhookMessage {
-  /** '' if the request has no content. Beside cards or reports it says the same, for where those cannot be posted. */
+  /** '' if the request has alerts, or no content. Beside cards it says the same, for a message with files. */
   readonly text: string;
   readonly kind: 'message' | 'urgent';
   readonly cards?: readonly Card[] | undefined;
-  readonly reports?: readonly AlertReport[];
+  /** A storm has thousands of alerts, so the caller converts them in steps. */
+  readonly reports?: Steps<readonly AlertReport[]>;
 }
 
 /**
@@ -77,6 +79,7 @@ export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boo
   const json = jsonOf(fields);
   if (!hasFiles) return messageOf(json, true, maxBytes);
   if (isUrgent(fieldsOf(json))) fail('bad-request', 'An urgent message cannot have files. Send them separately.');
+  if (hasAlerts(fieldsOf(json))) fail('bad-request', 'Alerts cannot have files. Send them separately.');
   // Discord senders list the form's files as `attachments` with an `id`. Leave those out of the text.
   const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
   return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
@@ -133,16 +136,14 @@ function messageOf(content: unknown, isJson: boolean, maxBytes: number): Webhook
   const kind = isUrgent(fields) ? 'urgent' : 'message';
   // Posted as text, such an event would show its secret to the room.
   if ('routing_key' in fields && 'event_action' in fields) fail('bad-request', MISDIRECTED_EVENT);
-  if (hasAlerts(fields)) {
-    const { reports, text } = readAlerts(fields, maxBytes);
-    return { text: truncateText(text, maxBytes), kind, reports };
-  }
+  if (hasAlerts(fields)) return { text: '', kind: 'message', reports: readAlerts(fields, maxBytes) };
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
   const sent = tidied(isJson ? jsonCards(value) : [{ text: value as string }]);
   const addressed = mayAddressByName(fields) ? sent : withoutLeadingName(sent);
   const cards = addressed.map((card) => mapCard(card, (text) => markDisallowed(text, fields)));
   const mustShorten = cards.some(hasFrame) && isLongerThan(textOfCards(cards), maxBytes);
-  const kept = mustShorten ? shortened(cards, maxBytes - utf8Length(TRUNCATION_NOTE)) : cards;
+  const freeBytes = maxBytes - utf8Length(TRUNCATION_NOTE);
+  const kept = mustShorten ? shortened(cards, freeBytes, (cut) => !isLongerThan(textOfCards(cut), freeBytes)) : cards;
   const text = cards.length > 0 ? trimMarks(truncateText(textOfCards(kept), maxBytes, isCut || mustShorten)) : '';
   return { text: text.trim() && text, kind, cards: isCut ? undefined : finished(cards, maxBytes) };
 }
@@ -172,7 +173,7 @@ export function withNote(text: string, note: string, maxBytes: number): string {
 }
 
 /** Truncates a text to `maxBytes`, and appends a note if so. @param isCut it was truncated earlier, so always append the note */
-export function truncateText(text: string, maxBytes: number, isCut = false): string {
+function truncateText(text: string, maxBytes: number, isCut = false): string {
   if (!isCut && !isLongerThan(text, maxBytes)) return text;
   return shorten(text, maxBytes - utf8Length(TRUNCATION_NOTE)) + TRUNCATION_NOTE;
 }

@@ -16,6 +16,9 @@ export function stringOf(value: unknown): string {
 
 /** Limits on the JSON that is read: more than fits into a message, but small enough to process in milliseconds. */
 const MAX_UNITS = 128 * 1024;
+/** Short texts have this many units more, so that a long text does not displace a colour, a state or a link that follows it. */
+const RESERVED_UNITS = 32 * 1024;
+const SHORT_UNITS = 2000;
 const MAX_VALUES = 4096;
 const MAX_ITEMS = 256;
 /** A Slack table with lists in its cells is nested 14 levels deep. */
@@ -29,9 +32,9 @@ export function truncateJson(
   whole: unknown,
   first: readonly string[],
 ): { readonly value: unknown; readonly isCut: boolean } {
-  let [units, values, isCut] = [MAX_UNITS, MAX_VALUES, false];
+  let [units, values, isCut] = [MAX_UNITS + RESERVED_UNITS, MAX_VALUES, false];
   const takeText = (text: string) => {
-    const start = text.slice(0, units);
+    const start = text.slice(0, Math.max(units - RESERVED_UNITS, Math.min(units, SHORT_UNITS)));
     units -= start.length;
     isCut ||= start.length < text.length;
     return start;

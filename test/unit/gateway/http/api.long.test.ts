@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { EventSource } from 'eventsource';
-import { type Command, versionNeededBy } from '../../../../src/chat/api/commands';
+import type { Command } from '../../../../src/chat/api/commands';
 import { ChatSession } from '../../../../src/client/session/chat-session';
 import type { Invitation } from '../../../../src/client/session/invitations';
 import { Mentions } from '../../../../src/client/session/mention-queries';
@@ -15,9 +15,9 @@ import { DETAILS_MS } from '../../../../src/gateway/api/post-details';
 import { FILES_MS } from '../../../../src/gateway/api/webhooks';
 import { CHUNK_MS } from '../../../../src/gateway/http/files';
 import { BODY_MS } from '../../../../src/gateway/http/input';
+import { Pacer } from '../../../../src/gateway/http/pacer';
 import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../../src/gateway/http/server';
-import { OLDEST_VERSION } from '../../../../src/protocol/wire/frames';
 import { until } from '../../../support/harness/until';
 import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 import recorded from '../webhooks/alert-requests.json';
@@ -179,22 +179,14 @@ describe('a webhook of a monitor', () => {
     return JSON.stringify({ groupKey: '{}', alerts: Array.from({ length: count }, alertOf) });
   };
 
-  function monitorOf({ url, room, webhookPath, call, gateway }: Awaited<ReturnType<typeof sceneOf>>) {
+  function monitorOf({ url, room, webhookPath, call }: Awaited<ReturnType<typeof sceneOf>>) {
     const secret = webhookPath.replace('/hooks/', '');
     const enqueue = async (body: string) => {
       const answer = await fetch(`${url}/v2/enqueue`, { method: 'POST', body: body.replace('TOKEN', secret) });
       return [answer.status, (await answer.json()) as Json];
     };
     const open = async (): Promise<Json[]> => (await call(`alert-cards?room=${room}`)).rows;
-    /** Lets the servers refuse all that 0.4.0 does not know, until the mock is restored. */
-    const downgrade = () => {
-      const { session } = gateway.http.callers.get(secret, '');
-      const post = session.post.bind(session);
-      const refusal = { type: 'error', code: 'upgrading', message: 'no' } as const;
-      const isNew = (command: Command) => versionNeededBy({ commands: [command] } as Json) > OLDEST_VERSION;
-      return jest.spyOn(session, 'post').mockImplementation(async (one) => (isNew(one) ? refusal : post(one)));
-    };
-    return { enqueue, open, downgrade };
+    return { enqueue, open };
   }
 
   test("keeps one card for the recorded life of Alertmanager's group, although each request comes twice", () =>
@@ -222,6 +214,22 @@ describe('a webhook of a monitor', () => {
       expect((await scene.webhook(stormOf(5000, 200), keyed('storm'))).status).toBe(200);
       const cards = await monitorOf(scene).open();
       expect([cards.length, cards.reduce((sum, { firing }) => sum + firing, 0)]).toEqual([51, 5000]);
+    }));
+
+  test("mentions and notifies nobody for a label, but pages the webhook's group", () =>
+    withPrograms(async ({ webhook, webhookNick: nick, does, call, room }) => {
+      const group = `oncall${runs}`;
+      await does({ type: 'set-group', group, nicks: ['op'] });
+      await does({ type: 'set-alert-group', nick, group, severity: 'critical' });
+      for (const severity of ['warning', 'critical']) {
+        const labels = { alertname: severity, severity, user: `@channel @op @${group}` };
+        await webhook(JSON.stringify({ alerts: [{ labels, annotations: { summary: `op: ${labels.user}` } }] }));
+      }
+      const cards = (await call(`history?room=${room}`)).messages.filter(({ alert }: Json) => alert);
+      expect(cards.map((one: Json) => [one.everyone, one.mentions, one.groups?.length, one.urgent])).toEqual([
+        [undefined, undefined, undefined, undefined],
+        [undefined, undefined, 1, true],
+      ]);
     }));
 
   test('takes the recorded events of the Events API, and makes up a key where none came', () =>
@@ -270,24 +278,6 @@ describe('a webhook of a monitor', () => {
         for (const init of [{}, keyed(String(at))]) expect(await (await webhook(body, init)).text()).toBe('ok');
       expect((await monitorOf(scene).enqueue(recorded['python-events-1-trigger']))[0]).toBe(202);
       expect(await texts()).toEqual([]);
-    }));
-
-  test('posts text while a server of 0.4.0 runs, and does not post again for a retry after the upgrade', () =>
-    withPrograms(async (scene) => {
-      const { webhook, texts } = scene;
-      const { downgrade, enqueue } = monitorOf(scene);
-      const bodies = ['{"attachments":[{"color":"danger","title":"down"}]}', stormOf(1, 1), stormOf(3, 3)];
-      const sendAll = async () => {
-        for (const [at, body] of bodies.entries()) expect((await webhook(body, keyed(String(at)))).status).toBe(200);
-      };
-      const old = downgrade();
-      await sendAll();
-      await enqueue(recorded['python-events-3-resolve']);
-      expect((await webhook('')).status).toBe(400);
-      old.mockRestore();
-      await sendAll();
-      const [one, three] = [/^\[FIRING\] host0 is down/, /host0 is.*host1 is.*host2 is/s].map(expect.stringMatching);
-      expect(await texts()).toEqual(['✗ down', one, three, '[RESOLVED] k1']);
     }));
 });
 
@@ -369,11 +359,44 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert']);
     }));
 
-  test('rate-limits a flood of invalid compressed forms with 429', () =>
-    withPrograms(async ({ webhook }) => {
-      const headers = { 'content-encoding': 'gzip', 'content-type': 'multipart/form-data; boundary=b' };
-      const answers = await Promise.all(Array.from({ length: 30 }, () => webhook('not gzip', { headers })));
-      expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([400, 429]));
+  test("charges each kind of parsing to the webhook's owner, and a large event with no known token to its address", () =>
+    withPrograms(async ({ webhook, call, url, room }) => {
+      const run = jest.spyOn(Pacer.prototype, 'run');
+      const chargedBy = async (send: () => Promise<unknown>) => {
+        run.mockClear();
+        await send();
+        return run.mock.calls.map(([owner]) => owner);
+      };
+      const [owner] = await chargedBy(() => call('post', { room, text: 'a' }));
+      expect(owner).toMatch(/^[1-9]\d*$/);
+      expect(await chargedBy(() => webhook('no gzip', { headers: { 'content-encoding': 'gzip' } }))).toEqual([owner]);
+      expect(await chargedBy(() => webhook(formOf({ text: 'a' })))).toEqual([owner, owner]);
+      expect(await chargedBy(() => webhook('{"alerts":[{"labels":{}}]}'))).toEqual([owner, owner]);
+      const enqueue = (body: string) => () => fetch(`${url}/v2/enqueue`, { method: 'POST', body });
+      expect(await chargedBy(enqueue('{}'))).toEqual([]);
+      expect(await chargedBy(enqueue('{}'.padEnd(20_000)))).toEqual(['127.0.0.1']);
+      run.mockRestore();
+    }));
+
+  test('waits after expensive work without being refused, and says why if it times out', () =>
+    withPrograms(async ({ gateway, webhook, texts }) => {
+      const parse = JSON.parse;
+      const slow = jest.spyOn(JSON, 'parse').mockImplementation((text) => {
+        if (text === '{"text":"expensive"}') gateway.skip(1000);
+        return parse(text);
+      });
+      await webhook('{"text":"expensive"}');
+      slow.mockRestore();
+      const run = jest.spyOn(Pacer.prototype, 'run');
+      const late = webhook('late');
+      await until('it waits', () => run.mock.calls.length > 0);
+      run.mockRestore();
+      await gateway.fire(HOLD_MS);
+      expect(await (await late).json()).toMatchObject({ status: 503, detail: expect.stringContaining('converted') });
+      const next = webhook('next');
+      gateway.skip(2800);
+      await gateway.fire(2800);
+      expect([(await next).status, await texts()]).toEqual([200, ['expensive', 'next']]);
     }));
 
   test("accepts compressed bodies and forms, and answers Discord's ?wait=true with JSON", () =>
@@ -944,10 +967,10 @@ describe('given bad HTTP input,', () => {
         Array.from({ length: 8 }, () => raw(`POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`)),
       );
       await until(
-        'all but 32 MiB are refused',
-        () => large.filter(({ received }) => received.includes(' 429 ')).length === 49,
+        'all but 20 MiB are refused',
+        () => large.filter(({ received }) => received.includes(' 429 ')).length === 61,
       );
-      await waiting(31);
+      await waiting(19);
       expect((await webhook('alert')).status).toBe(200);
     }));
 

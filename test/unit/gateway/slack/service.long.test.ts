@@ -9,8 +9,6 @@ import type { Command } from '../../../../src/chat/api/commands';
 import { MAX_CONSUMERS } from '../../../../src/chat/state/people';
 import type { ChatSession } from '../../../../src/client/session/chat-session';
 import type { InvitedEvent } from '../../../../src/client/session/events';
-import { NOT_UPGRADED } from '../../../../src/client/session/posts';
-import { HttpError } from '../../../../src/gateway/http/error';
 import { HOLD_MS, PendingRequest } from '../../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../../src/gateway/http/server';
 import { Call } from '../../../../src/gateway/slack/call';
@@ -137,26 +135,13 @@ test('docs/reference/slack.md lists exactly the Slack API methods that the gatew
   expect(listed?.sort()).toEqual(Object.keys(METHODS).sort());
 });
 
-story('attachments become cards, or their text while a server of 0.4.0 runs', async ({ call, admin, room, user }) => {
+story('attachments become cards, also in an update', async ({ call, admin, room, user }) => {
   const sent = (color: string) => ({ attachments: JSON.stringify([{ color, title: 'db', text: `<@${user}>` }]) });
   const first = async (index: number) => (await admin.messageAt(room, index)) as Json;
   const { ts } = await call('chat.postMessage', sent('danger'));
   expect(await first(1)).toMatchObject({ cards: [{ color: 'red', title: 'db', text: '@op' }], notifies: 'mention' });
   await call('chat.update', { ts, ...sent('good') });
   expect(await first(1)).toMatchObject({ cards: [{ color: 'green' }] });
-
-  const refuse = () => Promise.reject(new HttpError({ code: 'upgrading', message: NOT_UPGRADED }));
-  const spies = (['post', 'submit'] as const).map((name) =>
-    jest.spyOn(Call.prototype, name).mockImplementationOnce(refuse),
-  );
-  await call('chat.postMessage', { thread_ts: ts, ...sent('danger') });
-  await call('chat.update', { ts, ...sent('danger') });
-  for (const spy of spies) spy.mockRestore();
-  const messages = [await first(1), await first(2)];
-  expect(messages.map(({ text, cards, target }) => [text, cards, target])).toEqual([
-    [expect.stringContaining('db'), undefined, undefined],
-    [expect.stringContaining('db'), undefined, 1],
-  ]);
 });
 
 story(
@@ -577,11 +562,8 @@ story("an owner's bots share one budget for parsing requests and for converting 
   const { addBot, call, gateway, nick, say } = scene;
   const other = { authorization: `Bearer ${await addBot(`${nick}-2`)}` };
   await say('x'.repeat(4000));
-  // A body that cannot be unpacked keeps its whole charge of 1 MiB.
-  const spend = async (headers = {}) => (await call('api.test', {}, { 'content-encoding': 'gzip', ...headers })).status;
-  for (let calls = 0; calls < 31; calls += 1) await spend();
+  for (let calls = 0; calls < 31; calls += 1) await call('api.test', { padding: 'x'.repeat(1024 * 1024 - 100) });
   await call('api.test', { padding: 'x'.repeat(1024 * 1024 - 10_000) });
-  expect(await spend(other)).toBe(429);
 
   const waiting = jest.spyOn(TokenBucket.prototype, 'waitMs');
   const history = call('conversations.history', {}, other);

@@ -1,25 +1,32 @@
 import fc from 'fast-check';
-import { type AlertReport, textOfReport } from '../../../../src/chat/values/alerts';
+import { type AlertReport, textOfAlert, textOfReport } from '../../../../src/chat/values/alerts';
 import { maxCardBytes, refuseCards, textOfCards } from '../../../../src/chat/values/cards';
 import { findMentions } from '../../../../src/chat/values/mentions';
-import { refuseText, utf8Length } from '../../../../src/chat/values/text';
+import { clipped, refuseText, utf8Length } from '../../../../src/chat/values/text';
 import { refusalOf } from '../../../../src/client/session/sendable';
+import { blocksOf, linksOf, plainOf } from '../../../../src/client/text/markdown';
+import type { Steps } from '../../../../src/gateway/http/pacer';
+import { mrkdwnOf } from '../../../../src/gateway/slack/mrkdwn';
 import { severityOf } from '../../../../src/gateway/webhooks/alerts';
 import { readEvent } from '../../../../src/gateway/webhooks/pagerduty';
-import { readWebhook, type WebhookMessage } from '../../../../src/gateway/webhooks/parse';
+import { readForm, readWebhook, type WebhookMessage } from '../../../../src/gateway/webhooks/parse';
 import recorded from './alert-requests.json';
+import { allOf } from './steps';
 
 const TEXT_BYTES = 65_536;
 const url = 'https://example.org/a';
 
 const read = (payload: object, textBytes = TEXT_BYTES) =>
   readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', textBytes) as WebhookMessage;
-const reportsOf = (payload: object) => read(payload).reports as readonly [AlertReport, ...AlertReport[]];
+
+function reportsOf(payload: object, textBytes = TEXT_BYTES) {
+  return allOf(read(payload, textBytes).reports as Steps<readonly [AlertReport, ...AlertReport[]]>);
+}
+
 const recordedReport = (name: keyof typeof recorded) => reportsOf(JSON.parse(recorded[name]))[0];
 
-function expectValid({ text, reports = [] }: WebhookMessage, textBytes: number): void {
+function expectValid(reports: readonly AlertReport[], textBytes: number): void {
   expect(reports.length).toBeGreaterThan(0);
-  expect(refuseText(text, { textBytes })).toBeUndefined();
   for (const report of reports) {
     const cards = report.card ? [report.card] : [];
     const names = report.alerts.map(({ key, label }) => `${key} ${label}.`).join('');
@@ -110,9 +117,8 @@ test.each([
     labels: { alertname: `N${at % names}`, instance: `h${at}`, severity: at === 999 ? 'critical' : 'warning' },
     annotations: { summary: summary && at + summary },
   }));
-  const message = read({ alerts });
-  expectValid(message, TEXT_BYTES);
-  const { reports = [] } = message;
+  const reports = reportsOf({ alerts });
+  expectValid(reports, TEXT_BYTES);
   const labels = reports.flatMap((one) => one.alerts.flatMap(({ state, label }) => (state === 'firing' ? label : [])));
   expect([labels.length, reports[0]?.alerts[0]?.severity]).toEqual([1200, 'critical']);
   expect(new Set(reports.flatMap(({ card, cardKey }) => (card ? [cardKey] : []))).size).toBe(Math.min(names, 50));
@@ -123,7 +129,7 @@ test('an event of the Events API has its details as fields and its links as butt
   const payload = { summary: '[FIRING:2] Down', source: 'db1', class: 'disk', timestamp: '2020-01-01T00:00:00Z' };
   const links = { client: 'Kuma', client_url: url, links: [{ href: url, text: 'Graph' }], images: [{ src: url }] };
   const event = { event_action: 'trigger', payload: { ...payload, custom_details: { free: 3 } }, ...links };
-  expect(readEvent(event, 'new', TEXT_BYTES).reports).toEqual([
+  expect([readEvent(event, 'new', TEXT_BYTES).report]).toEqual([
     {
       alerts: [{ key: 'new', state: 'firing', severity: 'error', label: '' }],
       card: {
@@ -167,12 +173,178 @@ test('any alerts and any event give reports that the servers accept', () => {
     links: fc.array(fc.record({ href: leaf, text: leaf })),
   });
   const property = fc.property(payload, event, fc.constantFrom(64, 4096, TEXT_BYTES), (sent, other, textBytes) => {
-    expectValid(read(sent, textBytes), textBytes);
-    expectValid(readEvent({ ...other, event_action: 'trigger' }, 'new', textBytes), textBytes);
+    expectValid(reportsOf(sent, textBytes), textBytes);
+    expectValid([readEvent({ ...other, event_action: 'trigger' }, 'new', textBytes).report], textBytes);
   });
   fc.assert(property, { numRuns: 100 });
 });
 
 test("an event that is sent to a webhook's own URL is refused, so that its routing key is not posted", () => {
   expect(() => read({ routing_key: 'secret', event_action: 'trigger' })).toThrow('/v2/enqueue');
+});
+
+test('alerts in a form with files are refused, since a message with a file has no card', () => {
+  expect(() => readForm({ payload_json: '{"alerts":[{"labels":{}}]}' }, true, 64)).toThrow('cannot have files');
+});
+
+test('an alert without a fingerprint has the key that 0.5.0 gave it, so that its end is recognized after the upgrade', () => {
+  const labels = { job_name: ' b ', job: 'a', job2: 'c', empty: '' };
+  expect(reportsOf({ alerts: [{ labels }] })[0].alerts[0]?.key).toBe('a202621be211901410c9baf2d0060496');
+});
+
+test('a storm is converted in steps, at least two for each alert', () => {
+  const alerts = Array(300).fill({ labels: {} });
+  expect([...(read({ alerts }).reports ?? [])].length).toBeGreaterThanOrEqual(600);
+});
+
+describe("a monitor's text", () => {
+  const marks = ['*', '**', '_', '~~', '`', '```', '[a]', `](${url})`, `(${url})`, '\\', '="', '|', '-|-', '> ', '- '];
+  const pieces = [
+    ...marks,
+    '1. ',
+    '## ',
+    '@channel',
+    '＠bob',
+    'bob: ',
+    ' ',
+    '\n',
+    'a',
+    '中',
+    '.',
+    url,
+    'http://',
+    '/',
+    ':',
+    '-',
+    'x'.repeat(95),
+  ];
+  const hostile = fc.string({ unit: fc.constantFrom(...pieces), maxLength: 12 });
+
+  /** Reports that have the value wherever a monitor's template can put it. */
+  function reportsWith(value: string, textBytes: number): readonly AlertReport[] {
+    const alertOf = (name: string, instance: string) => ({
+      labels: { alertname: name, instance, [value]: value },
+      annotations: { summary: value, description: `${value}${value}`, [`${value}_url`]: url },
+      generatorURL: value,
+    });
+    const others = Array.from({ length: 50 }, (_, at) => ({ labels: { alertname: `N${at}`, severity: 'critical' } }));
+    const payload = { summary: `${value}.`, source: value, custom_details: { [value]: [value, value] } };
+    const event = { event_action: 'trigger', payload, client: value, client_url: url, links: [{ href: value }] };
+    return [
+      ...reportsOf({ alerts: [alertOf(value, value)], title: value, message: value }, textBytes),
+      ...reportsOf({ alerts: [alertOf(value, value), alertOf(value, 'b')] }, textBytes),
+      ...reportsOf({ alerts: [...others, alertOf(value, value)] }).slice(-1),
+      readEvent(event, 'new', textBytes).report,
+    ];
+  }
+
+  function expectNoEffect(text: string, linked: readonly string[]): void {
+    expect(findMentions(text, () => 1).mentions).toEqual([]);
+    for (const block of blocksOf(text)) {
+      expect(block).toMatchObject({ type: 'text' });
+      expect(block).not.toHaveProperty('heading');
+      const spans = block.type === 'text' ? block.spans : [];
+      expect(spans.filter(({ bold, italic, strike }) => bold || italic || strike)).toEqual([]);
+      expect(
+        spans.filter(({ text, href }) => href && (text !== '' || !linked.some((one) => one.startsWith(href)))),
+      ).toEqual([]);
+      expect(spans.filter(({ text, code }) => code && /[^*_~]/.test(text))).toEqual([]);
+    }
+    expect(mrkdwnOf({ text })).not.toMatch(/<http[^<>]*\|/);
+  }
+
+  test('mentions nobody and is no Markdown, in any part of a card or a reply, and wherever it is cut', () => {
+    const property = fc.property(hostile, fc.constantFrom(256, 4096), fc.nat(400), (value, textBytes, cut) => {
+      for (const report of reportsWith(value, textBytes)) {
+        const { card = {}, alerts } = report;
+        const listed = alerts.map(({ label }) => ({ label, isFiring: true }));
+        const counts = { since: 0, firing: 1, total: listed.length, reports: 1 };
+        const text = textOfAlert({ state: 'firing', severity: 'error', listed, ...counts }, card);
+        const parts = [card.text, card.footer, ...(card.fields ?? []).map((one) => one.value)];
+        const buttons = card.buttons?.map((one) => one.url) ?? [];
+        for (const one of [text, clipped(text, cut + 1)]) expectNoEffect(one, buttons);
+        // A part is not the start of the message, so it may begin with a name.
+        for (const one of parts) expectNoEffect(`\n${one ?? ''}`, []);
+        expect(findMentions(textOfReport(report), () => 1).mentions).toEqual([]);
+      }
+    });
+    fc.assert(property, { numRuns: 100 });
+  });
+
+  test.each([
+    'rate(http_requests_total[5m]) * 100 > -5',
+    '10.0.0.1:9100',
+    'ann@example.org',
+    '*.example.org has __name__',
+    'See https://example.org/a_b/*/_c?who=@me for more.',
+  ])('stays exactly as it is where it could have no effect: %s', (description) => {
+    expect(reportsOf({ alerts: [{ labels: {}, annotations: { description } }] })[0].card?.text).toBe(description);
+  });
+
+  test.each(['**a** _b_ ~~c~~', 'name="*a*" b=**c** \\**d**'])('is shown with all of its marks: %s', (description) => {
+    const { text = '' } = reportsOf({ alerts: [{ labels: {}, annotations: { description } }] })[0].card ?? {};
+    expect(plainOf(text).replaceAll('\u2060', '')).toBe(description);
+  });
+
+  test('keeps a link in an annotation, and shows its whole address', () => {
+    const annotations = { description: `Read [the runbook](${url}).` };
+    const { text = '' } = reportsOf({ alerts: [{ labels: {}, annotations }] })[0].card ?? {};
+    expect([linksOf(text, false), plainOf(text).replaceAll('\u2060', '')]).toEqual([[url], annotations.description]);
+  });
+
+  test('makes no button of a label that was copied to an annotation, and no link of an address with a user name', () => {
+    const labels = { user: url, next: 'https://bank.example@example.org/', note: 'a\nseverity: info' };
+    const { card = {} } = reportsOf({ alerts: [{ labels, annotations: { account: url } }] })[0];
+    expect([card.buttons, linksOf(textOfCards([card]), false)]).toEqual([undefined, [url, url]]);
+    expect(card.fields).toContainEqual({ name: 'note', value: 'a severity: info' });
+  });
+});
+
+describe('a report that is too large', () => {
+  const long = 'x'.repeat(200_000);
+  const times = { startsAt: '2020-01-01T00:00:00Z', endsAt: '2020-01-02T00:00:00Z' };
+  const many = (count: number, value: string) =>
+    Object.fromEntries(Array.from({ length: count }, (_, at) => [`a${at}`, value]));
+  const surplus = [
+    ['one long text', { a: long }],
+    ['a long name', { [long]: 'a' }],
+    ['many short texts', many(5000, 'a')],
+    ['many long texts', many(200, 'x'.repeat(1900))],
+  ] as const;
+
+  test.each(surplus)('keeps its state, severity, times, name and runbook after %s', (_, before) => {
+    const labels = { ...before, alertname: 'Down', instance: 'db1', severity: 'critical' };
+    const annotations = { ...before, runbook_url: url, summary: 'No answer' };
+    const [{ alerts, card }] = reportsOf({
+      alerts: [{ labels, annotations, fingerprint: long, status: 'resolved', ...times }],
+    });
+    const [startsAt, endsAt] = Object.values(times).map(Date.parse);
+    expect(alerts[0]).toMatchObject({ state: 'resolved', severity: 'critical', startsAt, endsAt });
+    expect(card).toMatchObject({ title: 'No answer (db1)', buttons: [{ label: 'Runbook', url }] });
+    expect(card?.footer).toMatch(/^Down\n.*\[the rest was left out\]$/s);
+  });
+
+  test.each(surplus)('has different keys for alerts that differ only after %s', (_, before) => {
+    const alerts = ['1', '2'].flatMap((end) => [
+      { labels: { ...before, z: end } },
+      { labels: {}, fingerprint: long + end },
+    ]);
+    const firing = reportsOf({ alerts }).flatMap((one) => one.alerts.filter(({ state }) => state === 'firing'));
+    expect(new Set(firing.map(({ key }) => key)).size).toBe(4);
+  });
+
+  test('of the Events API keeps the links and details that follow a long text', () => {
+    const payload = { summary: 'Down', source: long, custom_details: { firing: long, num_firing: 2 } };
+    const event = { event_action: 'trigger', payload, client: long, links: [{ href: url }] };
+    const { card } = readEvent(event, 'new', 4096).report;
+    expect([card?.fields?.at(-1), card?.buttons]).toEqual([
+      { name: 'num_firing', value: '2' },
+      [{ label: 'Link', url }],
+    ]);
+  });
+
+  test('in another format keeps the colour that follows a long text', () => {
+    expect(read({ attachments: [{ text: long, color: 'danger' }] }).text).toMatch(/^✗ x/);
+    expect(read({ title: 'db', message: long, type: 'success' }).text).toMatch(/^✓ db/);
+  });
 });

@@ -224,6 +224,6 @@ test("a code host's event with fields of the wrong type gives a valid message or
 
 test('an event over 1 MiB is refused if it has too many values to be parsed quickly', () => {
   const pushOf = (files: number) => github('push', { ...push, commits, added: Array(files).fill('a.txt') });
-  expect(read(pushOf(190_000))).toContain('pushed 300 commits');
-  expect(() => read(pushOf(200_001))).toThrow('more than 200000 values');
+  expect(read(pushOf(290_000))).toContain('pushed 300 commits');
+  expect(() => read(pushOf(300_001))).toThrow('more than 300000 values');
 });

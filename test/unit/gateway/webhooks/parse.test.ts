@@ -1,19 +1,26 @@
 import fc from 'fast-check';
+import { textOfCards } from '../../../../src/chat/values/cards';
 import { findMentions } from '../../../../src/chat/values/mentions';
 import { refuseText } from '../../../../src/chat/values/text';
 import { folded } from '../../../../src/client/text/folding';
 import { HttpError } from '../../../../src/gateway/http/error';
 import { readForm, readWebhook } from '../../../../src/gateway/webhooks/parse';
 import requests from './requests.json';
+import { allOf } from './steps';
 
 const FORM = 'application/x-www-form-urlencoded';
 const JSON_TYPE = 'application/json';
 const CUT = '\n[the rest was left out]';
 
-/** The text of the message, or the error for the sender. */
+/** The text of the message or of its alerts' cards, or the error for the sender. */
 function outcomeOf(...request: Parameters<typeof readWebhook>): string | HttpError {
   try {
-    return readWebhook(...request)?.text as string;
+    const { text, reports } = readWebhook(...request) ?? {};
+    return reports
+      ? allOf(reports)
+          .map(({ card = {} }) => textOfCards([card]))
+          .join('\n')
+      : (text as string);
   } catch (error) {
     if (error instanceof HttpError) return error;
     throw error;
@@ -44,9 +51,8 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
   ],
   'alertmanager-slack': [`✗ ${FIRING} (http://alerts.example.org:9093/#/alerts?receiver=slack-ok)`],
   'alertmanager-webhook': [
-    '[FIRING] Disk of db1 is 97% full',
+    'Disk of db1 is 97% full',
     'Only 3 GB left on <root> & falling',
-    '✗ db1.example.org:9100 · Disk of db1 is 97% full',
     'instance: db1.example.org:9100',
     'severity: page',
     'Source (http://prom.example.org/graph)',
@@ -141,11 +147,6 @@ test.each([
     'all parts of an embed',
     '{"content":"a","embeds":[{"fields":[{"name":"b","value":0}],"image":{"url":"http://c"},"footer":{"text":"d"}}]}',
     'a\n[image] http://c\nb: 0\nd',
-  ],
-  [
-    'several alerts',
-    '{"alerts":[{"status":"resolved","labels":{"alertname":"A"},"annotations":{"runbook":"r"}},{"labels":{"b":"c"}}],"truncatedAlerts":2}',
-    '[FIRING] Alert\n✗ b=c\nb: c\n[RESOLVED] A\nrunbook: r\nand 2 more',
   ],
   ['fields beside a message', '{"host":"db1","message":"full","type":"failure"}', '✗ full\nhost: db1'],
   ['a known field of another shape', '{"message":{"id":7}}', 'message:\n  id: 7'],
