@@ -91,6 +91,7 @@ const TIMED_TABLES: Record<string, string | Record<string, (world: World) => unk
   urgentAllowances: 'it only limits new messages',
   urgentOptOuts: 'it has no time',
   erasures: 'it has no time',
+  grants: 'they only record the past, which a recovery must still follow',
   people: 'a removal clears the status, and an account that expires is only deleted',
   guestEndDates: 'the date must still apply if the guest is let back in',
   reminders: 'a removal deletes them, and they notify only their own person',
