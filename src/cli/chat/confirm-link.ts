@@ -111,7 +111,7 @@ async function confirmedEndpoints(target: Target): Promise<readonly string[]> {
     const onFrames = ([route]: Frames) => {
       const frame = route && decodeToClient(route);
       if (frame?.type !== 'addresses') return;
-      addresses.learn(frame.addresses, endpoint);
+      addresses.learn(frame.addresses);
       proven.add(endpoint);
       if (proven.has(own()[0] ?? endpoint)) isDone.resolve();
     };

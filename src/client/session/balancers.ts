@@ -69,12 +69,8 @@ export interface Balancers {
 export interface AddressBook {
   /** Balancers as `tcp://host:port`, and gateways as URLs. */
   all(): readonly string[];
-  /** Receives the addresses that the cluster reports, and the endpoint at which it does. */
-  learn?(addresses: Addresses, from: string): void;
-  /** Whether a login at this gateway must sign its URL, whatever the gateway says (ADR 69). */
-  requiresBinding?(url: string): boolean;
-  /** Receives whether all servers of the cluster accept logins that sign a URL. */
-  learnBinding?(bindsLogins: boolean): void;
+  /** Receives the addresses that the cluster reports. */
+  learn?(addresses: Addresses): void;
 }
 
 export interface BalancerConnection extends Dealer {
@@ -280,7 +276,7 @@ class Failover implements BalancerConnection {
     if (frame?.type === 'assigned') this.availability = 'serves';
     else if (frame?.type === 'wait') this.availability = 'no-server';
     else if (frame?.type === 'info') this.availability = availabilityOf(frame.info);
-    else if (frame?.type === 'addresses') this.balancers.addressBook?.learn?.(frame.addresses, this.current.endpoint);
+    else if (frame?.type === 'addresses') this.balancers.addressBook?.learn?.(frame.addresses);
     if (this.isHealthy) this.onHealthy();
     else this.scheduleTick();
     const busy = this.deliver(frames);

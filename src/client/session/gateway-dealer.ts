@@ -6,7 +6,7 @@ import type { ClientLimits } from '../../config/client-limits';
 import { attempt } from '../../lib/attempt';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { Dealer, DialledGateway, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
-import { decodeClient } from '../../protocol/wire/frames';
+import { decodeClient, PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { type FirstFrame, type GatewayGreeting, toBinaryMessage } from '../../protocol/wire/greeting';
 
 export type Greeting = GatewayGreeting<ClientLimits>;
@@ -15,7 +15,7 @@ const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
 /** An attempt is given up after this long without a greeting. The system would wait for minutes if the host is gone. */
 const CONNECT_MS = 10_000;
-/** A payload of this size is not sent as base64, if the gateway allows that. A smaller one fits in a packet either way. */
+/** A payload of this size is not sent as base64. A smaller one fits in a packet either way. */
 const BINARY_BYTES = 1024;
 
 /** The part of the WebSocket API that browsers and the package `ws` share. */
@@ -86,7 +86,7 @@ export class GatewayDealer implements Dealer {
     if (machine.clock.wallMs() - this.heardMs > deadAfterMs)
       return void machine.timers.soon(() => socket === this.socket && this.connect());
     const [route, payload] = frames;
-    const isBinary = this.greeting?.takesBinary && route && payload && payload.length >= BINARY_BYTES;
+    const isBinary = route && payload && payload.length >= BINARY_BYTES;
     socket?.send(isBinary ? toBinaryMessage(route, payload) : frames.map(toBase64).join(' '));
     // A probe has become the client's connection, so its next socket will be one too.
     if (this.first !== 'hello' && route && decodeClient(route)?.type === 'hello') this.first = 'hello';
@@ -100,11 +100,11 @@ export class GatewayDealer implements Dealer {
   }
 
   gateway(): DialledGateway {
-    return { url: this.url, chatUrl: this.greeting?.bindsLogins ? String(this.greeting.url) : undefined };
+    return { url: this.url, chatUrl: this.greeting?.url && String(this.greeting.url) };
   }
 
   isOldGateway(): boolean {
-    return this.isUp && !this.greeting?.takesBinary;
+    return this.isUp && (this.greeting?.version ?? 0) < PROTOCOL_VERSION;
   }
 
   close(): void {

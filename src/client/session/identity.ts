@@ -5,7 +5,6 @@ import { keyText, type Signer } from '../../lib/signer';
 import type { DialledGateway } from '../../protocol/transport/transport';
 import type { OpenRequest, PasskeyProof, ServerMessage } from '../../protocol/wire/client';
 import { proofOf, sessionOf } from '../../protocol/wire/proof';
-import type { AddressBook } from './balancers';
 import type { SavedSession } from './saved-session';
 
 /** A `Signer`, or a browser's key, which signs asynchronously. */
@@ -41,7 +40,6 @@ export interface IdentityOptions {
   readonly balancerKey: () => string;
   /** The gateway, if the present connection is to one. */
   readonly dialled?: () => DialledGateway | undefined;
-  readonly addressBook?: AddressBook | undefined;
 }
 
 export class Identity {
@@ -62,10 +60,6 @@ export class Identity {
   /** The log position as of which the server's last `welcome` message reported `latestNick`. */
   private welcomePosition = 0;
   private wasWelcomed = false;
-  /** Whether the present login has been refused with the gateway's URL, and so signs none. */
-  private omitsUrl = false;
-  /** What the present login has shown of whether all servers accept a signed URL; undefined if nothing. */
-  private bindsLogins: boolean | undefined;
 
   /**
    * @param nick the nick to ask for; if the device already belongs to a user, the server returns that user's nick instead
@@ -90,11 +84,9 @@ export class Identity {
     return keyText(this.signer.key);
   }
 
-  /** The URL that a login signs now. A signature without one is valid everywhere, so a gateway gets that only while the chat may need it. */
+  /** The URL that a login signs now. A signature without one is valid everywhere, so no gateway gets that, whatever it claims. */
   get signedUrl(): string | undefined {
-    const { url, chatUrl } = this.options.dialled?.() ?? {};
-    if (url && this.options.addressBook?.requiresBinding?.(url)) return url;
-    return chatUrl && !this.omitsUrl ? url : undefined;
+    return this.options.dialled?.()?.url;
   }
 
   /** The request to open or resume the session. @param nonce the server's nonce, which is signed */
@@ -136,32 +128,10 @@ export class Identity {
     this.isOpened = true;
     if (!this.wasWelcomed) this.options.onFirstWelcome?.();
     this.wasWelcomed = true;
-    this.learnBinding();
-    this.omitsUrl = false;
     this.latestNick = nick;
     this.welcomePosition = position;
     if (!resumes) this.nick = nick;
     return resumes;
-  }
-
-  /** Records whether all servers accept a signed URL. A gateway may be a relay, so a "no" counts only from a balancer. */
-  onServerBinding(bindsLogins: boolean): void {
-    this.bindsLogins = bindsLogins || !this.options.dialled?.() ? bindsLogins : undefined;
-  }
-
-  /** Stores `bindsLogins` after a login, unless that got in only by signing no URL, as through an alias: the next one would be locked out. */
-  private learnBinding(): void {
-    const { bindsLogins, options } = this;
-    const isUnsigned = options.dialled?.() && !this.signedUrl;
-    if (bindsLogins !== undefined && !isUnsigned) options.addressBook?.learnBinding?.(bindsLogins);
-    this.bindsLogins = undefined;
-  }
-
-  /** Switches to the signature without a URL, for a server of 0.4.0 or an alias. @returns false if that is in use, or forbidden */
-  omitUrl(): boolean {
-    if (!this.signedUrl) return false;
-    this.omitsUrl = true;
-    return !this.signedUrl;
   }
 
   /** Switches to another nick for the next open request, because the previous one is taken. */

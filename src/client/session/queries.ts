@@ -102,7 +102,7 @@ interface Pending extends QueryOptions {
 
 function hasNewQuery({ query }: Pending): boolean {
   if (query.type === 'sync') return query.subscriptions.some(({ call }) => isNewQuery(call));
-  return query.type === 'export' || (query.type === 'query' && isNewQuery(query));
+  return query.type === 'query' && isNewQuery(query);
 }
 
 /** Whether a server of the previous release cannot decode the query. */

@@ -73,7 +73,7 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly limits: ClientLimits;
   /** Whether the transport detects a dead connection itself, as a shared connection does. If so, the session sends no pings. */
   readonly transportHasHeartbeat?: boolean;
-  /** Whether the client is connected through a gateway of 0.4.0. */
+  /** Whether the client is connected through a gateway of the previous release. */
   isOldGateway?(): boolean;
   /** If set, the session is saved so that the next process can resume it. Otherwise pending posts are lost on exit. */
   readonly outbox?: Pick<Outbox, 'saved'>;
@@ -610,11 +610,10 @@ export class ClientSession {
         `${this.defaultKeyError}; use that username, or get an invitation for ${this.identity.nick}`,
       );
     }
-    if (code === 'bad-proof' && this.stage === 'opening' && this.identity.omitUrl()) return this.open();
     // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
     if (code === 'bad-proof') {
       const url = this.identity.signedUrl;
-      const advice = `the chat refuses logins at ${url}; if this lasts, ask an admin for its present address`;
+      const advice = `the chat refuses logins at ${url}; if this lasts, ask an admin for the "url" in its configuration`;
       return this.out.emitStatus('waiting', this.server, url ? advice : message);
     }
     if (!isGone) return this.fail(code, message);
@@ -678,14 +677,8 @@ export class ClientSession {
       case 'state':
         return this.onState(message.majority, message.reason);
       case 'challenge':
-        return this.onChallenge(message);
       case 'login-challenge':
-        this.identity.onServerBinding(message.bindsLogins);
         return this.onChallenge(message);
-      case 'error':
-        // A server of 0.4.0 cannot decode `prelogin`.
-        if (this.stage === 'opening' && message.code === 'bad-request') this.identity.onServerBinding(false);
-        break;
       // A duplicate or late reply to an open request may refer to an earlier session or nick, and is then ignored.
       case 'welcome':
         return message.session === this.identity.session ? this.onWelcome(message) : undefined;

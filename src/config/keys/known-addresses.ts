@@ -1,7 +1,7 @@
 /**
  * The addresses at which a client can reach its cluster (ADR 60): those that it was given in a key file, link, token or
  * configuration, and those that the cluster last reported. The given balancers are kept, as they may be the only way through a NAT.
- * A given URL that the cluster does not report may have been given up, and its next owner could relay logins.
+ * A given URL that the cluster does not report may have been given up, and its next owner could pose as the chat.
  */
 
 import { createHash } from 'node:crypto';
@@ -23,15 +23,10 @@ const schema = z.object({
   balancers: z.array(z.string().refine(isAddress)).min(1).max(MAX_BALANCERS),
   gateways: z.array(url).max(MAX_BALANCERS),
 });
-const fileSchema = schema.partial().extend({ alias: url.optional(), bindsLogins: z.boolean().optional() });
 
 export class KnownAddresses {
   /** What the cluster last reported; the given addresses until it has. */
   reported: Addresses;
-  /** The URL through which the cluster first reported its addresses, if it is not among them: a tunnel, for example. */
-  private alias: string | undefined;
-  /** Whether all servers accept logins that sign the chat's URLs. */
-  private bindsLogins: boolean;
 
   /**
    * @param file keeps the reported addresses for the next process
@@ -42,10 +37,8 @@ export class KnownAddresses {
     private readonly file?: string,
     private readonly source?: 'unconfirmed' | 'token',
   ) {
-    const stored = file ? attempt(() => fileSchema.parse(JSON.parse(readFileSync(file, 'utf8')))) : undefined;
-    this.reported = schema.safeParse(stored).data ?? given;
-    this.alias = stored?.alias;
-    this.bindsLogins = stored?.bindsLogins ?? false;
+    const stored = file ? attempt(() => schema.parse(JSON.parse(readFileSync(file, 'utf8')))) : undefined;
+    this.reported = stored ?? given;
   }
 
   /** Whether this is an unconfirmed chat that has never reported its addresses, as a gateway does after a login. */
@@ -69,9 +62,7 @@ export class KnownAddresses {
 
   /** The balancers, the chat's URL and the hosts' own URLs. */
   all(): readonly string[] {
-    // Servers refuse a login that signs an alias.
-    const alias = this.bindsLogins ? undefined : this.alias;
-    const urls = [this.url, alias, ...this.reported.gateways].flatMap((one) => one ?? []);
+    const urls = [this.url, ...this.reported.gateways].flatMap((one) => one ?? []);
     // Links of a chat without a URL have the default one, at which anything may listen on this machine.
     return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => one !== baseUrlOf(DEFAULT_URL)))];
   }
@@ -82,35 +73,20 @@ export class KnownAddresses {
     return balancers.includes(balancer) || (url !== undefined && host === hostOf(url) && !isLoopbackHost(host));
   }
 
-  /** @param from the endpoint that has reported the addresses */
-  learn(addresses: Addresses, from: string): void {
+  learn(addresses: Addresses): void {
     const { data } = schema.safeParse(addresses);
     if (!data || (!this.isNew && JSON.stringify(data) === JSON.stringify(this.reported))) return;
-    const alias = this.reported === this.given && isWebAppUrl(from) ? baseUrlOf(from) : this.alias;
-    const urls = [data.url ?? [], data.gateways].flat();
-    this.alias = urls.some((one) => baseUrlOf(one) === alias) ? undefined : alias;
     this.reported = data;
     this.save();
   }
 
-  requiresBinding(): boolean {
-    return this.bindsLogins;
-  }
-
-  learnBinding(bindsLogins: boolean): void {
-    if (bindsLogins === this.bindsLogins) return;
-    this.bindsLogins = bindsLogins;
-    this.save();
-  }
-
   private save(): void {
-    const { file, given, reported, alias, bindsLogins } = this;
+    const { file, given, reported } = this;
     const isOutdated = ![baseUrlOf(DEFAULT_URL), ...this.all()].includes(baseUrlOf(given.url ?? DEFAULT_URL));
-    // A token needs a file only once its URL is outdated. The next process would otherwise send its secret there in an outage.
+    // A token needs a file only once its URL is outdated. The next process would otherwise send its posts there in an outage.
     if (this.source === 'token' && !isOutdated) return;
-    const stored = { ...(reported !== given && reported), alias, bindsLogins };
     // With a read-only home folder, each process learns the addresses anew.
-    if (file) attempt(() => replaceFile(file, JSON.stringify(stored)));
+    if (file) attempt(() => replaceFile(file, JSON.stringify(reported)));
   }
 }
 

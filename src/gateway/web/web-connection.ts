@@ -19,6 +19,7 @@ import {
   encodeClient,
   encodeToClient,
   OLDEST_VERSION,
+  PROTOCOL_VERSION,
   refuseHello,
   type ToClientFrame,
 } from '../../protocol/wire/frames';
@@ -62,7 +63,7 @@ export class WebConnection implements Handler {
   private isOpening = false;
   /** How many repeats of the unanswered login have counted against the rate limit. Guesses at a code or passkey are not repeats. */
   private retries = 0;
-  /** After `bad-proof`, a client signs again without the URL. Once on each connection, a plain login is then not counted again. */
+  /** After `bad-proof`, a client of 0.5.0 signs again without the URL. Once on each connection, that plain login is not counted. */
   private freeRetry: 'unused' | 'due' | 'used' = 'unused';
   /** The client's login request (`open`), if the login rate limit has delayed it. */
   private throttled: { readonly line: string; readonly dequeue: () => void } | undefined;
@@ -99,6 +100,7 @@ export class WebConnection implements Handler {
       limits,
       // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
       url: url && baseUrlOf(baseLink?.() ?? url),
+      version: PROTOCOL_VERSION,
       bindsLogins: url !== undefined,
       takesBinary: true,
     };

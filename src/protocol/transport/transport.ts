@@ -50,15 +50,15 @@ export interface Requester extends Closable {
 export interface Dealer extends Closable {
   /** Queues a message, or drops it if the queue is full. Callers must retry important messages until they are answered. */
   send(frames: Frames): void;
-  /** Set while the other end is a gateway. */
+  /** Set while the other end is a gateway whose URL a login must sign (ADR 69). */
   gateway?(): DialledGateway | undefined;
-  /** Whether the other end is a gateway of 0.4.0, which drops the requests that it cannot decode, without an answer. */
+  /** Whether the other end is a gateway of the previous release, which drops the queries that it cannot decode, without an answer. */
   isOldGateway?(): boolean;
 }
 
 export interface DialledGateway {
   readonly url: string;
-  /** The chat's URL, as the gateway claims it. Undefined unless the gateway asks for logins to sign `url`. */
+  /** The chat's URL, as the gateway claims it. Undefined if the chat has none. */
   readonly chatUrl: string | undefined;
 }
 

@@ -374,7 +374,7 @@ export const ServerMessage = union(
   SidebarChanged,
   SyncMessage,
   RelayMessage,
-  /** A `challenge` that the client may answer with `login`. With `bindsLogins`, all servers accept a signature of the chat's URLs. */
+  /** A `challenge` that the client may answer with `login`. `bindsLogins` tells clients of 0.5.0 that the chat has a URL. */
   typed('login-challenge', { nonce: bytesOf(NONCE_BYTES), bindsLogins: flag }),
   MailsAnswer,
   /** The response to `export`. Only the first page has the profile and photo, and the last has no `next`. */

@@ -5,10 +5,11 @@ export interface GatewayGreeting<Limits> {
   readonly limits: Limits;
   /** The chat's URL, if it has one. */
   readonly url?: string | undefined;
-  /** Whether a login should sign the URL that was dialled (proof.ts). Gateways of 0.4.0 leave it out. */
-  readonly bindsLogins?: boolean;
-  /** Whether the gateway takes binary messages. Gateways of 0.4.0 leave it out. */
-  readonly takesBinary?: boolean;
+  /** The gateway's protocol version. Gateways of 0.5.0 leave it out. */
+  readonly version?: number;
+  /** Only for clients of 0.5.0, which otherwise sign no URL and send no binary messages. */
+  readonly bindsLogins: boolean;
+  readonly takesBinary: true;
 }
 
 /** Joins a client's two frames into a binary WebSocket message. Its first byte is 0, with which no text begins. */

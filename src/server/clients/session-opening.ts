@@ -5,7 +5,6 @@
  * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
 
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { explain, refuse } from '../../chat/values/refusals';
 import { TokenBucket } from '../../lib/rate';
 import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
@@ -54,11 +53,11 @@ export class Openings {
     client.skipsNextGreet = isPrelogin;
     // Another challenge would make the client sign again, and could put a second `open` into the log.
     if (isSkipped || this.isOpening(client)) return;
-    const { chat, options } = this.context;
+    const { options } = this.context;
     client.nonce ??= options.randomBytes(NONCE_BYTES);
     const { nonce } = client;
     if (!isPrelogin) return this.context.sendTo(client, { type: 'challenge', nonce });
-    const bindsLogins = chat.isEnabled(VERSION_0_5) && Boolean(options.loginUrls?.().length);
+    const bindsLogins = Boolean(options.loginUrls?.().length);
     this.context.sendTo(client, { type: 'login-challenge', nonce, bindsLogins });
   }
 
@@ -193,8 +192,8 @@ export class Openings {
       this.budget -= 1;
       return nonce && isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session, url });
     };
-    // The request does not name the URL. Clients of 0.4.0 sign none, and neither does one at a balancer.
-    const urls = isRelayed ? [...loginUrls.slice(0, 1), undefined, ...loginUrls.slice(1)] : [undefined];
+    // The request does not name the URL. A browser signs none at its own origin, and neither does a client at a balancer.
+    const urls = isRelayed ? [undefined, ...loginUrls] : [undefined];
     if (!urls.some(isSignedWith)) {
       return {
         code: 'bad-proof',

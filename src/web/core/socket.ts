@@ -8,7 +8,7 @@ import { type Machine, systemClock, systemTimers } from '../../lib/machine';
 import type { ClientTransport, Dealer, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
 import { saveFileLogin } from './file-login';
 import type { GatewayCheck } from './gateway-check';
-import { BINDS_LOGINS, GATEWAYS, GREETING, load, save } from './storage';
+import { GATEWAYS, GREETING, load, save } from './storage';
 
 const OWN_URL = new URL('.', location.href).href;
 
@@ -77,7 +77,8 @@ export class GatewaySockets implements ClientTransport {
     this.early = undefined;
     return {
       send: (frames) => dealer.send(frames),
-      gateway: () => dealer.gateway(),
+      // The page's own origin can use the key anyway, and may be an alias that the servers do not know, so it gets no signed URL.
+      gateway: () => (dealer.url === OWN_URL ? undefined : dealer.gateway()),
       isOldGateway: () => dealer.isOldGateway(),
       close: () => {
         this.dealers.delete(dealer);
@@ -142,9 +143,6 @@ function addressBookOf(signer: DeviceKey): AddressBook {
       save(GATEWAYS, gateways);
       void saveFileLogin(signer, gateways);
     },
-    // The page's own origin can use the key anyway, and may be an alias.
-    requiresBinding: (url) => url !== OWN_URL && load(BINDS_LOGINS) === true,
-    learnBinding: (bindsLogins) => save(BINDS_LOGINS, bindsLogins),
   };
 }
 

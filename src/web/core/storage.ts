@@ -17,7 +17,6 @@ export const PENDING_SIGN_INS = 'pending sign-ins';
 export const NEXT_LINK = 'tab link';
 export const GREETING = 'greeting 2';
 export const GATEWAYS = 'gateways';
-export const BINDS_LOGINS = 'binds logins';
 const NOT_SAVED =
   'your unsent messages cannot be saved, because browser storage is full or disabled: keep this tab open until they are sent';
 

@@ -49,7 +49,6 @@ const Step = fc.oneof(
       at: fc.shuffledSubarray([OUR_BALANCER, THEIR_BALANCER, NOWHERE], { minLength: 1 }),
       /** The stranger may know a code that has been used. One that looks like an address may lead to another key's path. */
       code: oneOf('CODE1', 'GUESS', OUR_BALANCER),
-      claim: oneOf('0.4.0', '0.5.0', '0.5.0, then bad-proof'),
       /** The URL that the stranger's gateway gives as its chat's. */
       chatUrl: oneOf(...THEIR_URLS, ...OUR_URLS),
       answer: oneOf('welcome', 'not-invited'),
@@ -68,7 +67,7 @@ class World {
   /** The chat's URLs, the present one first. */
   urls: readonly string[] = [OUR_URLS[0]];
   network = { reachesBalancer: true, reachesGateway: true };
-  stranger = { claim: '0.4.0', answer: 'welcome', chatUrl: '' };
+  stranger = { answer: 'welcome', chatUrl: '' };
   /** The keys that are devices of the person, and the codes that add one. */
   readonly devices = new Set<string>();
   readonly codes = new Set<string>();
@@ -100,11 +99,9 @@ class World {
     const hostile = addresses.filter((address) => this.ownerOf(address, balancerKey) === 'stranger');
     if (addresses.length === 0) throw new Error('no answer');
     for (const url of hostile) {
-      const dialled = () =>
-        this.stranger.claim === '0.4.0' || url === THEIR_BALANCER ? undefined : { url, chatUrl: url };
+      const dialled = () => (url === THEIR_BALANCER ? undefined : { url, chatUrl: url });
       const options = { signer, device: '', newSalt: () => salt(1), balancerKey: () => balancerKey, dialled };
       const identity = new Identity('ann', options);
-      if (this.stranger.claim.includes('bad-proof')) identity.omitUrl();
       const { signature } = identity.open(NONCE, target.cluster, NOTHING_SEEN) as OpenRequest;
       const proven = { nonce: NONCE, balancer: OUR_KEY, cluster: 'team', session: identity.session };
       if ([undefined, ...this.urls].some((one) => isProof(signer.key, signature, { ...proven, url: one })))
@@ -116,7 +113,7 @@ class World {
     const isIn = owner === 'chat' ? isKnown || this.codes.has(code) : this.stranger.answer === 'welcome';
     if (!isIn) throw new Error('refused', { cause: { type: 'error', code: 'not-invited' } });
     if (owner === 'chat') this.devices.add(keyText(signer.key));
-    target.addresses.learn(this.addressesOf(owner), hostile[0] ?? (addresses[0] as string));
+    target.addresses.learn(this.addressesOf(owner));
     return owner;
   }
 

@@ -1,6 +1,6 @@
 import { GatewayDealer, type TextSocket } from '../../../../src/client/session/gateway-dealer';
 import { thisMachine } from '../../../../src/lib/machine';
-import { encodeClient } from '../../../../src/protocol/wire/frames';
+import { encodeClient, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 
 const HELLO = [encodeClient({ type: 'hello', version: 19, cluster: '', previous: 0 })];
 
@@ -79,14 +79,21 @@ test('a socket that has been silent for longer than the gateway keeps it is repl
   expect(sockets).toEqual([1, 2]);
 });
 
-test('a large payload is sent as bytes, but as base64 to a gateway of 0.4.0', () => {
+test('a large payload is sent as bytes, and a small one as base64', () => {
   const { dealer, send, receive } = dialled();
-  for (const greeting of ['{"balancerKey":"KEY","takesBinary":true}', '{"balancerKey":"KEY"}']) {
-    receive(greeting);
-    dealer.send([Uint8Array.of(1, 2, 3), new Uint8Array(60_000)]);
-  }
+  receive('{"balancerKey":"KEY"}');
+  for (const bytes of [60_000, 600]) dealer.send([Uint8Array.of(1, 2, 3), new Uint8Array(bytes)]);
   expect(send.mock.calls.map(([message]) => [typeof message, message.length])).toEqual([
     ['object', 60_005],
-    ['string', 80_005],
+    ['string', 805],
   ]);
+});
+
+test.each([
+  [undefined, true],
+  [PROTOCOL_VERSION, false],
+])('a gateway that greets with the version %s counts as old: %s', (version, isOld) => {
+  const { dealer, receive } = dialled();
+  receive(JSON.stringify({ balancerKey: 'KEY', takesBinary: true, version }));
+  expect(dealer.isOldGateway()).toBe(isOld);
 });

@@ -70,7 +70,7 @@ test.each([
   expect([answers, eventsIn(effects, 'error')]).toEqual([reports, []]);
 });
 
-test('through a gateway of 0.4.0, which would drop them, no new queries are sent, and none stays unanswered', () => {
+test('through a gateway of the previous release, which would drop them, no new queries are sent, and none stays unanswered', () => {
   const script = new Script({ isOldGateway: true }).online();
   script.did(script.session.subscribe('test', [queryOf('paused'), queryOf('threads')], 0));
   const effects = serve(script.sendQuery({ type: 'inbox' }).sendQuery(queryOf('groups')), {});

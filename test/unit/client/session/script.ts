@@ -2,7 +2,6 @@
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { runOf } from '../../../../src/chat/values/events';
-import type { AddressBook } from '../../../../src/client/session/balancers';
 import type { SessionEffect } from '../../../../src/client/session/effects';
 import type { ClientEvent } from '../../../../src/client/session/events';
 import type { Query } from '../../../../src/client/session/queries';
@@ -78,7 +77,6 @@ export class Script {
       after?: number;
       code?: string;
       dialled?: DialledGateway;
-      addressBook?: AddressBook;
       isOldGateway?: true;
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
@@ -102,7 +100,6 @@ export class Script {
       device: 'laptop',
       balancerKey: () => '',
       dialled: () => options.dialled,
-      addressBook: options.addressBook,
       isOldGateway: () => options.isOldGateway === true,
       random: seededRandom(1),
       limits: { ...LIMITS, ...options.limits },

@@ -12,7 +12,7 @@ const REPORTED = { url: 'https://chat', balancers: ['tcp://b:1', 'tcp://c:1'], g
 
 test('after a restart, learned balancer addresses are tried first, then the configured ones', () => {
   const file = path.join(folder, 'below/kept.json');
-  new KnownAddresses(GIVEN, file).learn(REPORTED, 'tcp://a:1');
+  new KnownAddresses(GIVEN, file).learn(REPORTED);
   const next = new KnownAddresses(GIVEN, file);
   expect(next.firstChoice).toEqual(REPORTED.balancers);
   expect(next.all()).toEqual(['tcp://b:1', 'tcp://c:1', 'tcp://a:1', 'https://chat/', 'https://c/']);
@@ -23,11 +23,11 @@ test('the cache of balancer addresses tolerates a damaged file, an unwritable fo
   writeFileSync(file, '{');
   const addresses = new KnownAddresses(GIVEN, file);
   for (const wrong of [{ balancers: [] }, { balancers: ['ipc://x'] }, { gateways: ['http://c/'] }])
-    addresses.learn({ ...REPORTED, ...wrong }, 'tcp://a:1');
+    addresses.learn({ ...REPORTED, ...wrong });
   expect(addresses.all()).toEqual(GIVEN.balancers);
 
   const unsaved = new KnownAddresses(GIVEN, path.join(file, 'below'));
-  unsaved.learn(REPORTED, 'tcp://a:1');
+  unsaved.learn(REPORTED);
   expect(unsaved.url).toBe(REPORTED.url);
 });
 
@@ -42,31 +42,22 @@ describe('the URL of a link or token', () => {
   test('is dialled until the chat has reported another, even if the report that had it was never stored', () => {
     const addresses = new KnownAddresses(given);
     expect(isDialled(addresses)).toBe(true);
-    addresses.learn(REPORTED, 'tcp://a:1');
+    addresses.learn(REPORTED);
     expect(isDialled(addresses)).toBe(false);
   });
 
-  test('is no longer dialled once the chat has given it up, although the chat said so at that URL', () => {
+  test('is no longer dialled once the chat has given it up', () => {
     const restarted = () => new KnownAddresses(given, path.join(folder, 'moved.json'));
-    restarted().learn({ ...REPORTED, url: given.url }, 'https://given/');
-    restarted().learn(REPORTED, 'https://given/');
+    restarted().learn({ ...REPORTED, url: given.url });
+    restarted().learn(REPORTED);
     expect(isDialled(restarted())).toBe(false);
-  });
-
-  test('is still dialled if it is an alias, which has led to the chat without being reported', () => {
-    const restarted = () => new KnownAddresses(given, path.join(folder, 'alias.json'));
-    restarted().learn(REPORTED, 'https://given/');
-    restarted().learn({ ...REPORTED, url: 'https://moved' }, 'tcp://a:1');
-    expect(isDialled(restarted())).toBe(true);
   });
 });
 
-test('that logins must sign their URL is remembered, even if no other addresses were reported, and ends the use of an alias', () => {
-  const restarted = () => new KnownAddresses({ ...GIVEN, url: 'https://alias' }, path.join(folder, 'bound.json'));
-  restarted().learnBinding(true);
-  expect(restarted().requiresBinding()).toBe(true);
-  restarted().learn(REPORTED, 'https://alias/');
-  expect([restarted().requiresBinding(), restarted().all().includes('https://alias/')]).toEqual([true, false]);
+test('a file of 0.5.0 keeps its addresses, and its alias is no longer dialled', () => {
+  const file = path.join(folder, 'alias.json');
+  writeFileSync(file, JSON.stringify({ ...REPORTED, alias: 'https://alias/', bindsLogins: false }));
+  expect(new KnownAddresses(GIVEN, file).all().slice(3)).toEqual(['https://chat/', 'https://c/']);
 });
 
 test("a token's process writes no file until the chat has moved, and the next one then leaves the old URL out", () => {
@@ -74,10 +65,9 @@ test("a token's process writes no file until the chat has moved, and the next on
   const chat = { endpoints: GIVEN.balancers, cluster: 'test', security };
   const restarted = (isByToken = true) => knownAddressesOf({ ...GIVEN, url: 'https://old' }, chat, isByToken);
   jest.replaceProperty(process, 'env', { ...process.env, XDG_STATE_HOME: path.join(folder, 'state') });
-  restarted().learnBinding(true);
-  restarted().learn({ ...REPORTED, url: 'https://old' }, 'tcp://a:1');
+  restarted().learn({ ...REPORTED, url: 'https://old' });
   expect(existsSync(path.join(folder, 'state'))).toBe(false);
-  restarted().learn(REPORTED, 'tcp://a:1');
+  restarted().learn(REPORTED);
   expect(restarted().all()).not.toContain('https://old/');
   // Anybody can make a token that names this chat's key.
   expect(restarted(false).url).toBe('https://old');

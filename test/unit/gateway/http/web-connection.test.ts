@@ -14,6 +14,7 @@ import {
   encodeClient,
   encodeToClient,
   OLDEST_VERSION,
+  PROTOCOL_VERSION,
 } from '../../../../src/protocol/wire/frames';
 import { toBinaryMessage } from '../../../../src/protocol/wire/greeting';
 
@@ -94,7 +95,10 @@ test('an unauthenticated browser can only open a session, which is marked relaye
 test('binary messages are offered, and filtered as texts are; a truncated one closes the connection', () => {
   const { connection, close, requests, onConnectionChange } = assigned();
   onConnectionChange('up');
-  expect(JSON.parse(String(connection.output.take().lines[0]))).toMatchObject({ takesBinary: true });
+  expect(JSON.parse(String(connection.output.take().lines[0]))).toMatchObject({
+    takesBinary: true,
+    version: PROTOCOL_VERSION,
+  });
   const route = encodeClient({ type: 'data', assignment: 7 });
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN])
     connection.onLine(Buffer.from(toBinaryMessage(route, codec.encodeRequest(request))).toString('latin1'));

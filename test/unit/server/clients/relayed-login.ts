@@ -10,7 +10,7 @@ export const CHAT_URLS = loginUrlsOf({
   balancers: [{ id: 1, clients: 'tcp://a:7400', servers: 'tcp://a:7401', url: 'https://a.example.org' }],
 });
 
-/** Whether a server lets a member in whose device has signed this URL. @param dialled undefined for the signature of 0.4.0 */
+/** Whether a server lets a member in whose device has signed this URL. @param dialled undefined for a signature without a URL */
 export function acceptsLoginAt(dialled: string | undefined): boolean {
   const server = new ServerHarness();
   Object.assign(Reflect.get(server.core, 'options'), { loginUrls: () => CHAT_URLS });

@@ -144,7 +144,7 @@ test('the page of a login has nothing of a private room that its person is not i
 
 test.each([
   [true, PROTOCOL_VERSION, ['https://chat/']],
-  [false, OLDEST_VERSION, ['https://chat/']],
+  [true, OLDEST_VERSION, ['https://chat/']],
   [false, PROTOCOL_VERSION, []],
 ])('a login challenge has bindsLogins: %s at version %d with the URLs %j', (bindsLogins, version, loginUrls) => {
   const server = new ServerHarness({}, undefined, undefined, undefined, version);
