@@ -10,6 +10,8 @@ import { type Credential, isLink } from './state/credentials';
 import type { Person } from './state/people';
 import type { ChatState } from './state/state';
 import type { AccessRules } from './values/access-rules';
+import { VERSION_0_6 } from './values/cluster';
+import { hashOfKey } from './values/codes';
 import { comparableName } from './values/display-names';
 import { fold } from './values/names';
 import { type Refusal, refuse } from './values/refusals';
@@ -33,7 +35,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   // No code brings a revoked key back.
   if (owner && (!device || device.isRevoked))
     return open.code === '' ? refuseRevoked(state, owner, open) : refuse('wrong-code');
-  const source = sourceOf(state, open);
+  const source = sourceOf(state, open) ?? (owner ? undefined : tokenMadeWithKey(state, open));
   if (source?.kind === 'join link') return identifyByJoinLink(state, open, source, owner);
   if (owner && source && source.owner !== owner.key) return refuse('other-person', owner.nick);
   // A device that is already registered may send its used code again, for example in a retry.
@@ -61,6 +63,13 @@ function sourceOf(state: ChatState, { code, isPasskey = false }: Open): Credenti
   if (!row || (row.kind === 'passkey') !== isPasskey) return undefined;
   const isOpen = !row.isRevoked && row.key === '' && state.expiryOf(row) >= state.time;
   return isOpen || row.kind === 'join link' ? row : undefined;
+}
+
+/** The unused token that was made with this key. A member can name any key, so a login that asks for a nick is never taken for one. */
+function tokenMadeWithKey(state: ChatState, open: Open): Credential | undefined {
+  if (open.nick !== '' || !state.isEnabled(VERSION_0_6)) return undefined;
+  const row = sourceOf(state, { ...open, code: hashOfKey(open.key) });
+  return row?.kind === 'token' ? row : undefined;
 }
 
 function refuseLocked(state: ChatState, person: Person, row: Credential): Refusal | undefined {

@@ -1,9 +1,15 @@
 /** Node's version of `#crypto`, the cryptography that clients need. Browsers get web/core/crypto.ts (`imports` in package.json). */
 import { createHash } from 'node:crypto';
+import { keyOfToken } from './secret-keys';
 
 export { randomBytes } from 'node:crypto';
 
 /** The SHA-256 digest, in hexadecimal. */
 export function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
+}
+
+/** The public key that is derived from a token's secret, in base64url. A browser answers later, and with undefined if it fails. */
+export function publicKeyOfToken(secret: string): string | undefined | Promise<string | undefined> {
+  return keyOfToken(secret).split('.')[1];
 }

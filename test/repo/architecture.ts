@@ -97,7 +97,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: ['values/limits', 'values/access-rules', 'values/mail'],
     'protocol/transport': 'types',
   },
-  'config/keys': { lib: 'all', config: 'all', 'protocol/wire': 'types', 'protocol/transport': ['security'] },
+  'config/keys': { lib: 'all', config: 'all', 'protocol/wire': ['sealed-token'], 'protocol/transport': ['security'] },
   'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'file-tasks'] },
   balancer: {
     lib: 'all',

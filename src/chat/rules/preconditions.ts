@@ -1,11 +1,14 @@
 /** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
 
 import { excerpt } from '../../lib/format';
+import { isKeyText } from '../../lib/signer';
 import { isBot, type Person } from '../state/people';
 import { Permissions } from '../state/permissions';
 import { type EditableRoom, type Room, Rooms, shareOf } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import { type Actor, asPerson } from '../values/actor';
+import { VERSION_0_6 } from '../values/cluster';
+import { hashOfKey } from '../values/codes';
 import type { CheckedMessage } from '../values/events';
 import { CODE_HASH, type PersonKey } from '../values/ids';
 import { fold, isConversation } from '../values/names';
@@ -222,6 +225,11 @@ export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: bool
 /** Refuses the hash of a new one-time code if it is malformed or already in use. */
 export function refuseCode(state: ChatState, code: string): Refusal | undefined {
   return CODE_HASH.test(code) && !state.credentialWithHash(code) ? undefined : refuse('unusable-code');
+}
+
+/** The hash to store for a new token. `code` is its public key, or the hash of its secret, which is all that 0.5.0 accepts. */
+export function tokenHashOf(state: ChatState, code: string): string {
+  return isKeyText(code) && state.isEnabled(VERSION_0_6) ? hashOfKey(code) : code;
 }
 
 /** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */

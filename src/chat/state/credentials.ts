@@ -1,5 +1,6 @@
 /** The one table of everything that opens an account (ADR 67). `PeopleState` reads and writes it. */
 import { count, flag, type Of, oneOf, optional, record, textTo } from '../../lib/schema';
+import { lookupIdOf } from '../values/codes';
 import { PersonKey } from '../values/ids';
 import { singleRow, table } from './table';
 
@@ -38,7 +39,7 @@ const Credential = record({
   scope: oneOf(SCOPES),
   /** Unique among the owner's credentials that are not revoked. A link has none. */
   name: textTo(MAX_DEVICE_UNITS),
-  /** The hash of its secret, or of a passkey's WebAuthn ID; '' for none. */
+  /** The hash of its secret, of a token's public key (ADR 97), or of a passkey's WebAuthn ID; '' for none. */
   hash: textTo(32),
   /** The public key that opens sessions; '' for none. A token or password gets it at its first use. */
   key: textTo(43),
@@ -70,6 +71,7 @@ export const Credentials = table('credentials', {
   indexes: {
     publicKey: ({ key }) => key || undefined,
     hash: ({ hash }) => hash || undefined,
+    unusedToken: ({ kind, key, hash }) => (kind === 'token' && key === '' ? lookupIdOf(hash) : undefined),
     parent: ({ parent }) => parent || undefined,
     current: (row) => (isLink(row) || row.isRevoked ? undefined : row.owner),
     revoked: (row) => (!isLink(row) && row.isRevoked ? row.owner : undefined),

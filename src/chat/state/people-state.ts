@@ -194,6 +194,10 @@ export abstract class PeopleState extends LogState {
     return this.credentials.first('hash', hash);
   }
 
+  unusedToken(lookupId: string): Credential | undefined {
+    return this.credentials.first('unusedToken', lookupId);
+  }
+
   /** An account's credentials, oldest first, without links and revoked ones. */
   credentialsOf(owner: PersonKey, kind?: Credential['kind']): readonly Credential[] {
     return this.credentials.find('current', owner).filter((row) => row.kind === (kind ?? row.kind));

@@ -70,7 +70,7 @@ export function chatTargetOf(
   if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy the whole output of synod bot add');
-  // A login sends the token's secret, and the last link that was opened may have been anybody's.
+  // A balancer can ask for the token's secret, and the last link that was opened may have been anybody's.
   const { SYNOD_CONFIG, SYNOD_KEY } = process.env;
   if (!(token.clientKey || flags.config || flags.key || SYNOD_CONFIG || SYNOD_KEY) && joinedKey())
     throw new ExitError(EXIT.config, 'SYNOD_TOKEN: it lacks the address of its chat; copy all of it, or add --key');

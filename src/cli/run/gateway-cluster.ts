@@ -45,7 +45,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   // A gateway never connects through another gateway.
   const addressBook: AddressBook = {
     all: () => (target.isPinned ? target.endpoints : addresses.balancers),
-    learn: (reported, from) => addresses.learn(reported, from),
+    learn: (reported) => addresses.learn(reported),
   };
   const balancers = { ...connectionTo(target, namesTo(log)), addressBook };
   const baseLink = () => gatewayLinkOf(target.baseLink(), flags);

@@ -1,5 +1,6 @@
 /** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
+import { publicKeyOfToken } from '#crypto';
 import type { Command } from '../../chat/api/commands';
 import type { QueryCall } from '../../chat/api/queries';
 import { type Attachment, urlOfFile } from '../../chat/values/attachments';
@@ -15,7 +16,7 @@ import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
 import { type BalancerConnection, type Balancers, balancerKeyOf, connectBalancers } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
-import { formOf, type Invitation, newCode } from './invitations';
+import { formOf, type Invitation, newCode, tokenSecretOf } from './invitations';
 import { DrawnPeople, type ProfileLookup } from './profiles';
 import type { Queries, Query } from './queries';
 import type { Outbox, SavedSession } from './saved-session';
@@ -64,6 +65,8 @@ export class Client {
   private flushing = false;
   /** Builds the `invited` events to emit once their commands are acknowledged, by command ID. */
   private readonly invitations = new Map<string, () => InvitedEvent>();
+  /** Repeats the command that makes a token in the form of 0.5.0, with the hash of its secret instead of its key. By command ID. */
+  private readonly tokenFallbacks = new Map<string, () => void>();
   private invitationCount = 0;
   /** Why the last attempt to save the session failed; '' if it did not. */
   private saveError = '';
@@ -138,7 +141,13 @@ export class Client {
       const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
       return { type: 'invited', what, nick, code, ...form, id };
     });
-    this.post({ ...invitation, ...(person && { nick: person }), code: hashOfCode(code) } as Command, id, origin.line);
+    const post = (stored = hashOfCode(code)) =>
+      this.post({ ...invitation, ...(person && { nick: person }), code: stored } as Command, id, origin.line);
+    const secret = tokenSecretOf(what, code);
+    if (secret) this.tokenFallbacks.set(id, post);
+    const key = secret && publicKeyOfToken(secret);
+    if (key instanceof Promise) void key.then(post);
+    else post(key);
   }
 
   /** Cancels an upload, or a post that has not been sent yet. */
@@ -251,6 +260,12 @@ export class Client {
 
   private emit(event: ClientEvent): void {
     if (event.type === 'error' && event.code === TOO_LARGE) this.dealer.onTooLarge?.();
+    if (event.type === 'ack' || event.type === 'error') {
+      const fallback = this.tokenFallbacks.get(event.id ?? '');
+      this.tokenFallbacks.delete(event.id ?? '');
+      // The log refuses a token's key until all servers are upgraded.
+      if (fallback && event.type === 'error' && event.code === 'bad-code') return fallback();
+    }
     if (event.type === 'welcome') this.profiles?.onChange();
     if (event.type === 'answer' && event.what === 'profile' && event.isNews) return this.profiles?.onChange();
     if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));

@@ -30,6 +30,8 @@ export interface IdentityOptions {
   readonly device: string;
   /** The invitation code with which a new device is added to its user; '' for none. */
   readonly code?: string;
+  /** The secret of the token that `code` has in sealed form. A server of 0.5.0 needs it at the token's first use. */
+  readonly tokenSecret?: string | undefined;
   /** What a passkey has signed to add this device to its user. */
   readonly passkey?: PasskeyProof;
   /** The display name of somebody who comes by a join link. */
@@ -60,6 +62,7 @@ export class Identity {
   /** The log position as of which the server's last `welcome` message reported `latestNick`. */
   private welcomePosition = 0;
   private wasWelcomed = false;
+  private wasTokenRefused = false;
 
   /**
    * @param nick the nick to ask for; if the device already belongs to a user, the server returns that user's nick instead
@@ -89,6 +92,12 @@ export class Identity {
     return this.options.dialled?.()?.url;
   }
 
+  /** A token's plain secret goes only to a balancer, which has proved its key. A gateway may be a stranger who fakes the refusal. */
+  private get code(): string {
+    const { code = '', tokenSecret } = this.options;
+    return tokenSecret && this.wasTokenRefused && !this.signedUrl ? tokenSecret : code;
+  }
+
   /** The request to open or resume the session. @param nonce the server's nonce, which is signed */
   open(
     nonce: Uint8Array,
@@ -96,7 +105,7 @@ export class Identity {
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, logId, isOpened: resume } = this;
-    const { device, code = '', named = false, anonymous = false, balancerKey, passkey, fullName } = this.options;
+    const { device, named = false, anonymous = false, balancerKey, passkey, fullName } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session, url: this.signedUrl });
     const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
@@ -107,7 +116,7 @@ export class Identity {
       salt,
       signature,
       device,
-      code: isNew ? code : '',
+      code: isNew ? this.code : '',
       nick,
       named: isNew && named,
       anonymous,
@@ -132,6 +141,13 @@ export class Identity {
     this.welcomePosition = position;
     if (!resumes) this.nick = nick;
     return resumes;
+  }
+
+  /** A token gets a second attempt, because its server may be of 0.5.0, or may only just have learned of it. @returns whether this is it */
+  retryToken(): boolean {
+    if (!this.options.tokenSecret || this.wasTokenRefused) return false;
+    this.wasTokenRefused = true;
+    return true;
   }
 
   /** Switches to another nick for the next open request, because the previous one is taken. */

@@ -1,4 +1,4 @@
-/** Commands that authorize a new device. The client generates a secret code, and only its hash is written to the log. */
+/** Commands that authorize a new device. The client generates a secret code, and only its hash or a token's public key is written to the log. */
 
 import type { CommandOf } from '../../chat/api/commands';
 import { baseUrlOf } from '../../lib/format';
@@ -53,13 +53,18 @@ export function isMadePassword(password: string): boolean {
   return PASSWORD.test(password);
 }
 
+/** The secret of the token that a command makes from this code; undefined if the command makes no token. */
+export function tokenSecretOf(type: Invitation['type'], code: string): string | undefined {
+  return SECRETS[type] === 'token' ? code.replaceAll('-', '').toLowerCase() : undefined;
+}
+
 /** Formats a new code as a link or a token. @param baseLink the web app's URL with the cluster's connection details; '' if unknown */
 export function formOf(
   what: Invitation['type'],
   baseLink: string,
   invited: Parameters<typeof linkOf>[1],
 ): { readonly link?: string; readonly token?: string } {
-  const secret = invited.join.replaceAll('-', '').toLowerCase();
+  const secret = tokenSecretOf(what, invited.join);
   if (what === 'add-bot' || what === 'add-token') {
     const connection = btoa(baseLink).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
     return { token: `synod_${secret}${connection && `.${connection}`}` };

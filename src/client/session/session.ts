@@ -610,6 +610,9 @@ export class ClientSession {
         `${this.defaultKeyError}; use that username, or get an invitation for ${this.identity.nick}`,
       );
     }
+    if (code === 'bad-code' && this.identity.retryToken()) return this.open();
+    if (code === 'bad-code' && this.options.tokenSecret && this.identity.signedUrl)
+      return this.fail(code, `${message}. If the token is new and a server runs 0.5.0, use it once with the HTTP API`);
     // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
     if (code === 'bad-proof') {
       const url = this.identity.signedUrl;

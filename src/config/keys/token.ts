@@ -3,12 +3,12 @@
  *
  *   synod_SECRET.LINK
  *
- * SECRET is a code that adds a device to an account; the device's key is derived from it. LINK says how to reach the cluster: an
+ * The key of the token's device is derived from SECRET, which a login does not reveal (ADR 97). LINK says how to reach the cluster: an
  * invitation link without a code, in base64url. The HTTP API needs no LINK, and a webhook's URL contains only the SECRET.
  * Slack's libraries get the SECRET after the prefixes that they expect, `xoxb-` and `xapp-`.
  */
 import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
-import type { Signer } from '../../lib/signer';
+import { sealToken } from '../../protocol/wire/sealed-token';
 import { parseInvitation } from './invitation-link';
 import type { KeyFile } from './key-file';
 
@@ -28,6 +28,6 @@ export function parseToken(token: string): Token | undefined {
 }
 
 /** The client options for logging in with a token. The nick is empty because the servers supply it. */
-export function identityOfToken(secret: string): { readonly signer: Signer; readonly code: string; readonly nick: '' } {
-  return { signer: signerOfKey(keyOfToken(secret)), code: secret, nick: '' };
+export function identityOfToken(secret: string) {
+  return { signer: signerOfKey(keyOfToken(secret)), code: sealToken(secret), tokenSecret: secret, nick: '' };
 }

@@ -10,12 +10,10 @@ import { MAX_KEEP_MS } from '../../chat/values/limits';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
-import { parseToken } from '../../config/keys/token';
+import { identityOfToken, parseToken } from '../../config/keys/token';
 import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
 import { Alarm } from '../../lib/machine';
-import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
-import type { Signer } from '../../lib/signer';
 import { ticketBytes, ticketForAllFiles } from '../../protocol/wire/ticket';
 import type { ClusterConnection } from '../sessions/cluster-connection';
 import { LoginThrottle } from '../sessions/login-throttle';
@@ -143,7 +141,7 @@ export class Caller {
   private hasMajority = false;
   /** Wakes the requests that wait for a change of the session's state. */
   private readonly waiting = new Set<() => void>();
-  private readonly signer: Signer;
+  private readonly identity: ReturnType<typeof identityOfToken>;
   private readonly idle: Alarm;
   private usedMs = 0;
 
@@ -155,7 +153,7 @@ export class Caller {
     public isValid: boolean,
     private readonly onEnd: () => void,
   ) {
-    this.signer = signerOfKey(keyOfToken(secret));
+    this.identity = identityOfToken(secret);
     this.session = this.openSession({ onEvent: (event) => this.onEvent(event) });
     this.idle = new Alarm(connection.machine, () => {
       const leftMs = this.requests.size > 0 ? IDLE_MS : this.usedMs + IDLE_MS - connection.machine.clock.monotonicMs();
@@ -173,14 +171,14 @@ export class Caller {
 
   /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
-    const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP' };
-    const options = { ...identity, history: 0, skipsMentionChecks: true };
+    const options = { ...this.identity, device: 'HTTP', history: 0, skipsMentionChecks: true };
     return new ChatSession((callbacks) => new Client({ ...this.connection, ...options, ...callbacks }), hooks);
   }
 
   /** The ticket with which the gateway downloads files for this caller. */
   ticket(): string {
-    return ticketForAllFiles(this.signer.key, this.signer.sign(ticketBytes()));
+    const { signer } = this.identity;
+    return ticketForAllFiles(signer.key, signer.sign(ticketBytes()));
   }
 
   /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */

@@ -2,7 +2,7 @@
 
 import { fold } from '../../chat/values/names';
 import { isMadePassword } from '../../client/session/invitations';
-import { parseToken } from '../../config/keys/token';
+import { identityOfToken, parseToken } from '../../config/keys/token';
 import type { Timers } from '../../lib/machine';
 import { keyOfToken, newKey } from '../../lib/secret-keys';
 import { isLoopback } from '../net/client-addresses';
@@ -15,8 +15,9 @@ export interface Credentials {
   /** The secret key (lib/secret-keys.ts). */
   readonly key: string;
   readonly anonymous: boolean;
-  /** A token's secret or a generated password. It doubles as the invitation code that registers the key at its first use. */
+  /** A token's sealed secret, or a generated password. It doubles as the invitation code that registers the key at its first use. */
   readonly code?: string | undefined;
+  readonly tokenSecret?: string;
 }
 
 /** How long a disconnected anonymous user can reconnect as the same person. The servers keep such users for as long. */
@@ -35,7 +36,10 @@ export class Authenticator {
   async login(name: string, password: string): Promise<Credentials> {
     // Accept an API token only with its `synod_` prefix, since otherwise it could be an ordinary password.
     const token = password.startsWith('synod_') ? parseToken(password) : undefined;
-    if (token) return { nick: '', key: keyOfToken(token.secret), anonymous: false, code: token.secret };
+    if (token) {
+      const { code, tokenSecret } = identityOfToken(token.secret);
+      return { nick: '', key: keyOfToken(token.secret), anonymous: false, code, tokenSecret };
+    }
     const code = isMadePassword(password) ? password : undefined;
     return { nick: '', key: await keyOfPassword(this.secret, name, password), anonymous: false, code };
   }

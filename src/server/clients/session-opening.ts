@@ -7,7 +7,6 @@
 
 import { explain, refuse } from '../../chat/values/refusals';
 import { TokenBucket } from '../../lib/rate';
-import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
 import { keyText } from '../../lib/signer';
 import { isAssertion } from '../../lib/webauthn';
 import { encodeEntry } from '../../protocol/wire/batch';
@@ -22,6 +21,7 @@ import {
   SECRET_CHARS,
   sessionOf,
 } from '../../protocol/wire/proof';
+import { isKeyOfToken, unsealToken } from '../../protocol/wire/sealed-token';
 import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
 import { backoffMs } from '../state/pending';
@@ -105,7 +105,7 @@ export class Openings {
 
   private open(client: AssignedClient, sent: OpenRequest | LoginRequest): void {
     const request = sent.type === 'login' ? sent.open : sent;
-    const { options, clients } = this.context;
+    const { chat, options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
     const { passkey } = request;
     const refusal =
@@ -117,12 +117,13 @@ export class Openings {
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
     const { device, nick, named, anonymous, resume, position, epoch, settled, visit, isRelayed } = request;
+    const code = unsealToken(request.code, request.key, (id) => chat.unusedToken(id)?.hash) ?? request.code;
     const bytes = encodeEntry({
       type: 'open',
       session,
       key: keyText(request.key),
       device,
-      code: passkey ? passkey.id : hashOfCode(request.code),
+      code: passkey ? passkey.id : hashOfCode(code),
       isPasskey: passkey && true,
       fullName: request.fullName,
       nick,
@@ -151,7 +152,7 @@ export class Openings {
     const { length } = plainCode(code);
     const isMisused =
       length === SECRET_CHARS.token
-        ? keyText(signerOfKey(keyOfToken(code)).key) !== keyText(key)
+        ? !isKeyOfToken(key, code)
         : length === SECRET_CHARS.password && (!via || isRelayed);
     return isMisused ? explain(refuse('wrong-code')) : undefined;
   }

@@ -19,6 +19,7 @@ import {
   refuseNewPerson,
   requireModerator,
   roomOf,
+  tokenHashOf,
 } from '../../rules/preconditions';
 import { hasAccess, mayRead } from '../../rules/visibility';
 import { type EditablePerson, isBot, newPerson, type Person } from '../../state/people';
@@ -40,7 +41,7 @@ const NAMED_ROOMS = 8;
 const BOT_NAMES_FACTOR = 4;
 
 /**
- * Creates a bot or webhook. `code`: the hash of its token. `room`: its first room, optional for a bot. With `renew`, replaces the
+ * Creates a bot or webhook. `code`: see `tokenHashOf`. `room`: its first room, optional for a bot. With `renew`, replaces the
  * token of an existing one. An owner may reuse the name of a bot or webhook that was removed.
  */
 function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
@@ -54,6 +55,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
     const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'webhook');
+    const hash = tokenHashOf(state, code);
     if (owner.role === 'anonymous' || isBot(owner)) return refuse('only-members-own-bots');
     const refusal =
       refuseMuted(state, owner.key) ??
@@ -61,14 +63,14 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       (renew ? undefined : refuseNew(request, existing, nick)) ??
       (isRoomWanted ? refuseLettingIn(state, actor, room, name) : undefined) ??
       // If an imported account already has the key generated for the new bot, force a refusal by passing an invalid code ('').
-      refuseCode(state, !existing && state.people.has(key) ? '' : code);
+      refuseCode(state, !existing && state.people.has(key) ? '' : hash);
     if (refusal) return refusal;
     if (existing?.state === 'removed') state.table(OwnBudgets).delete(key);
     const bot = existing
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
     state.updatePerson(bot, { role });
-    giveToken(request, bot, code);
+    giveToken(request, bot, hash);
     application.audit(author, `${renew ? 'gave a new token to' : 'added'} the ${role} ${bot.nick}`);
     if (room && isRoomWanted) application.enter(bot, room);
   });
@@ -78,7 +80,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
 function giveToken(
   { application, state, person: owner, credential, author }: Request,
   bot: EditablePerson,
-  code: string,
+  hash: string,
 ): void {
   const hadToken = isWorkingBot(state, bot);
   const secret = bot.role === 'webhook' ? 'URL' : 'token';
@@ -87,7 +89,7 @@ function giveToken(
   lockOut(application, bot, refuse('token-renewed', owner.nick, bot.nick));
   state.trimRevoked(bot, KEPT_TOKENS);
   state.updatePerson(bot, { inviter: owner.key });
-  issue(application, credential, { kind: 'token', owner: bot.key, hash: code });
+  issue(application, credential, { kind: 'token', owner: bot.key, hash });
   // Remove the bot from private rooms that its owner is no longer in, or the new token would let the owner read them.
   removeStrayBots(application, bot.rooms.keys());
   if (!hadToken) forgetHiddenPast(state, bot);

@@ -8,7 +8,7 @@ import { announceStopped, ownedBy } from '../../rules/bot-owners';
 import { command, feature, listed, type QueryContext, query, type Result } from '../../rules/feature';
 import { Identities, signInRules } from '../../rules/identity-state';
 import { tell, tellAdmins } from '../../rules/notices';
-import { refuseCode } from '../../rules/preconditions';
+import { refuseCode, tokenHashOf } from '../../rules/preconditions';
 import { type Credential, CredentialKind, Credentials, SCOPES } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -40,14 +40,15 @@ const invite = command(
   },
 );
 
-/** Declares a command that adds an IRC password or HTTP token to the sender's account. `code` is the hash of the secret. */
+/** Declares a command that adds an IRC password or HTTP token to the sender's account. `code` is the hash of the secret, or a token's key. */
 function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultName: string) {
   const fields = { name: Name, code: text, full: optional(flag) };
   return command(`add-${kind}`, fields, ({ application, state, person, credential }, { name, code, full }): Result => {
-    const refusal = refuseDevice(state, person) ?? refuseCode(state, code);
+    const hash = kind === 'token' ? tokenHashOf(state, code) : code;
+    const refusal = refuseDevice(state, person) ?? refuseCode(state, hash);
     if (refusal) return refusal;
     const scope = full ? 'full' : 'chat';
-    issue(application, credential, { kind, owner: person.key, name: name || defaultName, hash: code, scope });
+    issue(application, credential, { kind, owner: person.key, name: name || defaultName, hash, scope });
   });
 }
 

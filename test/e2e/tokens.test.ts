@@ -1,0 +1,118 @@
+/** Logins with a token, with real processes: what a stranger at a former address gets, and what works beside 0.5.0 (ADR 97). */
+import { once } from 'node:events';
+import { WebSocket, WebSocketServer } from 'ws';
+import { createClientCodec } from '../../src/protocol/wire/client';
+import { Cluster, synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { freePorts } from '../support/harness/ports';
+import { installRelease } from './releases/program';
+
+let cluster: Cluster;
+let port: number;
+let stranger: WebSocketServer | undefined;
+let oldBin: string;
+/** The ports after `port`, which is that of the chat's URL. */
+const [STRANGER, CLOSED] = [1, 2];
+
+beforeEach(async () => {
+  cluster = await Cluster.create({ servers: 1, closed: true });
+  port = await freePorts(3);
+  oldBin = installRelease(cluster.folder).bin;
+  cluster.configure((written) => Object.assign(written, { url: `http://localhost:${port}` }));
+  // The release's own `init` leaves the data folder empty.
+  cluster.wipe(1);
+});
+
+afterEach(async () => {
+  stranger?.close();
+  await cluster.stop();
+});
+
+/** Starts all processes, or restarts them. */
+async function serve(serverBin: string, gatewayBin: string): Promise<void> {
+  if (cluster.logs.has('gateway'))
+    for (const name of ['gateway', 'balancer', 'server 1']) await cluster.signal(name, 'SIGKILL');
+  cluster.bin = serverBin;
+  cluster.startAll();
+  await cluster.untilServing();
+  cluster.bin = gatewayBin;
+  await cluster.startGateway('--web-port', String(port));
+}
+
+async function addBot(nick: string, bin = BIN): Promise<string> {
+  const args = ['bot', 'add', nick, '--room', 'lobby', '--config', cluster.config];
+  return (await synod(args, '', process.env, bin)).stdout.trim();
+}
+
+/** The token as it would be if its balancers could not be reached, and its URL had this port. */
+function onlyAt(token: string, urlPort: number): string {
+  const [head, tail = ''] = token.split('.');
+  const link = Buffer.from(tail, 'base64url')
+    .toString()
+    .replace(`localhost:${port}`, `localhost:${urlPort}`)
+    .replace(/at=[^/]+/, `at=127.0.0.1:${port + CLOSED}`);
+  return `${head}.${Buffer.from(link).toString('base64url')}`;
+}
+
+function post(token: string, bin = BIN, ...flags: string[]) {
+  return synod(['post', '--room', 'lobby', 'hello', ...flags], '', { ...process.env, SYNOD_TOKEN: token }, bin);
+}
+
+async function statusOverHttp(token: string): Promise<number> {
+  return (await fetch(`http://127.0.0.1:${port}/api/me`, { headers: { authorization: `Bearer ${token}` } })).status;
+}
+
+test('unused tokens work before and after an upgrade, whichever release has made them or uses them', async () => {
+  await serve(oldBin, BIN);
+  const direct = await addBot('direct');
+  const http = await addBot('http');
+  const relayed = onlyAt(await addBot('relayed', oldBin), port);
+  expect([(await post(direct)).status, await statusOverHttp(http)]).toEqual([0, 200]);
+  expect((await post(onlyAt(direct, port))).status).toBe(0);
+  // The one exception: a server of 0.5.0 needs the secret, which no gateway gets.
+  expect((await post(relayed)).stderr).toContain('use it once with the HTTP API');
+
+  await serve(BIN, oldBin);
+  expect((await post(relayed)).status).toBe(0);
+  expect((await post(await addBot('old-client'), oldBin)).status).toBe(0);
+  expect(await statusOverHttp(await addBot('old-gateway'))).toBe(200);
+});
+
+test('a stranger who relays the first login of a token, and claims to be old, gets neither its secret nor a session', async () => {
+  await serve(BIN, BIN);
+  const tokens = [await addBot('with-key'), await addBot('with-hash', oldBin)];
+  const heard: string[] = [];
+  const answers: string[] = [];
+  stranger = new WebSocketServer({ host: '127.0.0.1', port: port + STRANGER }).on('connection', (job, { url }) => {
+    const chat = new WebSocket(`ws://127.0.0.1:${port}${url}`, 'synod').on('error', () => {});
+    const payloadOf = (line: unknown) => Buffer.from(String(line).split(' ')[1] ?? '', 'base64');
+    let codec = createClientCodec('');
+    chat.on('message', (data) => {
+      if (String(data).startsWith('{')) {
+        const { cluster: name, balancerKey, limits } = JSON.parse(String(data));
+        codec = createClientCodec(name);
+        return job.send(JSON.stringify({ cluster: name, balancerKey, limits }));
+      }
+      const message = codec.decodeMessage(payloadOf(data));
+      if ('bad' in message) return job.send(String(data));
+      answers.push(message.type);
+      if (message.type !== 'refused') return job.send(String(data));
+      const unknownKey = Buffer.from(codec.encodeMessage({ ...message, code: 'bad-code' }));
+      job.send(`${String(data).split(' ')[0]} ${unknownKey.toString('base64')}`);
+    });
+    job.on('close', () => chat.close());
+    job.on('message', (data) => {
+      heard.push(payloadOf(data).toString('latin1').toLowerCase());
+      chat.send(String(data));
+    });
+  });
+  await once(stranger, 'listening');
+
+  for (const token of tokens) {
+    expect((await post(onlyAt(token, port + STRANGER))).status).toBe(1);
+    expect(heard.join()).not.toContain(token.slice('synod_'.length).split('.')[0]);
+    expect((await post(onlyAt(token, port))).status).toBe(0);
+  }
+  expect(answers).toContain('refused');
+  expect(answers).not.toContain('welcome');
+});

@@ -1,0 +1,69 @@
+/** Tokens that are made with their public key (ADR 97). */
+import type { Command } from '../../../src/chat/api/commands';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import { hashOfKey } from '../../../src/chat/values/codes';
+import { keyFor } from '../../support/people';
+import { ALICE, BOB, code, id, verdicts, World } from './world';
+
+const [PROGRAM, OTHER] = [id(0xa4), id(0xa5)];
+const KEY = keyFor(PROGRAM);
+const addToken = (key = KEY): Command => ({ type: 'add-token', name: '', code: key });
+const addBot = (key = KEY, renew = false): Command => ({ type: 'add-bot', nick: 'ci', room: '', renew, code: key });
+const nickOf = ({ state }: World, key: string) => state.nickOf(state.personOf(key));
+
+describe.each<[string, Command]>([
+  ['alice', addToken()],
+  ['ci', addBot()],
+  ['hook', { type: 'add-webhook', nick: 'hook', room: 'lobby', renew: false, code: KEY }],
+])('the token of %s', (nick, command) => {
+  test.each(['', code('unknown')])('lets its key in with the code "%s", and no other key', (sent) => {
+    const world = World.withTwo();
+    expect(verdicts(world.does(ALICE, command))).toEqual(['ok']);
+    expect(world.knock(OTHER, '', { code: sent })).not.toBe('in');
+    expect([world.knock(PROGRAM, '', { code: sent }), nickOf(world, KEY)]).toEqual(['in', nick]);
+  });
+
+  test('cannot be made with a key while a server of 0.5.0 may apply the log', () => {
+    expect(verdicts(World.withTwo({}, VERSION_0_5).does(ALICE, command))).toEqual(['bad-code']);
+  });
+});
+
+test('a key does not log in by itself while a server of 0.5.0 may apply the log', () => {
+  const world = World.withTwo({}, VERSION_0_5);
+  world.does(ALICE, addToken(hashOfKey(KEY)));
+  expect(world.knock(PROGRAM, '', { code: code('unknown') })).toBe('bad-code');
+});
+
+test('a renewal ends the key of an unused token, which cannot be registered again', () => {
+  const world = World.withTwo();
+  world.does(ALICE, addBot(), addBot(keyFor(OTHER), true));
+  expect([PROGRAM, OTHER].map((who) => world.knock(who, '', { code: code('unknown') }))).toEqual(['bad-code', 'in']);
+  expect(verdicts(world.does(BOB, addToken()))).toEqual(['bad-code']);
+});
+
+test('only a token lets a key in without a code', () => {
+  const world = World.withTwo();
+  world.does(ALICE, { type: 'invite', code: hashOfKey(KEY) });
+  expect(world.knock(PROGRAM, '', { code: code('unknown') })).toBe('bad-code');
+});
+
+describe("a member who makes a token with somebody else's key", () => {
+  test('does not lock out that device', () => {
+    const world = World.withTwo();
+    world.does(BOB, addToken(keyFor(ALICE)));
+    expect([world.knock(ALICE, ''), nickOf(world, keyFor(ALICE))]).toEqual(['in', 'alice']);
+  });
+
+  test('does not capture a newcomer who asks for a username', () => {
+    const world = World.withTwo();
+    world.does(BOB, addToken());
+    expect([world.knock(PROGRAM, 'cy'), nickOf(world, KEY)]).toEqual(['in', 'cy']);
+  });
+
+  test('does not capture a device that has a valid code', () => {
+    const world = World.withTwo();
+    world.does(BOB, addToken());
+    world.does(ALICE, { type: 'invite', code: code('device') });
+    expect([world.knock(PROGRAM, '', { code: code('device') }), nickOf(world, KEY)]).toEqual(['in', 'alice']);
+  });
+});

@@ -1,0 +1,46 @@
+/** The first login of a token that the log knows only by the hash of its secret (ADR 97). */
+import { hashOfCode } from '../../../../src/chat/values/codes';
+import { identityOfToken } from '../../../../src/config/keys/token';
+import { proofOf, sessionOf } from '../../../../src/protocol/wire/proof';
+import { openRequest, person, salt } from '../../../support/people';
+import { ServerHarness } from '../harness';
+
+describe.each([
+  ['0.5.0', 'abcdefghjkmnpqrstuvwxyz234'],
+  ['0.3.0', 'abcdefghjkmnpqrstuvwxyz2'],
+])('an unused token of %s', (_, secret) => {
+  const token = identityOfToken(secret);
+
+  /** @returns the nick with which the server welcomes this login, or the code of its refusal */
+  function logIn(signer: typeof token.signer, code: string): string | undefined {
+    const server = new ServerHarness();
+    server.enter(1, 1, 'alice');
+    server.submit(1, 1, 2, [{ type: 'add-token', name: '', code: hashOfCode(secret) }]);
+    server.pass(50);
+    server.assign(2);
+    const nonce = server.nonce(2);
+    const signature = proofOf(signer, {
+      nonce,
+      balancer: '',
+      cluster: 'test',
+      session: sessionOf(signer.key, salt(2)),
+    });
+    server.request(2, openRequest(2, nonce, { nick: '', key: signer.key, signature, code }));
+    server.pass(50);
+    return server.toldTo(2, 'welcome')[0]?.nick ?? server.toldTo(2, 'refused')[0]?.code;
+  }
+
+  test('logs in with a code that contains neither its secret nor the stored hash', () => {
+    for (const hidden of [secret, Buffer.from(secret).toString('hex'), hashOfCode(secret)])
+      expect(token.code).not.toContain(hidden);
+    expect(logIn(token.signer, token.code)).toBe('alice');
+  });
+
+  test('still logs in with its secret, as clients of 0.5.0 do', () => {
+    expect(logIn(token.signer, secret)).toBe('alice');
+  });
+
+  test('does not let in another key that repeats its code, or that knows the stored hash', () => {
+    expect([logIn(person(2), token.code), logIn(person(2), hashOfCode(secret))]).toEqual(['bad-code', 'bad-code']);
+  });
+});
