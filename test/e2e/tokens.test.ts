@@ -1,9 +1,11 @@
 /** Logins with a token, with real processes: what a stranger at a former address gets, and what works beside 0.5.0 (ADR 97). */
 import { once } from 'node:events';
 import { WebSocket, WebSocketServer } from 'ws';
+import { hashOfCode } from '../../src/chat/values/codes';
 import { createClientCodec } from '../../src/protocol/wire/client';
 import { Cluster, synod } from '../support/harness/cluster';
 import { BIN } from '../support/harness/constants';
+import { filesWith } from '../support/harness/files';
 import { freePorts } from '../support/harness/ports';
 import { installRelease } from './releases/program';
 
@@ -19,8 +21,6 @@ beforeEach(async () => {
   port = await freePorts(3);
   oldBin = installRelease(cluster.folder).bin;
   cluster.configure((written) => Object.assign(written, { url: `http://localhost:${port}` }));
-  // The release's own `init` leaves the data folder empty.
-  cluster.wipe(1);
 });
 
 afterEach(async () => {
@@ -54,8 +54,12 @@ function onlyAt(token: string, urlPort: number): string {
   return `${head}.${Buffer.from(link).toString('base64url')}`;
 }
 
-function post(token: string, bin = BIN, ...flags: string[]) {
-  return synod(['post', '--room', 'lobby', 'hello', ...flags], '', { ...process.env, SYNOD_TOKEN: token }, bin);
+function secretOf(token: string): string {
+  return token.slice('synod_'.length, token.indexOf('.'));
+}
+
+function post(token: string, bin = BIN) {
+  return synod(['post', '--room', 'lobby', 'hello'], '', { ...process.env, SYNOD_TOKEN: token }, bin);
 }
 
 async function statusOverHttp(token: string): Promise<number> {
@@ -81,6 +85,8 @@ test('unused tokens work before and after an upgrade, whichever release has made
 test('a stranger who relays the first login of a token, and claims to be old, gets neither its secret nor a session', async () => {
   await serve(BIN, BIN);
   const tokens = [await addBot('with-key'), await addBot('with-hash', oldBin)];
+  const hasHash = (token: string) => filesWith(cluster.folder, hashOfCode(secretOf(token))).length > 0;
+  expect(tokens.map(hasHash)).toEqual([false, true]);
   const heard: string[] = [];
   const answers: string[] = [];
   stranger = new WebSocketServer({ host: '127.0.0.1', port: port + STRANGER }).on('connection', (job, { url }) => {
@@ -110,7 +116,7 @@ test('a stranger who relays the first login of a token, and claims to be old, ge
 
   for (const token of tokens) {
     expect((await post(onlyAt(token, port + STRANGER))).status).toBe(1);
-    expect(heard.join()).not.toContain(token.slice('synod_'.length).split('.')[0]);
+    expect(heard.join()).not.toContain(secretOf(token));
     expect((await post(onlyAt(token, port))).status).toBe(0);
   }
   expect(answers).toContain('refused');

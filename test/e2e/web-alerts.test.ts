@@ -1,6 +1,8 @@
 /** Cards and alerts in the web app. */
 
+import { hashOfCode } from '../../src/chat/values/codes';
 import { synod } from '../support/harness/cluster';
+import { filesWith } from '../support/harness/files';
 import { until } from '../support/harness/until';
 import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say, sees, testPage } from './browser';
 
@@ -16,6 +18,8 @@ testPage('an alert is one card that counts repetitions, calls a group, and shrin
   await ann.getByLabel('New bot').fill('monitor');
   await press(ann, 'Add: bot');
   const token = await ann.getByRole('textbox', { name: 'Token' }).inputValue();
+  // The browser has registered the token's key, so the servers have nothing that decrypts its secret (ADR 97).
+  expect(filesWith(cluster.folder, hashOfCode(token.slice('synod_'.length, token.indexOf('.'))))).toEqual([]);
   await press(ann, 'Done');
   await press(ann, 'Alerts: monitor');
   await ann.getByLabel('Group to call').selectOption('@oncall');

@@ -81,9 +81,9 @@ export async function withUserSession<Result>(
       const giveUp = () => {
         const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; see synod status for whether a majority runs`;
         const isUnsent = session.id === '' ? !session.state.hasMessagesInFlight : session.state.unconfirmed === 0;
+        const advice = session.state.refusal || 'see synod status, and try again';
         if (isUnsent) reject(new ExitError(EXIT.unreachable, session.state.refusal || silence));
-        else
-          reject(new ExitError(EXIT.unconfirmed, `not confirmed within ${seconds} s; see synod status, and try again`));
+        else reject(new ExitError(EXIT.unconfirmed, `not confirmed within ${seconds} s; ${advice}`));
       };
       void answer.then(resolve, reject).finally(thisMachine.timers.after(1000 * seconds, giveUp));
     });

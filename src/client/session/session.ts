@@ -115,6 +115,8 @@ export class ClientSession {
   private presence: { readonly first: MessageOf<'presence'>; reported?: Set<unknown> } | undefined;
   /** The servers' error message when they refused this device's default key; '' if they did not. */
   private defaultKeyError = '';
+  /** Why the servers refuse the login's signature; '' if they do not. */
+  private proofError = '';
   /** Whether the client has queried `profiles`, and so is told of their changes. */
   private watchesProfiles = false;
   /** The commands that the last login has carried; undefined if that was a plain `open`, which carries no `read` either. */
@@ -227,9 +229,9 @@ export class ClientSession {
     return this.stage === 'ended';
   }
 
-  /** Why the balancer refuses the connection; '' if it does not. */
+  /** Why the balancer refuses the connection, or the servers the login's signature; '' if neither does. */
   get refusal(): string {
-    return this.connection.refusal;
+    return this.connection.refusal || this.proofError;
   }
 
   /** How many commands are neither confirmed nor refused yet. */
@@ -581,6 +583,7 @@ export class ClientSession {
     const listed = { rooms: rooms.map(({ name }) => name), roomIds: rooms.map(({ id }) => id) };
     this.out.emit({ type: 'welcome', session, server, nick, person, device, position, ...listed });
     this.isRestored = false;
+    this.proofError = '';
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.resendRequests(Boolean(this.loginGroups?.length));
     if (this.loginGroups && !this.watched) this.reader.awaitPage(this.nowMs);
@@ -617,7 +620,8 @@ export class ClientSession {
     if (code === 'bad-proof') {
       const url = this.identity.signedUrl;
       const advice = `the chat refuses logins at ${url}; if this lasts, ask an admin for the "url" in its configuration`;
-      return this.out.emitStatus('waiting', this.server, url ? advice : message);
+      this.proofError = url ? advice : message;
+      return this.out.emitStatus('waiting', this.server, this.proofError);
     }
     if (!isGone) return this.fail(code, message);
     // The server may report the end of a session twice. The second report must not replace the new, unopened session too.

@@ -25,9 +25,11 @@ test.each([CHAT, RELAY, undefined])(
   },
 );
 
-test('a client whose URL the chat refuses says what to do', () => {
+test('a client whose URL the chat refuses says what to do, until it is welcomed', () => {
   const script = new Script({ dialled: { url: CHAT, chatUrl: CHAT } }).assigned(1);
   expect(eventsIn(script.refused('bad-proof').look(), 'status').at(-1)?.reason).toBe(
     `the chat refuses logins at ${CHAT}; if this lasts, ask an admin for the "url" in its configuration`,
   );
+  expect(script.session.refusal).toContain(CHAT);
+  expect(script.welcome().session.refusal).toBe('');
 });
