@@ -84,7 +84,7 @@ async function relay(greet = (line: string) => line): Promise<readonly OpenReque
 test("a stranger's link gets no login from a known chat's key, and leaves no trace in later links", async () => {
   await create();
   await serve(0);
-  const opens = await relay((line) => line.replace('bindsLogins', 'other'));
+  const opens = await relay((line) => line.replace('"url"', '"other"'));
   const [ann, link] = [terminal(), await invite('ann')];
   expect((await ann.chat(link)).nick).toBe('ann');
   for (const hostile of [atStranger(link), withoutBalancer(atStranger(link))]) {
@@ -123,8 +123,6 @@ test("a newcomer whose link has a former URL, or a relay's, logs in only at the 
 test('terminals that reach only a gateway stay in through an upgrade from the previous release', async () => {
   await create();
   const { bin } = installRelease(cluster.folder);
-  // The release's own `init` leaves the data folder empty.
-  cluster.wipe(1);
   await serve(0, bin);
   const [ann, bob] = [terminal(), terminal()];
   expect((await ann.chat(withoutBalancer(await invite('ann')), { bin })).nick).toBe('ann');
