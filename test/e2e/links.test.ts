@@ -96,7 +96,9 @@ test("a stranger's link gets no login from a known chat's key, and leaves no tra
 
   // The admin's terminal has only used the configuration, so nothing tells it that the link is false.
   const admin = (await synod(['identity'])).stdout.trim();
-  expect((await synod(['chat', withoutBalancer(atStranger(link)), '--json'])).status).toBe(1);
+  const relayed = await synod(['chat', withoutBalancer(atStranger(link)), '--json']);
+  expect(relayed.status).toBe(69);
+  expect(relayed.stderr).toContain(`the chat refuses logins at ${urlAt(STRANGER)}`);
   expect(opens).not.toEqual([]);
   expect(opens.map(({ key }) => Buffer.from(key).toString('base64url'))).not.toContain(admin);
   expect(await invite('bob')).toContain('#join=');

@@ -67,6 +67,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly spareNicks?: readonly string[];
   /** Advice appended to the error when the nick is in use. */
   readonly nickAdvice?: string;
+  /** Advice appended to the error when the code is refused at a gateway. */
+  readonly codeAdvice?: string;
   /** Whether errors leave out the servers' hints about commands to type. */
   hidesHints?(): boolean;
   readonly random: Random;
@@ -614,8 +616,8 @@ export class ClientSession {
       );
     }
     if (code === 'bad-code' && this.identity.retryToken()) return this.open();
-    if (code === 'bad-code' && this.options.tokenSecret && this.identity.signedUrl)
-      return this.fail(code, `${message}. If the token is new and a server runs 0.5.0, use it once with the HTTP API`);
+    if (code === 'bad-code' && this.identity.signedUrl)
+      return this.fail(code, message + (this.options.codeAdvice ?? ''));
     // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
     if (code === 'bad-proof') {
       const url = this.identity.signedUrl;

@@ -29,5 +29,12 @@ export function parseToken(token: string): Token | undefined {
 
 /** The client options for logging in with a token. The nick is empty because the servers supply it. */
 export function identityOfToken(secret: string) {
-  return { signer: signerOfKey(keyOfToken(secret)), code: sealToken(secret), tokenSecret: secret, nick: '' };
+  const codeAdvice = '. If the token is new and a server runs 0.5.0, use it once with the HTTP API';
+  return {
+    signer: signerOfKey(keyOfToken(secret)),
+    code: sealToken(secret),
+    tokenSecret: secret,
+    codeAdvice,
+    nick: '',
+  };
 }
