@@ -84,7 +84,7 @@ async function relay(greet = (line: string) => line): Promise<readonly OpenReque
 test("a stranger's link gets no login from a known chat's key, and leaves no trace in later links", async () => {
   await create();
   await serve(0);
-  const opens = await relay((line) => line.replace('bindsLogins', 'other'));
+  const opens = await relay((line) => line.replace('"url"', '"other"'));
   const [ann, link] = [terminal(), await invite('ann')];
   expect((await ann.chat(link)).nick).toBe('ann');
   for (const hostile of [atStranger(link), withoutBalancer(atStranger(link))]) {
@@ -96,7 +96,9 @@ test("a stranger's link gets no login from a known chat's key, and leaves no tra
 
   // The admin's terminal has only used the configuration, so nothing tells it that the link is false.
   const admin = (await synod(['identity'])).stdout.trim();
-  expect((await synod(['chat', withoutBalancer(atStranger(link)), '--json'])).status).toBe(1);
+  const relayed = await synod(['chat', withoutBalancer(atStranger(link)), '--json']);
+  expect(relayed.status).toBe(69);
+  expect(relayed.stderr).toContain(`the chat refuses logins at ${urlAt(STRANGER)}`);
   expect(opens).not.toEqual([]);
   expect(opens.map(({ key }) => Buffer.from(key).toString('base64url'))).not.toContain(admin);
   expect(await invite('bob')).toContain('#join=');
@@ -123,8 +125,6 @@ test("a newcomer whose link has a former URL, or a relay's, logs in only at the 
 test('terminals that reach only a gateway stay in through an upgrade from the previous release', async () => {
   await create();
   const { bin } = installRelease(cluster.folder);
-  // The release's own `init` leaves the data folder empty.
-  cluster.wipe(1);
   await serve(0, bin);
   const [ann, bob] = [terminal(), terminal()];
   expect((await ann.chat(withoutBalancer(await invite('ann')), { bin })).nick).toBe('ann');

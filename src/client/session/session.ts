@@ -67,13 +67,15 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly spareNicks?: readonly string[];
   /** Advice appended to the error when the nick is in use. */
   readonly nickAdvice?: string;
+  /** Advice appended to the error when the code is refused at a gateway. */
+  readonly codeAdvice?: string;
   /** Whether errors leave out the servers' hints about commands to type. */
   hidesHints?(): boolean;
   readonly random: Random;
   readonly limits: ClientLimits;
   /** Whether the transport detects a dead connection itself, as a shared connection does. If so, the session sends no pings. */
   readonly transportHasHeartbeat?: boolean;
-  /** Whether the client is connected through a gateway of 0.4.0. */
+  /** Whether the client is connected through a gateway of the previous release. */
   isOldGateway?(): boolean;
   /** If set, the session is saved so that the next process can resume it. Otherwise pending posts are lost on exit. */
   readonly outbox?: Pick<Outbox, 'saved'>;
@@ -115,6 +117,8 @@ export class ClientSession {
   private presence: { readonly first: MessageOf<'presence'>; reported?: Set<unknown> } | undefined;
   /** The servers' error message when they refused this device's default key; '' if they did not. */
   private defaultKeyError = '';
+  /** Why the servers refuse the login's signature; '' if they do not. */
+  private proofError = '';
   /** Whether the client has queried `profiles`, and so is told of their changes. */
   private watchesProfiles = false;
   /** The commands that the last login has carried; undefined if that was a plain `open`, which carries no `read` either. */
@@ -227,9 +231,9 @@ export class ClientSession {
     return this.stage === 'ended';
   }
 
-  /** Why the balancer refuses the connection; '' if it does not. */
+  /** Why the balancer refuses the connection, or the servers the login's signature; '' if neither does. */
   get refusal(): string {
-    return this.connection.refusal;
+    return this.connection.refusal || this.proofError;
   }
 
   /** How many commands are neither confirmed nor refused yet. */
@@ -581,6 +585,7 @@ export class ClientSession {
     const listed = { rooms: rooms.map(({ name }) => name), roomIds: rooms.map(({ id }) => id) };
     this.out.emit({ type: 'welcome', session, server, nick, person, device, position, ...listed });
     this.isRestored = false;
+    this.proofError = '';
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.resendRequests(Boolean(this.loginGroups?.length));
     if (this.loginGroups && !this.watched) this.reader.awaitPage(this.nowMs);
@@ -610,12 +615,15 @@ export class ClientSession {
         `${this.defaultKeyError}; use that username, or get an invitation for ${this.identity.nick}`,
       );
     }
-    if (code === 'bad-proof' && this.stage === 'opening' && this.identity.omitUrl()) return this.open();
+    if (code === 'bad-code' && this.identity.retryToken()) return this.open();
+    if (code === 'bad-code' && this.identity.signedUrl)
+      return this.fail(code, message + (this.options.codeAdvice ?? ''));
     // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
     if (code === 'bad-proof') {
       const url = this.identity.signedUrl;
-      const advice = `the chat refuses logins at ${url}; if this lasts, ask an admin for its present address`;
-      return this.out.emitStatus('waiting', this.server, url ? advice : message);
+      const advice = `the chat refuses logins at ${url}; if this lasts, ask an admin for the "url" in its configuration`;
+      this.proofError = url ? advice : message;
+      return this.out.emitStatus('waiting', this.server, this.proofError);
     }
     if (!isGone) return this.fail(code, message);
     // The server may report the end of a session twice. The second report must not replace the new, unopened session too.
@@ -678,14 +686,8 @@ export class ClientSession {
       case 'state':
         return this.onState(message.majority, message.reason);
       case 'challenge':
-        return this.onChallenge(message);
       case 'login-challenge':
-        this.identity.onServerBinding(message.bindsLogins);
         return this.onChallenge(message);
-      case 'error':
-        // A server of 0.4.0 cannot decode `prelogin`.
-        if (this.stage === 'opening' && message.code === 'bad-request') this.identity.onServerBinding(false);
-        break;
       // A duplicate or late reply to an open request may refer to an earlier session or nick, and is then ignored.
       case 'welcome':
         return message.session === this.identity.session ? this.onWelcome(message) : undefined;

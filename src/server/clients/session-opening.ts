@@ -5,10 +5,8 @@
  * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
 
-import { VERSION_0_5 } from '../../chat/values/cluster';
 import { explain, refuse } from '../../chat/values/refusals';
 import { TokenBucket } from '../../lib/rate';
-import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
 import { keyText } from '../../lib/signer';
 import { isAssertion } from '../../lib/webauthn';
 import { encodeEntry } from '../../protocol/wire/batch';
@@ -23,6 +21,7 @@ import {
   SECRET_CHARS,
   sessionOf,
 } from '../../protocol/wire/proof';
+import { isKeyOfToken, unsealToken } from '../../protocol/wire/sealed-token';
 import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
 import { backoffMs } from '../state/pending';
@@ -54,11 +53,11 @@ export class Openings {
     client.skipsNextGreet = isPrelogin;
     // Another challenge would make the client sign again, and could put a second `open` into the log.
     if (isSkipped || this.isOpening(client)) return;
-    const { chat, options } = this.context;
+    const { options } = this.context;
     client.nonce ??= options.randomBytes(NONCE_BYTES);
     const { nonce } = client;
     if (!isPrelogin) return this.context.sendTo(client, { type: 'challenge', nonce });
-    const bindsLogins = chat.isEnabled(VERSION_0_5) && Boolean(options.loginUrls?.().length);
+    const bindsLogins = Boolean(options.loginUrls?.().length);
     this.context.sendTo(client, { type: 'login-challenge', nonce, bindsLogins });
   }
 
@@ -106,7 +105,7 @@ export class Openings {
 
   private open(client: AssignedClient, sent: OpenRequest | LoginRequest): void {
     const request = sent.type === 'login' ? sent.open : sent;
-    const { options, clients } = this.context;
+    const { chat, options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
     const { passkey } = request;
     const refusal =
@@ -118,12 +117,13 @@ export class Openings {
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
     const { device, nick, named, anonymous, resume, position, epoch, settled, visit, isRelayed } = request;
+    const code = unsealToken(request.code, request.key, (id) => chat.unusedToken(id)?.hash) ?? request.code;
     const bytes = encodeEntry({
       type: 'open',
       session,
       key: keyText(request.key),
       device,
-      code: passkey ? passkey.id : hashOfCode(request.code),
+      code: passkey ? passkey.id : hashOfCode(code),
       isPasskey: passkey && true,
       fullName: request.fullName,
       nick,
@@ -152,7 +152,7 @@ export class Openings {
     const { length } = plainCode(code);
     const isMisused =
       length === SECRET_CHARS.token
-        ? keyText(signerOfKey(keyOfToken(code)).key) !== keyText(key)
+        ? !isKeyOfToken(key, code)
         : length === SECRET_CHARS.password && (!via || isRelayed);
     return isMisused ? explain(refuse('wrong-code')) : undefined;
   }
@@ -193,8 +193,8 @@ export class Openings {
       this.budget -= 1;
       return nonce && isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session, url });
     };
-    // The request does not name the URL. Clients of 0.4.0 sign none, and neither does one at a balancer.
-    const urls = isRelayed ? [...loginUrls.slice(0, 1), undefined, ...loginUrls.slice(1)] : [undefined];
+    // The request does not name the URL. A browser signs none at its own origin, and neither does a client at a balancer.
+    const urls = isRelayed ? [undefined, ...loginUrls] : [undefined];
     if (!urls.some(isSignedWith)) {
       return {
         code: 'bad-proof',

@@ -9,3 +9,8 @@ export function randomBytes(count: number): Uint8Array {
 export function sha256(bytes: Uint8Array): string {
   return hexOf(hash(bytes));
 }
+
+/** After a failure, the token is made with the hash of its secret instead. */
+export function publicKeyOfToken(secret: string): Promise<string | undefined> {
+  return import('./token-key').then(({ derivePublicKey }) => derivePublicKey(secret)).catch(() => undefined);
+}

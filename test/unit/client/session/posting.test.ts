@@ -198,6 +198,16 @@ describe('when a client posts,', () => {
     expect(subscribed()).toEqual([['threads', 'pins']]);
   });
 
+  test('a new query fails at once at a gateway of the previous release, which would drop it, and is not subscribed to', () => {
+    const script = new Script({ isOldGateway: true }).online();
+    const pins = queryOf('pins', { room: 'lobby' });
+    script.did(script.session.subscribe('test', [pins, queryOf('threads')], 0));
+    const effects = script.sendQuery(pins).look();
+    const calls = requestsIn(effects, 'sync').flatMap(({ subscriptions }) => subscriptions.slice(3));
+    expect([calls.map(({ call }) => call.what), requestsIn(effects, 'query')]).toEqual([['threads'], []]);
+    expect(eventsIn(effects, 'error')).toMatchObject([{ code: 'upgrading' }]);
+  });
+
   describe.each(['upgrading', 'bad-request'])('a new command that a server rejects with %s', (code) => {
     const error = { type: 'error', id: 0, seq: 0, code, message: 'no' } as const;
     const rejected = () => {

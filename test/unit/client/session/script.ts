@@ -2,7 +2,6 @@
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { runOf } from '../../../../src/chat/values/events';
-import type { AddressBook } from '../../../../src/client/session/balancers';
 import type { SessionEffect } from '../../../../src/client/session/effects';
 import type { ClientEvent } from '../../../../src/client/session/events';
 import type { Query } from '../../../../src/client/session/queries';
@@ -77,8 +76,8 @@ export class Script {
       hidesHints?: () => boolean;
       after?: number;
       code?: string;
+      tokenSecret?: string;
       dialled?: DialledGateway;
-      addressBook?: AddressBook;
       isOldGateway?: true;
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
@@ -102,11 +101,11 @@ export class Script {
       device: 'laptop',
       balancerKey: () => '',
       dialled: () => options.dialled,
-      addressBook: options.addressBook,
       isOldGateway: () => options.isOldGateway === true,
       random: seededRandom(1),
       limits: { ...LIMITS, ...options.limits },
       code: options.code ?? '',
+      tokenSecret: options.tokenSecret,
       history: options.history ?? 0,
       spareNicks: options.spareNicks ?? [],
       after: options.after,
