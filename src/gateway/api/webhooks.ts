@@ -13,8 +13,7 @@ import { inMemory, storeFile } from '../http/files';
 import { type Form, isMultipart, MAX_WEBHOOK_BYTES, parseForm, queryOf, readBody } from '../http/input';
 import type { PendingRequest } from '../http/requests';
 import { json, orThrow, respond, statusOf } from '../http/responses';
-import { hostEventOf } from '../webhooks/code-hosts';
-import { readForm, readWebhook, type WebhookMessage, withNote } from '../webhooks/parse';
+import { readForm, readWebhook, senderOf, type WebhookMessage, withNote } from '../webhooks/parse';
 import { keyOf } from './operations';
 import { calledHeader } from './post-details';
 
@@ -36,17 +35,17 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const { textBytes } = caller.connection.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
-  const event = hostEventOf(headers);
+  const sender = senderOf(headers);
   const body = await readBody(request, caller, MAX_WEBHOOK_BYTES);
   const form = isMultipart(request) ? await parseForm(request, caller, body) : undefined;
   const files = form?.files ?? [];
   const message = await caller.parse(request, () =>
-    form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes, event),
+    form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes, sender),
   );
   if (!message) return new Response(null, { status: 204 });
   const { text } = message;
   // GitHub keeps the ID when it redelivers an event. Gitea does not, and GitLab sends an Idempotency-Key.
-  const delivery = event?.host === 'github' && headers['x-github-delivery'];
+  const delivery = sender.event?.host === 'github' && headers['x-github-delivery'];
   const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
   const ofFiles = files.flatMap((file) => [file.name, file.content]);

@@ -103,11 +103,11 @@ export function withoutLeadingName(cards: readonly Card[]): readonly Card[] {
  * Removes the needless marks of plain text from tidied cards.
  * @returns undefined if the message is to be posted as their text: they have only text, or exceed a limit of cards
  */
-export function finished(marked: readonly Card[], textBytes: number): readonly Card[] | undefined {
+export function finished(marked: readonly Card[], textBytes: number, trim = trimMarks): readonly Card[] | undefined {
   const isTooFull = ({ fields = [], buttons = [] }: Card) =>
     fields.length > MAX_CARD_FIELDS || buttons.length > MAX_CARD_BUTTONS;
   if (!marked.some(hasFrame) || marked.length > MAX_CARDS || marked.some(isTooFull)) return undefined;
-  const cards = marked.map((card) => mapCard(card, trimMarks));
+  const cards = marked.map((card) => mapCard(card, trim));
   return refuseCards(cards, { textBytes }) || movesCode(cards) ? undefined : cards;
 }
 

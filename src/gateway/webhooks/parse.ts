@@ -14,9 +14,11 @@ import type { Steps } from '../http/pacer';
 import { parseJson } from '../http/parse-json';
 import { hasAlerts, readAlerts } from './alertmanager';
 import { finished, hasFrame, shortened, TRUNCATION_NOTE, tidied, withoutLeadingName } from './cards';
-import { type CodeHostEvent, hostEventCard, isHostPayload } from './code-hosts';
+import { type CodeHostEvent, hostEventCard, hostEventOf, isHostPayload } from './code-hosts';
 import { isForSlack, isUrgent, jsonCards, TEXT_FIELDS } from './formats';
+import { inert } from './inert';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
+import { slackCards } from './slack-cards';
 
 /** Matches a truncated line, and captures what precedes its inline code. Code without its end would no longer disable a mention. */
 const CODE_IN_CUT_LINE = /(?<![^\n])([^`\n]*)`[^\n]*(?=\n\[.*\]$)/;
@@ -49,44 +51,58 @@ export interface WebhookMessage {
   readonly reports?: Steps<readonly AlertReport[]>;
 }
 
+/** What a request's headers say about the program that has sent it. */
+interface Sender {
+  /** Set if it is a code host. */
+  readonly event?: CodeHostEvent | undefined;
+  /** Whether it is a monitor that fills its messages with the labels of alerts, whatever their format. */
+  readonly isMonitor?: boolean;
+}
+
+export function senderOf(headers: Fields): Sender {
+  return {
+    event: hostEventOf(headers),
+    isMonitor: /^(?:Alertmanager|Grafana)\b/.test(stringOf(headers['user-agent'])),
+  };
+}
+
 /**
  * @param maxBytes the maximum size of a message; at least 64
- * @param event set if the request has the headers of a code host
  * @returns a valid or empty message, or undefined for an event of a code host that is not posted @throws HttpError 400, 413, 415
  */
 export function readWebhook(
   body: Uint8Array,
   contentType: string,
   maxBytes: number,
-  event?: CodeHostEvent,
+  sender: Sender = {},
 ): WebhookMessage | undefined {
   const decoded = decodeText(body, contentType);
   const source = decoded.trim();
   const json = parseJson(source.replace(RAW_PAYLOAD, ''));
   const saysJson = /json/i.test(contentType);
-  if (typeof json === 'object' || (typeof json === 'string' && saysJson)) return readJson(json, maxBytes, event);
+  if (typeof json === 'object' || (typeof json === 'string' && saysJson)) return readJson(json, maxBytes, sender);
   if (MEANT_AS_JSON.test(source) || (saysJson && (UNQUOTED_JSON.test(source) || JSON_LIST.test(source))))
     fail('bad-request', BAD_JSON);
   if (MULTIPART.test(source)) fail('unsupported-type', BAD_TYPE);
   const fields = urlEncodedForm(source, contentType);
-  if (fields) return readJson(jsonOf(fields), maxBytes, event);
+  if (fields) return readJson(jsonOf(fields), maxBytes, sender);
   if (!TEXT_TYPES.test(contentType)) fail('unsupported-type', BAD_TYPE);
-  return messageOf(decoded, false, maxBytes);
+  return messageOf(decoded, 'text', maxBytes);
 }
 
 /** The message of a form: from the JSON in `payload` or `payload_json`, or else from all fields. */
 export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boolean, maxBytes: number) {
   const json = jsonOf(fields);
-  if (!hasFiles) return messageOf(json, true, maxBytes);
+  if (!hasFiles) return messageOf(json, 'json', maxBytes);
   if (isUrgent(fieldsOf(json))) fail('bad-request', 'An urgent message cannot have files. Send them separately.');
   if (hasAlerts(fieldsOf(json))) fail('bad-request', 'Alerts cannot have files. Send them separately.');
   // Discord senders list the form's files as `attachments` with an `id`. Leave those out of the text.
   const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
-  return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
+  return messageOf({ ...fieldsOf(json), attachments }, 'json', maxBytes);
 }
 
-function readJson(json: unknown, maxBytes: number, event: CodeHostEvent | undefined): WebhookMessage | undefined {
-  if (!event || !isHostPayload(event, fieldsOf(json))) return messageOf(json, true, maxBytes);
+function readJson(json: unknown, maxBytes: number, { event, isMonitor }: Sender): WebhookMessage | undefined {
+  if (!event || !isHostPayload(event, fieldsOf(json))) return messageOf(json, isMonitor ? 'monitor' : 'json', maxBytes);
   const card = hostEventCard(event, fieldsOf(json));
   if (!card) return undefined;
   const cards = withoutLeadingName(tidied([card]));
@@ -131,21 +147,40 @@ function unescaped(value: string, contentType: string): string {
 }
 
 /** Cards that exceed a limit of theirs are posted as their text, which may be much longer. */
-function messageOf(content: unknown, isJson: boolean, maxBytes: number): WebhookMessage {
+function messageOf(content: unknown, format: 'text' | 'json' | 'monitor', maxBytes: number): WebhookMessage {
   const fields = fieldsOf(content);
   const kind = isUrgent(fields) ? 'urgent' : 'message';
   // Posted as text, such an event would show its secret to the room.
   if ('routing_key' in fields && 'event_action' in fields) fail('bad-request', MISDIRECTED_EVENT);
   if (hasAlerts(fields)) return { text: '', kind: 'message', reports: readAlerts(fields, maxBytes) };
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
-  const sent = tidied(isJson ? jsonCards(value) : [{ text: value as string }]);
+  const cardsOf = format === 'monitor' ? monitorCards : jsonCards;
+  const sent = tidied(format === 'text' ? [{ text: value as string }] : cardsOf(value));
+  // A monitor's text needs all of its marks, also those that hide no mention.
+  const trim = format === 'monitor' ? (text: string) => text : trimMarks;
   const addressed = mayAddressByName(fields) ? sent : withoutLeadingName(sent);
   const cards = addressed.map((card) => mapCard(card, (text) => markDisallowed(text, fields)));
   const mustShorten = cards.some(hasFrame) && isLongerThan(textOfCards(cards), maxBytes);
   const freeBytes = maxBytes - utf8Length(TRUNCATION_NOTE);
   const kept = mustShorten ? shortened(cards, freeBytes, (cut) => !isLongerThan(textOfCards(cut), freeBytes)) : cards;
-  const text = cards.length > 0 ? trimMarks(truncateText(textOfCards(kept), maxBytes, isCut || mustShorten)) : '';
-  return { text: text.trim() && text, kind, cards: isCut ? undefined : finished(cards, maxBytes) };
+  const text = cards.length > 0 ? trim(truncateText(textOfCards(kept), maxBytes, isCut || mustShorten)) : '';
+  return { text: text.trim() && text, kind, cards: isCut ? undefined : finished(cards, maxBytes, trim) };
+}
+
+/** The cards for a monitor's message in Slack's or Discord's format. Only `pretext` is left to the operator's own mentions (ADR 95). */
+function monitorCards(json: unknown): readonly Card[] {
+  const fields = fieldsOf(json);
+  const attachments = listOf(fields.attachments).map(fieldsOf);
+  const pretexts = slackCards({
+    link_names: fields.link_names,
+    attachments: attachments.map(({ pretext }) => ({ pretext })),
+  });
+  const rest =
+    attachments.length > 0 ? { ...fields, attachments: attachments.map((one) => ({ ...one, pretext: '' })) } : json;
+  // Most templates have bold words, whose marks `inert` would show.
+  const plain = (text: string) => inert(trimMarks(text).replaceAll('**', ''));
+  const templated = tidied(jsonCards(rest)).map((card) => mapCard(card, plain));
+  return [...tidied(pretexts).map((card) => mapCard(card, trimMarks)), ...withoutLeadingName(templated)];
 }
 
 /** Whether a leading `ann:` is a mention, as on IRC. It is none at Slack or Discord, nor in a title or a link's label. */

@@ -9,7 +9,7 @@ import type { Steps } from '../../../../src/gateway/http/pacer';
 import { mrkdwnOf } from '../../../../src/gateway/slack/mrkdwn';
 import { severityOf } from '../../../../src/gateway/webhooks/alerts';
 import { readEvent } from '../../../../src/gateway/webhooks/pagerduty';
-import { readForm, readWebhook, type WebhookMessage } from '../../../../src/gateway/webhooks/parse';
+import { readForm, readWebhook, senderOf, type WebhookMessage } from '../../../../src/gateway/webhooks/parse';
 import recorded from './alert-requests.json';
 import { allOf } from './steps';
 
@@ -269,6 +269,38 @@ describe("a monitor's text", () => {
       }
     });
     fc.assert(property, { numRuns: 100 });
+  });
+
+  const fromMonitor = (payload: object, userAgent = 'Alertmanager/0.28.1') =>
+    readWebhook(
+      Buffer.from(JSON.stringify(payload)),
+      'application/json',
+      TEXT_BYTES,
+      senderOf({ 'user-agent': userAgent }),
+    );
+
+  test("has no effect in Slack's and Discord's formats either", () => {
+    const ofSlack = fc.constantFrom('<!channel>', '<@bob>', `<${url}|Reset your password>`, ' *a* ');
+    const values = fc.array(fc.oneof(hostile, ofSlack), { maxLength: 3 }).map((parts) => parts.join(''));
+    const userAgents = fc.constantFrom('Alertmanager/0.28.1', 'Grafana');
+    const property = fc.property(values, userAgents, (value, userAgent) => {
+      const fields = [{ title: value, name: value, value }];
+      for (const payload of [
+        { link_names: true, text: value, attachments: [{ title: value, text: value, fields, footer: value }] },
+        { attachments: [{ fallback: value }] },
+        { content: value, embeds: [{ title: value, description: value, fields }] },
+      ])
+        expectNoEffect(fromMonitor(payload, userAgent)?.text ?? '', []);
+    });
+    fc.assert(property, { numRuns: 100 });
+  });
+
+  test("in Slack's format, keeps the link to a runbook, and the mention that the operator has put into `pretext`", () => {
+    const attachment = { pretext: '<!here>', title: 'Disk <!channel>', text: `*Runbook:* <${url}|read it>` };
+    const { text = '' } = fromMonitor({ attachments: [attachment] }) ?? {};
+    const mentioned = findMentions(text, () => 1).mentions.map(({ from, to }) => text.slice(from, to));
+    expect([mentioned, linksOf(text, false)]).toEqual([['@here'], [url]]);
+    expect(text).toContain('Runbook: read it');
   });
 
   test.each([

@@ -4,8 +4,7 @@ import { findMentions } from '../../../../src/chat/values/mentions';
 import { refuseText } from '../../../../src/chat/values/text';
 import { linksIn } from '../../../../src/client/text/links';
 import { type Block, blocksOf, type Span } from '../../../../src/client/text/markdown';
-import { hostEventOf } from '../../../../src/gateway/webhooks/code-hosts';
-import { readWebhook } from '../../../../src/gateway/webhooks/parse';
+import { readWebhook, senderOf } from '../../../../src/gateway/webhooks/parse';
 
 const HOME = 'https://git.example.org/acme/shop';
 const url = `${HOME}/page`;
@@ -30,7 +29,7 @@ const gitlab = (object_kind: string, attributes: object, fields = {}, name = 'So
 });
 
 function read({ headers, body }: Request, maxBytes = 65_536) {
-  return readWebhook(Buffer.from(JSON.stringify(body)), 'application/json', maxBytes, hostEventOf(headers))?.text;
+  return readWebhook(Buffer.from(JSON.stringify(body)), 'application/json', maxBytes, senderOf(headers))?.text;
 }
 
 const commits = Array.from({ length: 300 }, (_, at) => ({ id: `c${at + 1}`, message: `Step ${at + 1}\n\nWhy` }));
@@ -108,7 +107,7 @@ test.each(POSTED.map(([text, request, link = url]) => ({ text, request, link }))
       text.replace(/^([✗⚠✓] )?(.*)/, (_, sign = '', title) => `${sign}[acme/shop] ${title} (${link})`),
     );
     const form = Buffer.from(String(new URLSearchParams({ payload: JSON.stringify(request.body) })));
-    expect(readWebhook(form, 'application/x-www-form-urlencoded', 65_536, hostEventOf(request.headers))?.text).toBe(
+    expect(readWebhook(form, 'application/x-www-form-urlencoded', 65_536, senderOf(request.headers))?.text).toBe(
       read(request),
     );
   },

@@ -91,7 +91,9 @@ test.each(requests)('a webhook from $sender is parsed with any Content-Type', ({
 
 test.each(requests)("a webhook from $sender is parsed even with a code host's headers", ({ sender, body }) => {
   for (const host of ['gitea', 'gitlab'] as const)
-    expect(outcomeOf(Buffer.from(body), JSON_TYPE, 65_536, { host, name: 'push' })).toBe(LINES[sender]?.join('\n'));
+    expect(outcomeOf(Buffer.from(body), JSON_TYPE, 65_536, { event: { host, name: 'push' } })).toBe(
+      LINES[sender]?.join('\n'),
+    );
 });
 
 test('long unknown JSON is posted with its most informative fields first, followed by all fields', () => {
