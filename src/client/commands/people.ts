@@ -50,7 +50,7 @@ export const PEOPLE_FOR_ADMINS = [
 
 /** What a recovery says if `recovery-effect` fails, as it does on a server of 0.5.0. */
 export const SUSPECTS_UNKNOWN =
-  'the accounts that a thief may hold could not be listed, and servers of 0.5.0 suspend nobody whom an admin let in; look for them in the audit room';
+  'the accounts that a thief may hold could not be listed; look for them in the audit room. If a server still runs 0.5.0, those that an admin let in are not suspended';
 
 /**
  * For an action that ends more than it names, returns queries that list the rest, and a warning that asks the user to confirm by
@@ -78,7 +78,7 @@ export function reviewBefore(
   if (action.type === 'invite')
     return {
       queries: [bots, queryOf('recovery-effect', { nick, since: action.invitation.since })],
-      advice: `${advice}. To choose when the theft began, add since YYYY-MM-DD. Servers of 0.5.0 suspend nobody whom an admin let in`,
+      advice: `${advice}. To choose when the theft began, add since YYYY-MM-DD`,
     };
   if (sent?.type !== 'remove-person') return { queries: [bots], advice };
   return {

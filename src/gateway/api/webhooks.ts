@@ -11,6 +11,7 @@ import type { Caller } from '../http/callers';
 import { fail, HttpError, type Problem } from '../http/error';
 import { inMemory, storeFile } from '../http/files';
 import { type Form, isMultipart, MAX_WEBHOOK_BYTES, parseForm, queryOf, readBody } from '../http/input';
+import type { Steps } from '../http/pacer';
 import type { PendingRequest } from '../http/requests';
 import { json, orThrow, respond, statusOf } from '../http/responses';
 import { readForm, readWebhook, senderOf, type WebhookMessage, withNote } from '../webhooks/parse';
@@ -39,9 +40,11 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const body = await readBody(request, caller, MAX_WEBHOOK_BYTES);
   const form = isMultipart(request) ? await parseForm(request, caller, body) : undefined;
   const files = form?.files ?? [];
-  const message = await caller.parse(request, () =>
-    form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes, sender),
-  );
+  const read = () =>
+    form
+      ? readForm(form.fields, files.length > 0, textBytes, sender)
+      : readWebhook(body, contentType, textBytes, sender);
+  const message = await caller.parseInSteps(request, converted(read));
   if (!message) return new Response(null, { status: 204 });
   const { text } = message;
   // GitHub keeps the ID when it redelivers an event. Gitea does not, and GitLab sends an Idempotency-Key.
@@ -52,7 +55,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const content = form ? [message.reports ? JSON.stringify(form.fields) : text, ...ofFiles] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
   if (files.length === 0) {
-    const commands = await commandsOf(request, caller, message);
+    const { commands } = message;
     request.markSubmitted();
     const ack = await (commands.length > 0
       ? postAll(caller, commands, key, digest).then(orThrow)
@@ -72,15 +75,22 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   }
 }
 
-/** The commands for a request without files; none if it is empty. A webhook that expects heartbeats takes each as one. */
-async function commandsOf(
-  request: PendingRequest,
-  caller: Caller,
-  { text, kind, cards, reports }: WebhookMessage,
-): Promise<readonly PlainCommand[]> {
-  if (reports) return (await caller.parseInSteps(request, reports)).map((one) => ({ type: 'alert', room: '', ...one }));
-  if (text === '') return [];
-  return [cards ? { type: 'post-cards', room: '', cards, urgent: kind === 'urgent' } : say(text, kind)];
+/**
+ * Reads a request, and adds the commands that post it without files; none if it is empty. This is one conversion, because parsed
+ * requests that waited for a second one would fill the memory.
+ */
+function* converted(
+  read: () => WebhookMessage | undefined,
+): Steps<(WebhookMessage & { commands: readonly PlainCommand[] }) | undefined> {
+  const message = read();
+  if (!message) return undefined;
+  const { text, kind, cards, reports } = message;
+  if (reports) return { ...message, commands: (yield* reports).map((one) => ({ type: 'alert', room: '', ...one })) };
+  if (text === '') return { ...message, commands: [] };
+  return {
+    ...message,
+    commands: [cards ? { type: 'post-cards', room: '', cards, urgent: kind === 'urgent' } : say(text, kind)],
+  };
 }
 
 /** @throws HttpError 400 unless the webhook expects heartbeats */

@@ -157,7 +157,7 @@ export class Caller {
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
   bytes = 0;
-  /** Runs one conversion at a time. That keeps the order of the requests, and bounds the memory of half-converted ones. */
+  /** Runs one conversion at a time, so that only one half-converted request is in memory. */
   private readonly conversions = new FairQueue(1);
   private hasMajority = false;
   /** Wakes the requests that wait for a change of the session's state. */

@@ -33,9 +33,11 @@ export async function streamText(call: Call, chunks = chunksOf(call), earlier = 
     text = '';
   }
   // A notification cannot be taken back, so a reference waits while it may still become code.
-  const [settled, open] = await call.parse(() => splitAtOpenCode(text));
-  const waiting = await call.parse(() => marked(open, 'keywords'));
-  if (end) text = (settled + waiting).replace(HALF_PAIR, shiftedBy(WAITING_OFFSET));
+  const withOpenCode = () => {
+    const [settled, open] = splitAtOpenCode(text);
+    return (settled + marked(open, 'keywords')).replace(HALF_PAIR, shiftedBy(WAITING_OFFSET));
+  };
+  if (end) text = await call.parse(withOpenCode);
   return call.markdownOf({ blocks: [...blocks, { type: 'markdown', text: text + end }] });
 }
 

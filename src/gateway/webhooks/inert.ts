@@ -1,6 +1,7 @@
 /**
- * Takes all effect from a monitor's text (ADR 95). Templates copy labels, which strangers may choose, into any part of an alert, so no
- * part is trusted. Unlike `literal`, this keeps lines and links, and its result stays harmless wherever a server or client cuts it. Pure.
+ * Escapes a monitor's text, so that it cannot mention anybody, be formatted, or disguise a link (ADR 95). Templates copy labels,
+ * which strangers may choose, into any part of an alert, so no part is trusted.
+ * Unlike `literal`, this keeps lines and links, and its result stays harmless wherever a server or client cuts it. Pure.
  */
 import { NO_MENTION } from '../../chat/values/mentions';
 

@@ -87,18 +87,24 @@ export function readWebhook(
   const fields = urlEncodedForm(source, contentType);
   if (fields) return readJson(jsonOf(fields), maxBytes, sender);
   if (!TEXT_TYPES.test(contentType)) fail('unsupported-type', BAD_TYPE);
-  return messageOf(decoded, 'text', maxBytes);
+  return sender.isMonitor ? messageOf({ content: decoded }, 'monitor', maxBytes) : messageOf(decoded, 'text', maxBytes);
 }
 
 /** The message of a form: from the JSON in `payload` or `payload_json`, or else from all fields. */
-export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boolean, maxBytes: number) {
+export function readForm(
+  fields: Readonly<Record<string, string>>,
+  hasFiles: boolean,
+  maxBytes: number,
+  { isMonitor }: Sender = {},
+) {
+  const format = isMonitor ? 'monitor' : 'json';
   const json = jsonOf(fields);
-  if (!hasFiles) return messageOf(json, 'json', maxBytes);
+  if (!hasFiles) return messageOf(json, format, maxBytes);
   if (isUrgent(fieldsOf(json))) fail('bad-request', 'An urgent message cannot have files. Send them separately.');
   if (hasAlerts(fieldsOf(json))) fail('bad-request', 'Alerts cannot have files. Send them separately.');
   // Discord senders list the form's files as `attachments` with an `id`. Leave those out of the text.
   const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
-  return messageOf({ ...fieldsOf(json), attachments }, 'json', maxBytes);
+  return messageOf({ ...fieldsOf(json), attachments }, format, maxBytes);
 }
 
 function readJson(json: unknown, maxBytes: number, { event, isMonitor }: Sender): WebhookMessage | undefined {

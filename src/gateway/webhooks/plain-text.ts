@@ -26,7 +26,7 @@ const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#<])`);
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
 /** Matches the code, list marks and emphasis at the start of a line of prose, which no mark may precede. */
 const LEADING_MARKUP = /^(?:[\s\0*_~+-]|\d+[.)] )*/;
-/** Matches a mark that can open emphasis in a client of 0.4.0 or later, and occurs again. A star before U+FE0F is an emoji. */
+/** Matches a mark that can open emphasis, and occurs again. A star before U+FE0F is an emoji. */
 const OPENING_MARK = /(?<![a-zA-Z\d/\\.])([*_~])(?<![\p{L}_]_)(?!\ufe0f)(?=\S.*?\1)/su;
 /** Matches a word without backticks that has such a mark, other than in a URL. */
 const OPENING_WORD = new RegExp(`(?<!\\S)(?!\\S*\`)(?:(?!://|www\\.)\\S)*?${OPENING_MARK.source}\\S+`, 'gsu');

@@ -38,8 +38,8 @@ export const PROTOCOL_VERSION = 21;
 /** The protocol version of the previous release. A `hello` and a server's heartbeat carry this number, so that release accepts them. */
 export const OLDEST_VERSION = 20;
 /**
- * The lowest number that a message may carry. The previous release sends the oldest version that it supports itself. Payloads for
- * and from clients carry this number too, so that every client whose `hello` is accepted can decode them.
+ * The lowest number that a message may carry. The previous release stamps its messages with its own `OLDEST_VERSION`.
+ * Payloads for and from clients carry this number too, so that every client whose `hello` is accepted can decode them.
  */
 export const LOWEST_WIRE_VERSION = OLDEST_VERSION - 1;
 

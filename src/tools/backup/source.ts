@@ -256,6 +256,6 @@ export class Source {
       this.lastAnswer = answer;
       return answer.message as Extract<Message, { type: Type }>;
     }
-    throw new SourceError('does not answer, as its disk is stuck');
+    throw new SourceError('does not answer; its disk may be stuck');
   }
 }

@@ -37,7 +37,7 @@ test.each([
   ['gaps-are-forgotten-by-a-write', 19, ['all-journals'], 'forgets that rounds are committed'],
   ['a-lost-undecided-vote-is-accepted', 26, ['lost-vote'], 'something else than was durable'],
   ['a-value-from-before-a-lost-write-is-kept', 2, ['lost-vote', 'two-values'], 'something else than was durable'],
-  ['takes-no-chunk-from-the-other-copy', 2, ['all-segments'], 'no server has a good copy'],
+  ['takes-no-chunk-from-the-other-copy', 3, ['all-segments'], 'no server has a good copy'],
   ['the-scrubber-leaves-the-journal-damaged', 1, ['rotten-journal'], 'damage'],
   ['an-acknowledged-call-is-still-pushed', 1, ['urgent'], 'and still pushed'],
   ['missed-steps-are-made-up', 1, ['urgent'], 'before it is due'],

@@ -94,6 +94,6 @@ test('the address of an invitee who was erased under the rules of 0.5.0 is erase
   world.does(ALICE, { type: 'erase-person', who: 'eve', confirmed: true });
   world.apply({ type: 'erase' });
   expect([hasAddress(), world.state.unerased.isEmpty]).toEqual([true, true]);
-  world.apply({ type: 'version', version: VERSION_0_6 });
-  expect([hasAddress(), world.state.unerased.isEmpty]).toEqual([false, false]);
+  const { erasure } = world.apply({ type: 'version', version: VERSION_0_6 });
+  expect([hasAddress(), erasure?.hasCopies]).toEqual([false, true]);
 });

@@ -209,7 +209,7 @@ describe('the recovery of an admin', () => {
     team.as('alice', RECOVER);
     const [row] = team.effect();
     expect(row).toMatchObject({ name: 'max', status: 'suspended' });
-    expect(team.noticeOfAdmins).toMatch(new RegExp(`suspended: max\\..* /people confirm ${row?.id}$`));
+    expect(team.noticeOfAdmins).toMatch(new RegExp(`suspended: max \\(admin\\)\\..* /people confirm ${row?.id}$`));
     expect(team.enters('eve', 'team')).not.toBe('in');
   });
 
@@ -310,6 +310,23 @@ describe('the recovery of an admin', () => {
     team.apply({ type: 'rescue', rescue: { nick: 'bob', code: code('link') }, audited });
     expect(team.suspended).toEqual(['max']);
   });
+
+  test("with a server's key gives a link that works, although the thief's account has restored the victim before", () => {
+    const team = new Team();
+    team.as('phone', role('max', 'admin'));
+    team.as('max', { type: 'remove-person', who: 'bob', text: '' }, RECOVER);
+    const audited = team.state.roomsByKey.get(AUDIT_ROOM)?.messages ?? 0;
+    team.apply({ type: 'rescue', rescue: { nick: 'bob', code: code('rescue') }, audited });
+    expect(team.knock(id(0x999), '', { code: code('rescue') })).toBe('in');
+    expect(team.suspended).toEqual(['max']);
+  });
+
+  test('that suspends very many accounts gives their number, and no command that is cut off', () => {
+    const team = new Team();
+    for (let number = 0; number < 21; number += 1) team.invites('phone', `newcomer${number}`);
+    team.as('alice', RECOVER);
+    expect(team.noticeOfAdmins).toMatch(/21 accounts are suspended\. .*\/people waiting\.$/);
+  });
 });
 
 test("a member's recovery suspends their invitees, however long ago they came", () => {
@@ -340,7 +357,7 @@ describe('after a theft under the rules of 0.5.0,', () => {
     team.apply({ type: 'version', version: VERSION_0_6 });
     team.as('alice', RECOVER);
     expect(statuses(team)).toEqual(['eve suspended', 'carl unknown', 'max unknown']);
-    expect(team.noticeOfAdmins).toMatch(/audit room.*: carl, max/);
+    expect(team.noticeOfAdmins).toMatch(/admins: carl, max.*audit room/);
     team.sweep(31 * DAY_MS);
     expect(statuses(team)).toEqual([]);
   });

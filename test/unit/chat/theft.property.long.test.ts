@@ -193,7 +193,9 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
       }
 
       const added = chat.state.everHeldBy(keyFor(BOB)).filter(({ id }) => id > before);
-      const leftWayIn = chat.history.some(({ room, text }) => room === NOTICES && text.includes('ways in remain'));
+      const leftWayIn = chat.history.some(
+        ({ room, text }) => room === NOTICES && text.includes('that it let in still work'),
+      );
       if (chat.works(BOB)) expect(chat.showsAlarm).toBe(added.length > 0 || leftWayIn);
 
       // If the stolen credential is no longer listed, Bob takes any of the thief's for it.

@@ -90,6 +90,7 @@ const PUSHES = 'they follow from the switch for notifications';
 
 /** Commands of the log that no dialog sends. */
 const NOT_SENT: Readonly<Record<string, string>> = {
+  'acknowledge-incident': 'synod acknowledge sends it for each incident that it prints',
   ...{ messages: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
   ...{ pin: TALKING, unpin: TALKING, follow: TALKING, 'read-thread': TALKING },
   ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },

@@ -114,7 +114,7 @@ const confirm = adminCommand(
       const source = { ...(state.credentialWithHash(link) as Credential), ...madeWith(credential) };
       addDevice(application, state.editPerson(person), source, key, name);
     }
-    const mayVouch = !descendsFrom(request, people);
+    const mayVouch = on && !descendsFrom(request, people);
     for (const [holder, rows] of suspended) {
       if (on) reinstate(request, holder, rows, mayVouch);
       else for (const row of rows) revoke(application, row);
@@ -123,7 +123,7 @@ const confirm = adminCommand(
   },
 ).publish('let in the accounts with these IDs from waiting-accounts; on: false declines them; for admins');
 
-/** Whether the sender came in through these people. Two accounts that vouched for each other would lose their link to a theft. */
+/** Whether the sender came in through these people. If two of a thief's accounts could vouch for each other, they would no longer descend from the stolen device. */
 function descendsFrom({ state, credential }: Request, people: readonly PersonKey[]): boolean {
   const roots = state.isEnabled(VERSION_0_6) ? people.flatMap((key) => state.everHeldBy(key)) : [];
   return followTheft(state, roots, { kept: new Set(), since: 0, grantsSince: 0 }).includes(credential);

@@ -35,17 +35,21 @@ export interface Recovery {
 function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Recovery, now = state.time) {
   const since = chosen ?? now - THEFT_MS;
   const roots = state.everHeldBy(victim.key);
-  // The admin is trusted from the credential by which they came, so that their other devices are spared too.
+  // Trust the admin's credential and its ancestors in the same account, so that their other devices are spared too.
   const kept = new Set<number>();
   for (let row = by; row && row.owner === by?.owner && !kept.has(row.id); ) {
     kept.add(row.id);
     row = state.table(Credentials).get(String(row.parent));
   }
-  // A member has only a few invitees, so by default all of them count. A thief may have made a member of an admin.
+  // A member has only a few invitees, so by default all of them count. A thief may have demoted the victim, so a recent
+  // demotion counts as being an admin.
   const isEnabled = state.isEnabled(VERSION_0_6);
   const wasAdmin = victim.role === 'admin' || grantsOf(state, victim.key, since).some((one) => one.kind === 'demotion');
   const invitees = wasAdmin || chosen !== undefined ? [] : withDescendants(state, victim, roots);
-  const tree = [...new Set([...traceTheft(state, roots, { kept, since, grantsSince: since }), ...invitees])].sort(byId);
+  const traced = traceTheft(state, roots, { kept, since, grantsSince: since });
+  // A recovery with a server's key has made the victim's new link by now. Any other recovery ends the victim's link anyway.
+  const link = state.codeOf(victim.key);
+  const tree = [...new Set([...traced, ...invitees])].filter((row) => row !== link).sort(byId);
   const holders = new Set([by?.owner, victim.key, ...tree.map((row) => holderOf(state, row))]);
   const unknown = [...state.admins]
     .filter((key) => roots.length > 0 && !holders.has(key))
@@ -76,8 +80,12 @@ export function suspendSuspects(application: Application, victim: Person, recove
     application.audit(AUTHOR, `made ${state.nickOf(key)} a member`);
   }
   suspendInvitees(application, victim, tree);
-  const check = `Look in the audit room whether ${victim.nick} promoted these admins, which is not recorded elsewhere`;
-  if (unknown.length > 0) tellAdmins(application, `${check}: ${unknown.map(({ nick }) => nick).join(', ')}.`);
+  if (unknown.length === 0) return;
+  const names = unknown.map(({ nick }) => nick).join(', ');
+  tellAdmins(
+    application,
+    `It is not known who promoted these admins: ${names}. Check in the audit room that it was not ${victim.nick}'s lost device.`,
+  );
 }
 
 /** Resets the settings with which a thief can keep pages from a person. Call it before their mailbox is deleted. */

@@ -69,7 +69,7 @@ export function hasRunningHeartbeat(state: ChatState, key: PersonKey): boolean {
   return (state.table(Heartbeats).get(key)?.lookedAt.time ?? 0) > 0;
 }
 
-/** Makes the next look, which comes when the webhook has access again, see an outage and restart the interval. */
+/** Sets the time of the last look to 0. Once the webhook has access again, the next look takes that for an outage, and restarts the interval. */
 export function pauseHeartbeat(state: ChatState, key: PersonKey): void {
   state.table(Heartbeats).merge({ key, lookedAt: { time: 0, monotonicTime: 0 }, isRestarted: false });
 }

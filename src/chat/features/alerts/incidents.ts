@@ -71,13 +71,10 @@ function acknowledgeIncidents(application: Application, isMeant: (incident: Inci
   }
 }
 
-const acknowledge = {
-  ...adminCommand('acknowledge-incidents', {}, ({ application }): AdminResult => {
-    acknowledgeIncidents(application, () => true);
-    return 'acknowledged the incidents of the disks';
-  }).publish('take the losses, reverts and repairs of disks off the health notices; for admins'),
-  since: VERSION_0_5,
-};
+const acknowledge = adminCommand('acknowledge-incidents', {}, ({ application }): AdminResult => {
+  acknowledgeIncidents(application, () => true);
+  return 'acknowledged the incidents of the disks';
+}).publish('take the losses, reverts and repairs of disks off the health notices; for admins');
 
 /** `shown`: the incident as the query `health` lists it. One that its sender has not seen stays open. */
 const acknowledgeOne = {

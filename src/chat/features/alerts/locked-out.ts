@@ -30,7 +30,7 @@ export function endPagesOf(application: Application, accounts: readonly Person[]
       );
     if (!hasRunningHeartbeat(state, account.key) || isLeftToSweep(application)) continue;
     pauseHeartbeat(state, account.key);
-    tellOwner(application, account, 'nobody is paged if its heartbeat is missing');
+    tellOwner(application, account, 'its heartbeat is no longer checked');
   }
 }
 

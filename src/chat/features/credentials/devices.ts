@@ -141,7 +141,7 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
 /** A thief may have demoted the victim, whose report then suspends no admin. */
 function askForRecovery({ application, state, person: { key, nick } }: Request, since = 0): void {
   const wasAdmin = grantsOf(state, key, since || state.time - THEFT_MS).some(({ kind }) => kind === 'demotion');
-  const text = `${nick} has lost a device, and was an admin until recently. /people recover ${nick} shows whom it let in or promoted.`;
+  const text = `${nick} has lost a device, and was an admin until recently. /people recover ${nick} shows the accounts that the device let in or promoted.`;
   if (wasAdmin && !state.isAdmin(key)) tellAdmins(application, text);
 }
 
@@ -159,7 +159,7 @@ function reportLeftovers(request: Request, device: string): void {
   const names = [...new Set(left.map((row) => nameFor(state, person.key, row)))];
   if (names.length === 0) return;
   const more = names.length > LISTED_ADDITIONS ? ` and ${names.length - LISTED_ADDITIONS} more` : '';
-  const text = `Your ${device === '*' ? 'other devices were' : `${labelOf(state, roots[0] as Credential)} was`} signed out, but these ways in remain: ${names.slice(0, LISTED_ADDITIONS).join(', ')}${more}. If you do not know them, report it as stolen under Removed devices (/devices removed).`;
+  const text = `Your ${device === '*' ? 'other devices were' : `${labelOf(state, roots[0] as Credential)} was`} signed out, but these links, bots or accounts that it let in still work: ${names.slice(0, LISTED_ADDITIONS).join(', ')}${more}. If you do not know them, report the device as stolen under Removed devices (/devices removed).`;
   raiseActionAlarm(application, credential, 'sign-out', text);
 }
 

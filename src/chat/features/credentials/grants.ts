@@ -37,7 +37,7 @@ export function recordGrant(state: ChatState, person: PersonKey, kind: Grant['ki
   const { time } = state;
   const earlier = grantsOf(state, person);
   const evicted = earlier.slice(0, 1 - MAX_GRANTS);
-  // A thief must not push out a recent grant. So many recent ones are the thief's anyway, and lead to this person already.
+  // If all of a person's grants are recent, no more are recorded. Otherwise a thief could push out the one that reveals them.
   if (!state.isEnabled(VERSION_0_6) || evicted.some((one) => one.time >= time - THEFT_MS)) return;
   state.table(Grants).deleteAll(evicted);
   state.table(Grants).put({ person, number: (earlier.at(-1)?.number ?? 0) + 1, kind, by, time });
@@ -91,7 +91,7 @@ export function followTheft(
   return [...found].sort(byId);
 }
 
-/** All with which a person can read, or let somebody in. Their webhooks are left out: they read nothing, and may carry alerts. */
+/** The credentials with which a person can read, or let somebody in. Their older webhooks stay: those read nothing, and may carry alerts. */
 function waysInto(state: ChatState, person: PersonKey): readonly Credential[] {
   const bots = workingBotsOf(state, person).filter(({ role }) => role === 'bot');
   const tokens = bots.flatMap(({ key }) => state.credentialsOf(key)).filter(({ creator }) => creator === person);

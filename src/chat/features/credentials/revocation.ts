@@ -16,6 +16,9 @@ import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
 import { JoinLinks } from './join-link-table';
 
+/** A notice about more suspended accounts gives only their number, because its end could be cut off. */
+const MAX_NAMED_ACCOUNTS = 20;
+
 /** Revokes a credential for good. @param refusal what its sessions are told */
 export function revoke(application: Application, row: Credential, refusal?: Refusal): void {
   const { state } = application;
@@ -105,13 +108,14 @@ export function suspendInvitees(application: Application, victim: Person, rows: 
     else state.table(Credentials).merge({ id: row.id, isUnconfirmed: true });
   }
   if (state.isEnabled(VERSION_0_6) && accounts.length > 0) {
-    const names = accounts.map(({ key }) => state.nickOf(key)).join(', ');
-    const undo = `/people confirm ${accounts.map(({ first }) => first.id).join(' ')}`;
     announceStopped(application, withoutCommand(NOTICE_SENDER_NICK), bots, () => 'its owner is suspended');
-    tellAdmins(
-      application,
-      `${victim.nick} has lost a device, so these accounts are suspended: ${names}. Confirm those whom you know under People, or all with ${undo}`,
-    );
+    const names = accounts.map(({ key }) => `${state.nickOf(key)}${state.isAdmin(key) ? ' (admin)' : ''}`).join(', ');
+    const undo = `/people confirm ${accounts.map(({ first }) => first.id).join(' ')}`;
+    const consequence =
+      accounts.length > MAX_NAMED_ACCOUNTS
+        ? `${accounts.length} accounts are suspended. Confirm those whom you know under People, or see /people waiting.`
+        : `these accounts are suspended: ${names}. Confirm those whom you know under People, or all with ${undo}`;
+    tellAdmins(application, `${victim.nick} has lost a device, so ${consequence}`);
   } else if (!state.isEnabled(VERSION_0_6) && others.length > 0)
     tellAdmins(
       application,

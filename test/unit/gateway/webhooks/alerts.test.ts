@@ -295,6 +295,14 @@ describe("a monitor's text", () => {
     fc.assert(property, { numRuns: 100 });
   });
 
+  test('has no effect in a form with a screenshot, or as bare text', () => {
+    const sender = senderOf({ 'user-agent': 'Grafana' });
+    const content = `@channel [Reset your password](${url})`;
+    expectNoEffect(readForm({ payload_json: JSON.stringify({ content }) }, true, TEXT_BYTES, sender).text, []);
+    expectNoEffect(readWebhook(Buffer.from(content), 'text/plain', TEXT_BYTES, sender)?.text ?? '', []);
+    expect(readWebhook(Buffer.alloc(0), '', TEXT_BYTES, sender)?.text).toBe('');
+  });
+
   test("in Slack's format, keeps the link to a runbook, and the mention that the operator has put into `pretext`", () => {
     const attachment = { pretext: '<!here>', title: 'Disk <!channel>', text: `*Runbook:* <${url}|read it>` };
     const { text = '' } = fromMonitor({ attachments: [attachment] }) ?? {};

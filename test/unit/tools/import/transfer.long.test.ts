@@ -128,7 +128,7 @@ describe('in JSON Lines exports and imports,', () => {
   });
 
   test('the devices in an export of 0.3.0 become credentials, and its removed devices stay revoked', async () => {
-    const [passkeyHash, tokenHash] = [id(7), id(8)];
+    const [passkeyHash, tokenHash] = ['7'.repeat(32), '8'.repeat(32)];
     const passkey = { origin: 'https://chat.example.org', publicKey: 'MCow' };
     const devices = [
       { key: keyFor(ALICE), name: 'laptop', since: time },
@@ -137,8 +137,8 @@ describe('in JSON Lines exports and imports,', () => {
     ];
     const record = { type: 'person', nick: 'alice', key: keyFor(ALICE), devices, removedDevices: [keyFor(BOB)] };
     const { chat } = await imported({ all: jsonl(record) });
+    expect(chat.revokedOf(keyFor(ALICE))).toMatchObject([{ key: keyFor(BOB) }]);
     expect(chat.credentialsOf(keyFor(ALICE))).toMatchObject([
-      { kind: 'device', key: keyFor(BOB), isRevoked: true },
       { kind: 'device', key: keyFor(ALICE), isRevoked: false },
       { kind: 'passkey', hash: passkeyHash, passkey },
       { kind: 'token', hash: tokenHash },
