@@ -241,10 +241,14 @@ export class Application implements Applied {
   }
 
   /** Ends the sessions and push subscriptions of a credential. */
-  disconnect({ owner, key }: Credential, refusal?: Refusal): void {
+  disconnect(credential: Credential, refusal?: Refusal): void {
+    this.endSessionsOf(credential, refusal);
+    this.state.trigger('deviceLockedOut', credential.owner, credential.key);
+  }
+
+  endSessionsOf({ owner, key }: Credential, refusal?: Refusal): void {
     const { state } = this;
     for (const { id, device } of state.sessionsOf(owner)) if (device === key) this.end(state.edit(id), refusal);
-    state.trigger('deviceLockedOut', owner, key);
   }
 
   /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */

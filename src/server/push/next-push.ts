@@ -92,8 +92,8 @@ export function endedNotification(
  */
 export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
   const person = chat.people.get(actor.person) as Person;
-  // A suspension after a theft ends the pushes of an account's devices, but keeps its mailbox.
-  if (isLockedOut(chat, person.number)) return true;
+  // A suspension after a theft keeps the mailbox and the push subscriptions, so that a confirmation restores them.
+  if (isLockedOut(chat, person.number) || chat.credentialWithKey(actor.device)?.isUnconfirmed) return true;
   if (isTest(chat, person.key, notification)) return !mayRead(chat, actor, notification.room);
   if (notification.isReminder)
     return (

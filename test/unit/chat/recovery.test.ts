@@ -57,6 +57,10 @@ class Team extends World {
     this.enters(nick);
   }
 
+  keyOf(nick: string): string {
+    return this.state.personNamed(nick)?.key ?? '';
+  }
+
   get suspended(): readonly string[] {
     return [...this.devices].flatMap(([name, one]) => (this.knock(one, '') === 'account-unconfirmed' ? name : []));
   }
@@ -102,14 +106,6 @@ const THEFTS: readonly (readonly [string, (team: Team) => void, readonly string[
       team.as('phone', role('max', 'admin'));
     },
     ['max', 'robot'],
-  ],
-  [
-    'takes over an account by recovering it',
-    (team) => {
-      team.as('phone', { type: 'recover', nick: 'carl', code: code('taken') });
-      team.enters('taken');
-    },
-    ['taken'],
   ],
   [
     'has a new admin promote a member, and then renames and removes that admin',
@@ -200,7 +196,93 @@ describe.each(THEFTS)('after a thief %s,', (_, steal, expected) => {
   });
 });
 
+describe("after a thief has recovered Carl's account, and taken the link,", () => {
+  function takenOver(): Team {
+    const team = new Team();
+    team.as('phone', { type: 'recover', nick: 'carl', code: code('taken') });
+    team.enters('taken');
+    team.as('taken', { type: 'invite', code: code('second') });
+    team.knock(id(2), '', { code: code('second') });
+    return team;
+  }
+
+  test.each<[string, Command]>([
+    ['alice', RECOVER],
+    ['bob', REPORT],
+  ])('%s signs that account out, so that no confirmation can give it to the thief', (who, command) => {
+    const team = takenOver();
+    team.as('taken', {
+      type: 'remove-device',
+      device: team.state.credentialsOf(team.keyOf('carl'))[0]?.name ?? '',
+      stolen: false,
+    });
+    team.as(who, command);
+    expect(team.noticeOfAdmins).toContain('/people recover carl');
+    team.confirmsAll('alice');
+    expect(team.knock(id(2), '')).toBe('device-removed');
+    expect(team.effect()).toMatchObject([{ name: 'carl', status: 'recovered' }]);
+  });
+
+  test('Carl is only suspended if an honest admin has recovered him again', () => {
+    const team = takenOver();
+    team.as('phone', role('carl', 'member'));
+    team.as(
+      'alice',
+      { type: 'recover', nick: 'carl', code: code('honest') },
+      role('carl', 'admin'),
+      role('carl', 'member'),
+    );
+    team.enters('honest');
+    team.as('phone', role('carl', 'admin'));
+    team.as('alice', RECOVER);
+    expect(team.suspended).toEqual(['honest']);
+  });
+});
+
 describe('the recovery of an admin', () => {
+  test("ends the victim's bot that an account of the thief has taken over, also if that account has no device left", () => {
+    const team = new Team();
+    team.as('phone', bot('robot'));
+    team.enters('robot');
+    team.invites('phone', 'eve');
+    team.as('phone', role('eve', 'admin'));
+    team.as('eve', { type: 'take-over-bot', nick: 'robot' });
+    for (const row of team.state.credentialsOf(team.keyOf('eve'))) team.state.revoke(row);
+    team.as('alice', RECOVER);
+    expect(team.state.credentialsOf(team.keyOf('robot'))).toEqual([]);
+  });
+
+  test('spares the webhook of a member whom the thief has only promoted, because it may carry alerts', () => {
+    const team = new Team();
+    team.as(
+      'max',
+      { type: 'join', room: 'ops' },
+      { type: 'add-webhook', nick: 'hook', room: 'ops', renew: false, code: code('hook') },
+    );
+    team.enters('hook');
+    team.invites('phone', 'eve');
+    team.as(
+      'eve',
+      { type: 'join', room: 'toys' },
+      { type: 'add-webhook', nick: 'toy', room: 'toys', renew: false, code: code('toy') },
+    );
+    team.enters('toy');
+    team.as('phone', role('max', 'admin'), role('eve', 'admin'));
+    team.as('alice', RECOVER);
+    expect(team.suspended).toEqual(['max', 'eve', 'toy']);
+  });
+
+  test('tells the victim and the admins what it does not undo, even if it has found nothing', () => {
+    const team = new Team();
+    team.as('alice', RECOVER);
+    expect(team.history.map(({ text }) => text)).toEqual(
+      expect.arrayContaining([
+        expect.stringMatching(/still in your rooms and groups/),
+        expect.stringMatching(/webhooks.*not undone/),
+      ]),
+    );
+  });
+
   test('names the accounts before and afterwards, with the command that undoes it', () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));

@@ -325,6 +325,21 @@ test('an account that is suspended after a theft gets no more mail, and counts a
   expect([story.mails(), story.unreachable()]).toEqual([[], ['no-device']]);
 });
 
+test('a device that is suspended after a theft gets no pushes, and gets them again once it is confirmed', () => {
+  const story = new Story().addsToBob('invite');
+  story.does(BOBS_PHONE, { type: 'invite-person', nick: 'eve', code: hashOfCode('eve') });
+  story.server.assign(4);
+  story.server.open(4, 4, '', { code: 'eve' });
+  story.does(4, { type: 'join', room: 'lobby' }, subscribing('phone'));
+  const pushesOf = (text: string) =>
+    [...story.does(ANN, urgent(text)).pushes(), ...story.pushes()].flatMap(({ message }) => message);
+  story.does(BOB, { type: 'remove-device', device: personKey(BOBS_PHONE), stolen: true });
+  expect(pushesOf('@eve while suspended')).toEqual([]);
+  const ids = story.rows(ANN, 'waiting-accounts').map(({ id }) => id);
+  story.does(ANN, { type: 'confirm-accounts', ids, on: true });
+  expect(pushesOf('@eve afterwards')).toHaveLength(1);
+});
+
 describe('an invitation by mail', () => {
   const INVITE: Command = { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org', firstRoom: 'lobby' };
 

@@ -18,7 +18,14 @@ import { THEFT_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { explain, refuse } from '../../values/refusals';
 import { grantsOf, traceTheft } from '../credentials/grants';
-import { accountsIn, holderOf, revoke, suspendInvitees, withDescendants } from '../credentials/revocation';
+import {
+  accountsIn,
+  holderOf,
+  recoveredWith,
+  revoke,
+  suspendInvitees,
+  withDescendants,
+} from '../credentials/revocation';
 import { labelOf } from '../credentials/sign-in';
 import { mailboxOf } from '../notifications/mailboxes';
 import { Settings } from '../settings/settings';
@@ -56,16 +63,16 @@ function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Rec
     .filter((key) => !isEnabled || grantsOf(state, key, since).some(({ kind }) => kind === 'unknown'))
     .map((key) => state.people.get(key) as Person)
     .sort((a, b) => a.number - b.number);
-  return { tree, ended: isEnabled ? tree : invitees, unknown, since };
+  return { tree, ended: isEnabled ? tree : invitees, unknown, since, wasAdmin };
 }
 
 export function suspendSuspects(application: Application, victim: Person, recovery: Recovery): void {
   const { state } = application;
-  const { tree, ended, unknown, since } = suspectsOf(state, victim, recovery);
-  if (!state.isEnabled(VERSION_0_6)) return suspendInvitees(application, victim, ended);
+  const { tree, ended, unknown, since, wasAdmin } = suspectsOf(state, victim, recovery);
+  if (!state.isEnabled(VERSION_0_6)) return suspendInvitees(application, victim, ended, since);
   application.work.chargeScan(recovery.by?.owner ?? victim.key, tree.length);
   // The victim's bots end with the recovery, unless an admin has taken them over. That admin must not be a suspect.
-  const suspects = new Set(accountsIn(state, victim, tree).map(({ key }) => key));
+  const suspects = new Set(tree.map((row) => holderOf(state, row)).filter((key) => key !== victim.key));
   for (const row of tree.filter((one) => !one.isRevoked && holderOf(state, one) === victim.key)) {
     const bot = state.people.get(row.owner) as Person;
     if (!isBot(bot) || !suspects.has(bot.inviter)) continue;
@@ -79,7 +86,13 @@ export function suspendSuspects(application: Application, victim: Person, recove
     state.updatePerson(state.editPerson(key), { role: 'member' });
     application.audit(AUTHOR, `made ${state.nickOf(key)} a member`);
   }
-  suspendInvitees(application, victim, tree);
+  const lasting = "webhooks, groups, roles and guests' end dates";
+  if (wasAdmin)
+    tellAdmins(
+      application,
+      `What ${victim.nick}'s lost device has changed about ${lasting} is not undone. Check that in the audit room.`,
+    );
+  suspendInvitees(application, victim, tree, since);
   if (unknown.length === 0) return;
   const names = unknown.map(({ nick }) => nick).join(', ');
   tellAdmins(
@@ -103,17 +116,22 @@ export function resetPagingSettings(application: Application, person: EditablePe
     lowered > 0 && `the lowered notification level of ${counted(lowered, 'room')}`,
     mailboxOf(state, key) && 'your e-mail address',
   ].filter(Boolean);
-  if (reset.length === 0 || !state.isEnabled(VERSION_0_6)) return;
+  if (person.state === 'invited' || !state.isEnabled(VERSION_0_6)) return;
   state.table(UrgentOptOuts).delete(key);
   state.table(Settings).merge({ key, pausedUntil: 0, quietHours: undefined, ignored: [] });
   person.levels = levels;
   const advice = 'Turn notifications on again, and check that you are still in your rooms and groups';
-  tell(application, key, `Your recovery has reset what a thief may have set: ${reset.join(', ')}. ${advice}.`);
+  const done =
+    reset.length > 0
+      ? `Your recovery has reset what a thief may have set: ${reset.join(', ')}`
+      : 'Your account was recovered';
+  tell(application, key, `${done}. ${advice}.`);
 }
 
 const STATUSES = {
   affected: 'will be suspended',
   suspended: 'is suspended',
+  recovered: 'is signed out, as the thief may have recovered that account; recover it too',
   stays: 'stays in until all servers run 0.6.0',
   unknown: 'stays in; see in the audit room who made them an admin',
 };
@@ -127,7 +145,7 @@ export const recoveryEffect = query('recovery-effect', {
     id: count,
     name: text,
     role: Role,
-    status: oneOf(['affected', 'suspended', 'stays', 'unknown']),
+    status: oneOf(['affected', 'suspended', 'recovered', 'stays', 'unknown']),
     made: listOf(text),
   },
   advice: 'give a later time',
@@ -136,16 +154,20 @@ export const recoveryEffect = query('recovery-effect', {
     const victim = findPerson(state, nick);
     if (!victim) return explain(refuse('no-such-person', nick)).message;
     const by = state.credentialWithKey(actor.device);
-    const { tree, ended, unknown } = suspectsOf(state, victim, { by, since }, time);
+    const { tree, ended, unknown, since: began } = suspectsOf(state, victim, { by, since }, time);
+    const recovered = recoveredWith(state, victim, ended, began);
     const ending = new Set(ended);
-    const accounts = accountsIn(state, victim, tree).map(({ key, first, rows }) => {
-      const { nick: name, role } = state.people.get(key) as Person;
-      const made = rows.filter((row) => isLink(row) || row.owner !== key).map((row) => labelOf(state, row));
-      const status = first.isUnconfirmed ? 'suspended' : ending.has(first) ? 'affected' : 'stays';
-      return { id: first.id, name, role, status, made } as const;
-    });
-    const admins = unknown.map(({ nick: name, role }) => ({ id: 0, name, role, status: 'unknown', made: [] }) as const);
-    return [...accounts, ...admins];
+    const accounts = accountsIn(state, victim, tree)
+      .filter(({ key }) => !recovered.some((one) => one.key === key))
+      .map(({ key, first, rows }) => {
+        const { nick: name, role } = state.people.get(key) as Person;
+        const made = rows.filter((row) => isLink(row) || row.owner !== key).map((row) => labelOf(state, row));
+        const status = first.isUnconfirmed ? 'suspended' : ending.has(first) ? 'affected' : 'stays';
+        return { id: first.id, name, role, status, made } as const;
+      });
+    const rowsOf = (people: readonly Person[], status: 'recovered' | 'unknown') =>
+      people.map(({ nick: name, role }) => ({ id: 0, name, role, status, made: [] }));
+    return [...accounts, ...rowsOf(recovered, 'recovered'), ...rowsOf(unknown, 'unknown')];
   },
   format: (rows) =>
     listed('other accounts that a thief may hold', rows, ({ name, role, status, made }) => {

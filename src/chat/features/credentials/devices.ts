@@ -130,7 +130,7 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
     if (given.stolen) askForRecovery(request, given.since);
     else reportLeftovers(request, given.device);
   }
-  suspendInvitees(application, person, ended);
+  suspendInvitees(application, person, given.stolen ? tree : ended, given.since || state.time - THEFT_MS);
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
   if (given.stolen) disownIdentity(request, tree);
   disownMailbox(request, tree, given);

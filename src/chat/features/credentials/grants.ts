@@ -65,7 +65,10 @@ export function traceTheft(state: ChatState, roots: readonly Credential[], scope
     const isRecent = previous?.kind === 'demotion' && previous.time >= scope.grantsSince;
     return grant.kind === 'promotion' && isRecent && suspects.has(previous.by);
   };
-  return followTheft(state, roots, scope, undoesOwnDemotion);
+  // The webhooks of somebody who was only promoted stay: they read nothing, and may carry alerts.
+  const descendants = new Set(followTheft(state, roots, scope, () => true));
+  const isSpared = (row: Credential) => state.people.get(row.owner)?.role === 'webhook' && !descendants.has(row);
+  return followTheft(state, roots, scope, undoesOwnDemotion).filter((row) => !isSpared(row));
 }
 
 /** Like `traceTheft`, but by default every grant counts. */
@@ -91,7 +94,7 @@ export function followTheft(
   return [...found].sort(byId);
 }
 
-/** The credentials with which a person can read, or let somebody in. Their older webhooks stay: those read nothing, and may carry alerts. */
+/** The credentials with which a person can read, or let somebody in. */
 function waysInto(state: ChatState, person: PersonKey): readonly Credential[] {
   const bots = workingBotsOf(state, person).filter(({ role }) => role === 'bot');
   const tokens = bots.flatMap(({ key }) => state.credentialsOf(key)).filter(({ creator }) => creator === person);

@@ -96,29 +96,80 @@ export function accountsIn(state: ChatState, victim: Person, all: readonly Crede
   });
 }
 
-/** Locks those of `rows` that other people hold, because a thief of the victim's credential may be any of them. */
-export function suspendInvitees(application: Application, victim: Person, rows: readonly Credential[]): void {
+/**
+ * The people whose latest recovery was made with one of `rows`. The thief may have used its link, and nothing tells such a device from
+ * the real owner's. @param since milliseconds since the epoch
+ */
+export function recoveredWith(
+  state: ChatState,
+  victim: Person,
+  rows: readonly Credential[],
+  since: number,
+): readonly Person[] {
+  const ids = new Set(rows.map(({ id }) => id));
+  const holders = new Set(rows.map((row) => holderOf(state, row)));
+  return [...holders].flatMap((key) => {
+    const held = state.everHeldBy(key);
+    const isFromOthers = ({ kind, parent }: Credential) =>
+      kind === 'device' && state.table(Credentials).get(String(parent))?.owner !== key;
+    // A newcomer's first device came from somebody else too.
+    const entry = held.slice(1).findLast(isFromOthers);
+    return key !== victim.key && entry && entry.since >= since && ids.has(entry.parent)
+      ? (state.people.get(key) ?? [])
+      : [];
+  });
+}
+
+/**
+ * Locks those of `rows` that other people hold, because a thief of the victim's credential may be any of them.
+ * @param since when the theft began, in milliseconds since the epoch
+ */
+export function suspendInvitees(
+  application: Application,
+  victim: Person,
+  rows: readonly Credential[],
+  since: number,
+): void {
   const { state } = application;
-  const others = rows.filter((row) => !row.isRevoked && !row.isUnconfirmed && holderOf(state, row) !== victim.key);
+  const isEnabled = state.isEnabled(VERSION_0_6);
+  const recovered = isEnabled ? recoveredWith(state, victim, rows, since) : [];
+  const isRecovered = (row: Credential) => recovered.some(({ key }) => key === holderOf(state, row));
+  const held = rows.filter((row) => !row.isRevoked && holderOf(state, row) !== victim.key);
+  const others = held.filter((row) => !row.isUnconfirmed && !isRecovered(row));
   const accounts = accountsIn(state, victim, others);
-  const bots = others.map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
+  const bots = [...others, ...held.filter(isRecovered)]
+    .map(({ owner }) => state.people.get(owner) as Person)
+    .filter(isBot);
+  for (const row of held.filter(isRecovered)) revoke(application, row);
   for (const row of others) {
-    application.disconnect(row, refuse('account-unconfirmed'));
+    // Push subscriptions stay, so that a confirmation restores them.
+    if (isEnabled) application.endSessionsOf(row, refuse('account-unconfirmed'));
+    else application.disconnect(row, refuse('account-unconfirmed'));
     if (isLink(row)) revoke(application, row);
     else state.table(Credentials).merge({ id: row.id, isUnconfirmed: true });
   }
-  if (state.isEnabled(VERSION_0_6) && accounts.length > 0) {
-    announceStopped(application, withoutCommand(NOTICE_SENDER_NICK), bots, () => 'its owner is suspended');
-    const names = accounts.map(({ key }) => `${state.nickOf(key)}${state.isAdmin(key) ? ' (admin)' : ''}`).join(', ');
-    const undo = `/people confirm ${accounts.map(({ first }) => first.id).join(' ')}`;
-    const consequence =
-      accounts.length > MAX_NAMED_ACCOUNTS
-        ? `${accounts.length} accounts are suspended. Confirm those whom you know under People, or see /people waiting.`
-        : `these accounts are suspended: ${names}. Confirm those whom you know under People, or all with ${undo}`;
+  const tellOfLoss = (consequence: string) =>
     tellAdmins(application, `${victim.nick} has lost a device, so ${consequence}`);
-  } else if (!state.isEnabled(VERSION_0_6) && others.length > 0)
-    tellAdmins(
-      application,
-      `${victim.nick} has lost a device, so people who were invited with it are suspended. Confirm those whom you know under People, or see /people waiting.`,
+  if (!isEnabled) {
+    if (others.length > 0)
+      tellOfLoss(
+        'people who were invited with it are suspended. Confirm those whom you know under People, or see /people waiting.',
+      );
+    return;
+  }
+  announceStopped(application, withoutCommand(NOTICE_SENDER_NICK), bots, () => 'its owner is suspended');
+  if (accounts.length > 0) tellOfLoss(formatSuspension(state, accounts));
+  for (const { nick } of recovered.filter(({ key }) => held.some((row) => holderOf(state, row) === key)))
+    tellOfLoss(
+      `${nick} is signed out, whose account was recovered with it. Give ${nick} a new link with /people recover ${nick}`,
     );
+}
+
+function formatSuspension(state: ChatState, accounts: ReturnType<typeof accountsIn>): string {
+  const advice = 'Confirm those whom you know under People';
+  if (accounts.length > MAX_NAMED_ACCOUNTS)
+    return `${accounts.length} accounts are suspended. ${advice}, or see /people waiting.`;
+  const names = accounts.map(({ key }) => `${state.nickOf(key)}${state.isAdmin(key) ? ' (admin)' : ''}`).join(', ');
+  const ids = accounts.map(({ first }) => first.id).join(' ');
+  return `these accounts are suspended: ${names}. ${advice}, or all with /people confirm ${ids}`;
 }
