@@ -380,6 +380,7 @@ export const REFUSAL_TEXTS = {
     'anonymous-lock': () => 'an anonymous user cannot take locks',
     'anonymous-pin': () => 'anonymous users cannot pin or unpin messages',
     'anonymous-profile': () => 'anonymous users have no profile',
+    'future-theft': () => 'that time is in the future; give the time when the theft began',
     'bad-end-date': () => 'the end date must be in the future, and before the year 10000',
     'bot-cannot-join': (owner: string, bot: string, room: string) =>
       hinted('a bot cannot join by itself', `${owner} can /invite ${bot} in #${room}`),

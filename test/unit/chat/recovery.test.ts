@@ -305,8 +305,16 @@ describe('the recovery of an admin', () => {
   ])('with a time %s suspends those who came since', (_, since, expected) => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
+    team.timeMs += 2 * DAY_MS;
     team.as('alice', { type: 'recover-since', nick: 'bob', code: code('link'), since });
     expect(team.suspended).toEqual(expected);
+  });
+
+  test('with a time in the future is refused, because such a typing error would spare the thief', () => {
+    const team = new Team();
+    team.knock(ALICE, '');
+    const command = { ...RECOVER, type: 'recover-since', since: team.timeMs + DAY_MS } as Command;
+    expect(verdicts(team.does(ALICE, command))).not.toEqual(['ok']);
   });
 
   test('spares a new admin who does it, with their other devices and their invitees', () => {

@@ -43,7 +43,7 @@ import type { ChatState } from '../../state/state';
 import { singleRow } from '../../state/table';
 import { VERSION_0_6 } from '../../values/cluster';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../../values/ids';
-import { PEOPLE_ROWS, THEFT_MS } from '../../values/limits';
+import { MINUTE_MS, PEOPLE_ROWS, THEFT_MS } from '../../values/limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../../values/names';
 import { explain, type Refusal, refuse } from '../../values/refusals';
 import { endPagesOf } from '../alerts/locked-out';
@@ -119,6 +119,8 @@ function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<
   const found = findPerson(state, nick);
   if (!found) return refuse('no-such-person', nick);
   if (found.key === person.key) return refuse('recovering-self');
+  // The minute allows for the admin's clock.
+  if (since !== undefined && since > state.time + MINUTE_MS) return refuse('future-theft');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   if (refusal) return refusal;
   const by = person.key === HOST_ADMIN ? undefined : request.credential;
