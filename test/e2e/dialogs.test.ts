@@ -153,7 +153,7 @@ testPage(
     await inviteButton.waitFor();
     await confirm(olga, 'Release', /will lose all locks/);
     await press(olga, 'Recover');
-    await says(olga, 'other accounts that a thief may hold: none');
+    await says(olga, 'No other account is affected.');
     await press(olga, 'Cancel');
     await press(olga, 'Back');
     await press(bob, 'Close');

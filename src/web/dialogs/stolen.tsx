@@ -2,8 +2,8 @@
 
 import { useRef, useState } from 'preact/hooks';
 import { queryOf, type RowOf } from '../../chat/api/queries';
+import { SUSPECT_STATUSES } from '../../chat/values/suspects';
 import { SUSPECTS_UNKNOWN } from '../../client/commands/people';
-import { answerLines } from '../../client/text/events';
 import { toDate } from '../../lib/format';
 import { useAnswer } from '../view/use-answer';
 import { Button, Field } from './controls';
@@ -49,6 +49,7 @@ function MissingSince({ set }: { set(since?: number): void }) {
 export function Suspects({ nick, chosen }: { nick: number; chosen: { current: number | undefined } }) {
   const [since, setSince] = useState<number>();
   const answer = useAnswer(useDialogContext().chat, queryOf('recovery-effect', { nick, since }));
+  const rows = answer?.type === 'answer' && answer.what === 'recovery-effect' ? answer.rows : undefined;
   chosen.current = since;
   return (
     <div class="affected">
@@ -57,7 +58,12 @@ export function Suspects({ nick, chosen }: { nick: number; chosen: { current: nu
       </p>
       <MissingSince set={setSince} />
       {answer?.type === 'error' && <p>Note: {SUSPECTS_UNKNOWN}.</p>}
-      {answer?.type === 'answer' && answerLines(answer).map((line) => <p key={line}>{line}</p>)}
+      {rows?.length === 0 && <p>No other account is affected.</p>}
+      {rows?.map(({ name, role, status, made }) => (
+        <div key={name} class="entry setting">
+          <Summary title={name} detail={facts(role, ...made, SUSPECT_STATUSES[status])} />
+        </div>
+      ))}
     </div>
   );
 }

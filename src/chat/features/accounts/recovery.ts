@@ -17,6 +17,7 @@ import { withoutCommand } from '../../values/ids';
 import { THEFT_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { explain, refuse } from '../../values/refusals';
+import { SUSPECT_STATUSES } from '../../values/suspects';
 import { grantsOf, traceTheft } from '../credentials/grants';
 import {
   accountsIn,
@@ -128,14 +129,6 @@ export function resetPagingSettings(application: Application, person: EditablePe
   tell(application, key, `${done}. ${advice}.`);
 }
 
-const STATUSES = {
-  affected: 'will be suspended',
-  suspended: 'is suspended',
-  recovered: 'is signed out, as the thief may have recovered that account; recover it too',
-  stays: 'stays in until all servers run 0.6.0',
-  unknown: 'stays in; see in the audit room who made them an admin',
-};
-
 export const recoveryEffect = query('recovery-effect', {
   since: VERSION_0_6,
   summary:
@@ -171,6 +164,6 @@ export const recoveryEffect = query('recovery-effect', {
   },
   format: (rows) =>
     listed('other accounts that a thief may hold', rows, ({ name, role, status, made }) => {
-      return `${name} (${[role, ...made].join(', ')}) ${STATUSES[status]}`;
+      return `${name} (${[role, ...made].join(', ')}) ${SUSPECT_STATUSES[status]}`;
     }),
 });
