@@ -14,26 +14,44 @@ import { webhookError } from './webhooks';
 
 /** PagerDuty's limit, which senders such as Alertmanager keep to. */
 const MAX_EVENT_BYTES = 512 * 1024;
+const ROUTING_KEY = /^"routing_key"\s*:\s*"([^"]*)"/;
+const NO_KEY = "send a JSON object with a webhook's secret as 'routing_key'";
 
 /** @throws HttpError, SchemaError */
 export async function enqueue(request: PendingRequest, callers: Callers): Promise<Response> {
   const { headers } = request.http.incoming;
-  const parse = (sent: Buffer) => Object(parseJson(decodeText(sent, headers['content-type'] ?? '')));
-  const advice = 'send fewer custom_details';
-  const { body, parsed: event } = await readBodyWithToken(request, callers, parse, MAX_EVENT_BYTES, advice);
-  if (typeof event.routing_key !== 'string')
-    fail('bad-request', "send a JSON object with a webhook's secret as 'routing_key'");
-  return callers.serve(event.routing_key, request, async (caller) => {
+  const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details');
+  const decoded = () => decodeText(body, headers['content-type'] ?? '');
+  return callers.serve(routingKeyIn(decoded()) ?? fail('bad-request', NO_KEY), request, async (caller) => {
     const { limits, machine } = caller.connection;
     caller.hold(request, REQUEST_BYTES + body.length);
     await caller.until('writable', request);
     const key = keyOf(headers, caller);
     const newKey = key ?? hexOf(machine.randomBytes(16));
-    const { report, dedupKey } = await caller.parse(request, () => readEvent(event, newKey, limits.textBytes));
+    // Each event is a single conversion, so the events of one key keep their order.
+    const { report, dedupKey } = await caller.parse(request, () =>
+      readEvent(Object(parseJson(decoded()) ?? fail('bad-request', NO_KEY)), newKey, limits.textBytes),
+    );
     request.markSubmitted();
     orThrow(await caller.post({ type: 'alert', room: '', ...report }, key, () => caller.hashOf('body', body)));
     return answer(202, { status: 'success', message: 'Event processed', dedup_key: dedupKey });
   });
+}
+
+/** Finds the key without the cost of parsing. Only the outermost object counts, because a label may have the same name. */
+function routingKeyIn(json: string): string | undefined {
+  let depth = 0;
+  let isInString = false;
+  for (let at = 0; at < json.length; at += 1) {
+    const character = json[at];
+    const found = character === '"' && !isInString && depth === 1 && ROUTING_KEY.exec(json.slice(at));
+    if (found) return found[1];
+    if (character === '\\') at += 1;
+    else if (character === '"') isInString = !isInString;
+    else if (character === '{' && !isInString) depth += 1;
+    else if (character === '}' && !isInString) depth -= 1;
+  }
+  return undefined;
 }
 
 /** An error in PagerDuty's form. There, an unknown routing key is an invalid event too. */

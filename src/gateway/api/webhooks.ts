@@ -37,7 +37,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const sender = senderOf(headers);
-  const body = await readBody(request, caller, MAX_WEBHOOK_BYTES);
+  const body = await readBody(request, caller, MAX_WEBHOOK_BYTES, () => caller.joinLine(request));
   const form = isMultipart(request) ? await parseForm(request, caller, body) : undefined;
   const files = form?.files ?? [];
   const read = () =>
@@ -56,18 +56,16 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const digest = key ? caller.hashOf('body', ...content) : '';
   if (files.length === 0) {
     const { commands } = message;
-    request.markSubmitted();
     const ack = await (commands.length > 0
-      ? postAll(caller, commands, key, digest).then(orThrow)
-      : postHeartbeat(caller));
+      ? postAll(request, caller, commands, key, digest).then(orThrow)
+      : postHeartbeat(request, caller));
     const isUrgent = message.kind === 'urgent';
     return confirmation(request, caller, text, ack, isUrgent ? await calledHeader(caller, ack.position) : {});
   }
   const stored: CommandOf<'share'>[] = [];
   try {
     const commands = await storeFiles(request, caller, text, files, stored);
-    request.markSubmitted();
-    const outcome = await postAll(caller, commands, key, digest, commands[0]?.type === 'say');
+    const outcome = await postAll(request, caller, commands, key, digest, commands[0]?.type === 'say');
     return confirmation(request, caller, text, orThrow(outcome));
   } finally {
     // Cancel each upload, so that files without a message stop counting against the quota. The servers keep posted files.
@@ -94,7 +92,8 @@ function* converted(
 }
 
 /** @throws HttpError 400 unless the webhook expects heartbeats */
-async function postHeartbeat({ session }: Caller): Promise<AckEvent> {
+async function postHeartbeat(request: PendingRequest, { session }: Caller): Promise<AckEvent> {
+  request.markSubmitted();
   const outcome = await session.post({ type: 'heartbeat' });
   if (outcome.type === 'error' && outcome.code === 'bad-text') fail('bad-request', EMPTY);
   return orThrow(outcome);
@@ -106,6 +105,7 @@ async function postHeartbeat({ session }: Caller): Promise<AckEvent> {
  * @returns the outcome of the first command @throws HttpError if a later one fails
  */
 async function postAll(
+  request: PendingRequest,
   caller: Caller,
   commands: readonly PlainCommand[],
   key: string | undefined,
@@ -114,15 +114,19 @@ async function postAll(
 ): Promise<AckEvent | ErrorEvent> {
   const postFirst = (asVariant: boolean) =>
     caller.post(commands[0] as PlainCommand, key, () => (asVariant ? caller.hashOf('fallback', digest) : digest));
-  const first = await postFirst(isVariant);
+  await caller.waitInLine(request);
+  request.markSubmitted();
+  const posted = postFirst(isVariant);
+  // The session keeps the order of commands, so the next request need not wait for the outcome of this one's last command.
+  if (commands.length === 1) caller.leaveLine(request);
+  const first = await posted;
   // `key-reused` may mean that an earlier attempt posted the other form. Its request hash gets that attempt's acknowledgement.
   if (first.type === 'error') return first.code === 'key-reused' ? postFirst(!isVariant) : first;
-  const outcomes = await Promise.all(
-    commands
-      .slice(1)
-      .map((command, at) => caller.post(command, key && caller.hashOf(key, String(at + 1)), () => digest)),
-  );
-  const failed = outcomes.find((one) => one.type === 'error');
+  const outcomes = commands
+    .slice(1)
+    .map((command, at) => caller.post(command, key && caller.hashOf(key, String(at + 1)), () => digest));
+  caller.leaveLine(request);
+  const failed = (await Promise.all(outcomes)).find((one) => one.type === 'error');
   if (failed) fail('unconfirmed', failed.message);
   return first;
 }
@@ -144,8 +148,8 @@ async function storeFiles(
 ): Promise<readonly PlainCommand[]> {
   const { limits, machine } = caller.connection;
   const timeout = new AbortController();
-  // If storing the files is slow, give up and post only the text. Without text, wait for the normal upload timeout instead.
-  const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => timeout.abort());
+  // If storing the files is slow, give up and post only the text. Without text, go on, but let later requests pass.
+  const cancelTimeout = machine.timers.after(FILES_MS, () => (text ? timeout.abort() : caller.leaveLine(request)));
   try {
     for (const { name: wanted, content } of files) {
       const destination = { room: WEBHOOK_ROOM, name: safeName(wanted) };
@@ -158,7 +162,7 @@ async function storeFiles(
     const why = error.code === 'cancelled' ? 'the upload took too long' : error.message;
     return [say(withNote(text, `[files were left out: ${why}]`, limits.textBytes))];
   } finally {
-    cancelTimeout?.();
+    cancelTimeout();
   }
 }
 

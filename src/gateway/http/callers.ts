@@ -26,15 +26,12 @@ import { tooMany } from './responses';
 
 /** The memory charged to each request in addition to its body. */
 export const REQUEST_BYTES = 16 * 1024;
-/** The memory limit for one token's requests, and for all unauthenticated requests together: about 1,000 small ones. */
+/** The memory limit for all authenticated requests. `Caller.mayHold` divides it. */
+const TOTAL_BYTES = 80 * 1024 * 1024;
+/** A budget owner's requests must leave this many times their own size free, so one owner gets at most a quarter. */
+const RESERVE_FACTOR = 3;
+/** What these allow one token at most: about 1,000 small requests. It is also the limit for all unauthenticated requests. */
 const TOKEN_BYTES = 16 * 1024 * 1024;
-/** When all requests together use more than `BUSY_BYTES`, the limit per token drops to `SHARE_BYTES`, to leave room for all. */
-const BUSY_BYTES = 32 * 1024 * 1024;
-const SHARE_BYTES = 10 * REQUEST_BYTES;
-const TOTAL_BYTES = 64 * 1024 * 1024;
-/** Beyond this, the tokens of one budget owner get only `SMALL_BYTES` each, so that one member cannot reach `BUSY_BYTES` alone. */
-const OWNER_BYTES = 20 * 1024 * 1024;
-const SMALL_BYTES = 4 * REQUEST_BYTES;
 /** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;
 /** An API token's chat session is closed after this long without a request. */
@@ -53,15 +50,15 @@ const BAD_TOKEN: Problem = {
   code: 'bad-token',
   message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
 };
+const TOO_MUCH = 'too many requests with this token, or of its owner, are still in progress';
 const DELAYED: Problem = { code: 'unavailable', message: 'earlier requests of this sender are still being converted' };
 
 /** The memory held by all requests, and their work. Unauthenticated requests are accounted per client address. */
 interface Budgets {
   readonly work: WorkBudgets;
   readonly pacer: Pacer;
-  authenticatedBytes: number;
-  /** The memory that the tokens of one budget owner hold. */
-  bytesOf(payer: number): number;
+  /** The callers with a valid token whose requests hold memory. */
+  readonly authenticated: Set<Caller>;
   readonly unauthenticated: FairBudget<PendingRequest>;
 }
 
@@ -79,9 +76,7 @@ export class Callers {
     this.budgets = {
       work: new WorkBudgets(connection.machine),
       pacer: new Pacer(connection.machine),
-      authenticatedBytes: 0,
-      bytesOf: (payer) =>
-        [...this.bySecret.values()].reduce((sum, one) => sum + (one.session.state.payer === payer ? one.bytes : 0), 0),
+      authenticated: new Set(),
       unauthenticated: new FairBudget(TOKEN_BYTES, (request) =>
         request.abort(tooMany('too many requests are waiting for their token to be checked')),
       ),
@@ -102,14 +97,6 @@ export class Callers {
   /** Sets the bytes charged to a request whose token is not known yet; 0 releases it. It may be evicted, now or later. */
   holdWithoutToken(request: PendingRequest, bytes: number): void {
     this.budgets.unauthenticated.set(request.http.address, request, bytes);
-  }
-
-  /** Parses a request whose token is not known yet, at the expense of its IP address. @throws HttpError if it is aborted first */
-  parseWithoutToken<Result>(request: PendingRequest, parse: () => Result): Promise<Result> {
-    return this.budgets.pacer.run(request.http.address, '', () => {
-      request.throwIfAborted();
-      return parse();
-    });
   }
 
   /** Returns the caller for a token, opening a session on first use. @throws HttpError 401, 429 */
@@ -159,6 +146,8 @@ export class Caller {
   bytes = 0;
   /** Runs one conversion at a time, so that only one half-converted request is in memory. */
   private readonly conversions = new FairQueue(1);
+  /** The webhook requests that have not submitted their commands yet, in the order in which their bodies arrived. */
+  private readonly line = new Map<PendingRequest, ReturnType<typeof deferred<void>>>();
   private hasMajority = false;
   /** Wakes the requests that wait for a change of the session's state. */
   private readonly waiting = new Set<() => void>();
@@ -206,21 +195,27 @@ export class Caller {
   hold(request: PendingRequest, bytes: number): void {
     const { budgets } = this;
     const more = bytes - (this.requests.get(request) ?? 0);
-    const total = budgets.authenticatedBytes + more;
-    if (this.isValid && more > 0 && !this.mayHold(more, total))
-      throw tooMany('too many requests with this token are still in progress');
+    if (this.isValid && more > 0 && !this.mayHold(more)) throw tooMany(TOO_MUCH);
     if (this.isValid && !this.requests.has(request)) request.http.admit();
     this.requests.set(request, bytes);
     this.bytes += more;
-    if (this.isValid) budgets.authenticatedBytes = total;
-    else budgets.unauthenticated.set(request.http.address, request, bytes);
+    if (!this.isValid) budgets.unauthenticated.set(request.http.address, request, bytes);
+    else if (this.bytes > 0) budgets.authenticated.add(this);
+    else budgets.authenticated.delete(this);
   }
 
-  private mayHold(more: number, total: number): boolean {
-    const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
-    if (this.bytes + more > limit) return false;
-    if (this.bytes + more <= SMALL_BYTES || total <= OWNER_BYTES) return true;
-    return this.budgets.bytesOf(this.session.state.payer) + more <= OWNER_BYTES;
+  /**
+   * The more an owner holds, the more memory must stay free, so a busy gateway refuses the largest holders first (ADR 94).
+   * The token's own bytes must stay free once more, so that a flood at one token leaves room for its owner's other tokens.
+   */
+  private mayHold(more: number): boolean {
+    let freeBytes = TOTAL_BYTES - more;
+    let ownerBytes = more;
+    for (const { bytes, session } of this.budgets.authenticated) {
+      freeBytes -= bytes;
+      if (session.state.payer === this.session.state.payer) ownerBytes += bytes;
+    }
+    return RESERVE_FACTOR * ownerBytes + this.bytes + more <= freeBytes;
   }
 
   /** Parses or converts a request at its owner's expense. The session must be open. @throws HttpError if it is aborted first */
@@ -251,6 +246,21 @@ export class Caller {
     });
   }
 
+  joinLine(request: PendingRequest): void {
+    this.line.set(request, deferred());
+  }
+
+  /** Waits for the requests ahead in the line, which may need more conversions or an upload. @throws HttpError if it is aborted */
+  async waitInLine(request: PendingRequest): Promise<void> {
+    const turn = this.line.get(request);
+    if (turn && turn !== this.line.values().next().value) await request.wait(turn.promise);
+  }
+
+  leaveLine(request: PendingRequest): void {
+    this.line.delete(request);
+    this.line.values().next().value?.resolve();
+  }
+
   /** Resolves when the owner's budget has paid for work that must not fail, such as converting an event. */
   waitForBudget(bytes: number): Promise<void> {
     return this.budgets.work.wait(this.session.state.payer, bytes);
@@ -264,6 +274,7 @@ export class Caller {
   release(request: PendingRequest): void {
     if (this.requests.has(request)) this.hold(request, 0);
     this.requests.delete(request);
+    this.leaveLine(request);
     this.touch();
     // Drop the idle session of an unverified token. Otherwise sessions for made-up tokens would pile up during an outage.
     if (!this.isValid && this.requests.size === 0) this.session.drop();
@@ -316,13 +327,15 @@ export class Caller {
     if (event.type === 'welcome' || event.type === 'status') for (const wake of this.waiting) wake();
   }
 
-  /** Moves this caller's requests from the unauthenticated budget to the authenticated one. */
+  /** Moves this caller's requests from the unauthenticated budget to the authenticated one, and refuses those that do not fit. */
   private onValid(): void {
+    const held = [...this.requests];
+    for (const [request] of held) this.hold(request, 0);
     this.isValid = true;
-    this.budgets.authenticatedBytes += this.bytes;
-    for (const request of this.requests.keys()) {
-      this.budgets.unauthenticated.set(request.http.address, request, 0);
+    for (const [request, bytes] of held) {
       request.http.admit();
+      if (this.mayHold(bytes)) this.hold(request, bytes);
+      else request.abort(tooMany(TOO_MUCH));
     }
   }
 

@@ -77,12 +77,14 @@ export function encodingOf({ http: { incoming } }: PendingRequest): string {
 
 /**
  * Reads the body of a command within the caller's budget, waits until the caller can write, and decompresses the body.
+ * @param onArrival called as soon as the whole body is there
  * @throws HttpError 408, 413, 415, 429 and those of `Caller.until`; SchemaError
  */
 export async function readBody(
   request: PendingRequest,
   caller: Caller,
   maxBodyBytes = MAX_BODY_BYTES,
+  onArrival?: () => void,
 ): Promise<Buffer> {
   const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : maxBodyBytes;
   const hold = (bytes: number) => {
@@ -97,6 +99,7 @@ export async function readBody(
   hold(declared);
   request.setTimeout(BODY_MS, TOO_SLOW);
   const sent = await request.wait(receive(request, declared, hold));
+  onArrival?.();
   await caller.until('writable', request);
   const encoding = encodingOf(request);
   if (encoding === '') return sent;
@@ -106,16 +109,16 @@ export async function readBody(
 }
 
 /**
- * Reads and parses a small body that has the token in it, within the budgets of unauthenticated requests.
+ * Reads a small body that has the token in it, within the budget of unauthenticated requests. Nobody pays for work on it yet,
+ * so only scan it for the token.
  * @param advice for the sender of a larger body @throws HttpError 408, 413, 429
  */
-export async function readBodyWithToken<Parsed>(
+export async function readBodyWithToken(
   request: PendingRequest,
   callers: Callers,
-  parse: (body: Buffer) => Parsed,
   maxBytes = EAGER_BYTES,
   advice = 'send the token as Authorization: Bearer TOKEN',
-): Promise<{ readonly body: Buffer; readonly parsed: Parsed }> {
+): Promise<Buffer> {
   const hold = (bytes: number) => {
     if (bytes > maxBytes) fail('too-large', `the body exceeds ${maxBytes} bytes; ${advice}`);
     if (!request.isAnswered) callers.holdWithoutToken(request, REQUEST_BYTES + bytes);
@@ -123,10 +126,7 @@ export async function readBodyWithToken<Parsed>(
   request.setTimeout(BODY_MS, TOO_SLOW);
   hold(0);
   try {
-    const body = await request.wait(receive(request, 0, hold));
-    // A usual event costs less than its HTTP request, and must not wait for a stranger who has the same IP address.
-    const isSmall = body.length <= REQUEST_BYTES;
-    return { body, parsed: isSmall ? parse(body) : await callers.parseWithoutToken(request, () => parse(body)) };
+    return await request.wait(receive(request, 0, hold));
   } finally {
     callers.holdWithoutToken(request, 0);
   }

@@ -1,7 +1,7 @@
 /** One call of the Web API: its arguments, and the commands that it submits. Its methods throw HttpError. */
 
 import type { Command, PlainCommand } from '../../chat/api/commands';
-import type { Card } from '../../chat/values/cards';
+import { type Card, textOfCards } from '../../chat/values/cards';
 import { leadingName, NO_MENTION } from '../../chat/values/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
@@ -12,7 +12,9 @@ import { fail } from '../http/error';
 import { parseJson } from '../http/parse-json';
 import { HOLD_MS, type PendingRequest } from '../http/requests';
 import { orThrow } from '../http/responses';
+import { finished } from '../webhooks/cards';
 import { cleanText } from '../webhooks/literal';
+import { monitorCards, senderOf } from '../webhooks/parse';
 import { markPlain, PARSING_FIELDS, trimMarks } from '../webhooks/plain-text';
 import { cardsOfSlack } from '../webhooks/slack-cards';
 import { groupOf, personOf, roomQueryOf, userId } from './ids';
@@ -28,13 +30,14 @@ export interface Grants {
 }
 
 export class Call extends Lookup {
-  /** @param grant makes a short-lived URL that acts for the caller */
+  /** @param grant makes a short-lived URL that acts for the caller @param isFromMonitor makes its text plain (ADR 95) */
   constructor(
     caller: Caller,
     url: string,
     readonly request: PendingRequest,
     private readonly args: Fields,
     readonly grant: <Use extends keyof Grants>(use: Use, details: Grants[Use]) => string,
+    private readonly isFromMonitor = senderOf(request.http.incoming.headers).isMonitor,
   ) {
     super(caller, url);
   }
@@ -96,7 +99,12 @@ export class Call extends Lookup {
   /** The cards for `text`, `blocks` and `attachments`; undefined if they need none, or if the token is a person's. */
   async cards(): Promise<readonly Card[] | undefined> {
     const { value, workspace } = await this.resolved(await this.parse(() => this.sent('text')));
-    const cards = await this.parse(() => cardsOfSlack(value, this.caller.connection.limits.textBytes, workspace));
+    const { textBytes } = this.caller.connection.limits;
+    const cards = await this.parse(() =>
+      this.isFromMonitor
+        ? finished(monitorCards(value, workspace), textBytes, (text) => text)
+        : cardsOfSlack(value, textBytes, workspace),
+    );
     return cards && (await this.user(userId(this.self))).bot ? cards : undefined;
   }
 
@@ -130,6 +138,7 @@ export class Call extends Lookup {
   /** Converts a message in Slack's format. It mentions only those whom it would mention at Slack. */
   async markdownOf(sent: Fields): Promise<string> {
     const { value, workspace } = await this.resolved(sent);
+    if (this.isFromMonitor) return this.parse(() => textOfCards(monitorCards(value, workspace)));
     const text = await this.parse(() => trimMarks(cleanText(plainMessage(markPlain(value), workspace))));
     const name = leadingName(text);
     if (!name) return text;

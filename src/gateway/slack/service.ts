@@ -29,6 +29,7 @@ import { REFUSAL_MS, SlackSocket } from './socket';
 export const TICKET_MS = 300_000;
 /** Further calls of a bot wait, so that their lookups stay below the session's limit of queries. Bolt for Python does not retry a 429. */
 export const MAX_RUNNING_CALLS = 64;
+const TOKEN_FIELD = /(?:^|&)token=[^&]*/;
 
 /** A ticket is encrypted with a key that all gateways have, so any of them can use it and a proxy's log shows no token. */
 type Ticket<Use extends keyof Grants> = Grants[Use] & {
@@ -95,9 +96,8 @@ export class SlackService {
 
   private async call(request: PendingRequest, name: string, requestUrl: string): Promise<Response> {
     const { headers } = request.http.incoming;
-    const tokenIn = (body: Buffer) => new URLSearchParams(String(body)).get('token');
-    const form = bearerOf(headers) ? undefined : await readBodyWithToken(request, this.callers, tokenIn);
-    const token = bearerOf(headers) ?? form?.parsed;
+    const form = bearerOf(headers) ? undefined : await readBodyWithToken(request, this.callers);
+    const token = form ? new URLSearchParams(TOKEN_FIELD.exec(String(form))?.[0]).get('token') : bearerOf(headers);
     if (!token) fail('not_authed', 'send the token as Authorization: Bearer TOKEN, or as the field token of a form');
     const method = Object.hasOwn(METHODS, name) && METHODS[name];
     if (!method) fail('unknown_method', `${name.slice(0, 64)} is not supported by Synod; see docs/reference/slack.md`);
@@ -114,10 +114,10 @@ export class SlackService {
     };
     return this.callers.serve(token, request, async (caller) => {
       if (form) {
-        caller.hold(request, REQUEST_BYTES + form.body.length);
+        caller.hold(request, REQUEST_BYTES + form.length);
         await caller.until('writable', request);
       }
-      const body = form?.body ?? (await readBody(request, caller));
+      const body = form ?? (await readBody(request, caller));
       // Methods split and compare their arguments outside of `Caller.parse`. That work is proportional to their size.
       await request.wait(caller.waitForBudget(body.length));
       const args = await argumentsOf(request, caller, body);

@@ -8,6 +8,7 @@ import { type Card, mapCard, textOfCards } from '../../chat/values/cards';
 import { NO_MENTION, proseOf } from '../../chat/values/mentions';
 import { isLongerThan, shorten, utf8Length } from '../../chat/values/text';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
+import type { Workspace } from '../../client/text/slack/slack-message';
 import { decodeText } from '../http/charset';
 import { fail } from '../http/error';
 import type { Steps } from '../http/pacer';
@@ -174,19 +175,17 @@ function messageOf(content: unknown, format: 'text' | 'json' | 'monitor', maxByt
 }
 
 /** The cards for a monitor's message in Slack's or Discord's format. Only `pretext` is left to the operator's own mentions (ADR 95). */
-function monitorCards(json: unknown): readonly Card[] {
+export function monitorCards(json: unknown, workspace?: Workspace): readonly Card[] {
   const fields = fieldsOf(json);
   const attachments = listOf(fields.attachments).map(fieldsOf);
-  const pretexts = slackCards({
-    link_names: fields.link_names,
-    attachments: attachments.map(({ pretext }) => ({ pretext })),
-  });
+  const onlyPretexts = attachments.map(({ pretext }) => ({ pretext }));
+  const pretexts = slackCards({ link_names: fields.link_names, attachments: onlyPretexts }, workspace);
   const rest =
     attachments.length > 0 ? { ...fields, attachments: attachments.map((one) => ({ ...one, pretext: '' })) } : json;
-  // Most templates have bold words, whose marks `inert` would show.
-  const plain = (text: string) => inert(trimMarks(text).replaceAll('**', ''));
-  const templated = tidied(jsonCards(rest)).map((card) => mapCard(card, plain));
-  return [...tidied(pretexts).map((card) => mapCard(card, trimMarks)), ...withoutLeadingName(templated)];
+  // Most templates have bold words, whose marks `inert` would show. Removing them can leave blank lines, so tidy again.
+  const unbolded = tidied(jsonCards(rest)).map((card) => mapCard(card, (text) => trimMarks(text).replaceAll('**', '')));
+  const templated = tidied(unbolded).map((card) => mapCard(card, inert));
+  return withoutLeadingName([...tidied(pretexts).map((card) => mapCard(card, trimMarks)), ...templated]);
 }
 
 /** Whether a leading `ann:` is a mention, as on IRC. It is none at Slack or Discord, nor in a title or a link's label. */

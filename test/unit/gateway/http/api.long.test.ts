@@ -13,11 +13,13 @@ import { COMMENT_MS } from '../../../../src/gateway/api/events';
 import { OPERATIONS } from '../../../../src/gateway/api/operations';
 import { DETAILS_MS } from '../../../../src/gateway/api/post-details';
 import { FILES_MS } from '../../../../src/gateway/api/webhooks';
+import { Caller } from '../../../../src/gateway/http/callers';
 import { CHUNK_MS } from '../../../../src/gateway/http/files';
 import { BODY_MS } from '../../../../src/gateway/http/input';
 import { Pacer } from '../../../../src/gateway/http/pacer';
 import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../../src/gateway/http/server';
+import { deferred } from '../../../../src/lib/deferred';
 import { until } from '../../../support/harness/until';
 import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 import recorded from '../webhooks/alert-requests.json';
@@ -121,6 +123,26 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
     waiting,
     raw,
   };
+}
+
+/** Lets the bodies of the requests arrive in order, before the gateway converts any of them. */
+async function sendTogether({ waiting }: Awaited<ReturnType<typeof sceneOf>>, ...senders: (() => Promise<unknown>)[]) {
+  const { promise: allArrived, resolve } = deferred();
+  const { run } = Pacer.prototype;
+  const held = jest.spyOn(Pacer.prototype, 'run').mockImplementationOnce(function (this: Pacer, ...args) {
+    return allArrived.then(() => run.apply(this, args));
+  });
+  const waits = jest.spyOn(Caller.prototype, 'until');
+  const answers: Promise<unknown>[] = [];
+  for (const send of senders) {
+    answers.push(send());
+    await until('its body has arrived', () => waits.mock.calls.length >= answers.length);
+  }
+  await waiting(senders.length);
+  resolve();
+  await Promise.all(answers);
+  held.mockRestore();
+  waits.mockRestore();
 }
 
 describe('cards and alerts', () => {
@@ -249,6 +271,27 @@ describe('a webhook of a monitor', () => {
       expect(counts).toEqual([1, 1, 1, 0, 1]);
     }));
 
+  test('applies a large trigger before its resolve, and ignores a routing key in its details', () =>
+    withPrograms(async (scene) => {
+      const { enqueue, open } = monitorOf(scene);
+      const custom_details = { log: '\\"}'.repeat(5000), routing_key: invented(2) };
+      const payload = { summary: 'Blip', custom_details };
+      const send = (event_action: string) => () =>
+        enqueue(JSON.stringify({ payload, client: 'routing_key', routing_key: 'TOKEN', event_action, dedup_key: 'k' }));
+      const resolve = () => enqueue('{ "routing_key" : "TOKEN", "event_action": "resolve", "dedup_key": "k" }');
+      await sendTogether(scene, send('trigger'), resolve);
+      expect([(await scene.texts())[0], await open()]).toEqual([expect.stringContaining('Blip'), []]);
+    }));
+
+  test('applies all reports of a storm before a later request that resolves them', () =>
+    withPrograms(async (scene) => {
+      await scene.webhook('before');
+      const send = (status: string) => () => scene.webhook(stormOf(3, 3, status));
+      const last = JSON.stringify({ groupKey: '{}', alerts: JSON.parse(stormOf(3, 3, 'resolved')).alerts.slice(2) });
+      await sendTogether(scene, send('firing'), () => scene.webhook(last));
+      expect(await monitorOf(scene).open()).toHaveLength(2);
+    }));
+
   test("refuses a wrong event in PagerDuty's form", () =>
     withPrograms(async (scene) => {
       const { enqueue } = monitorOf(scene);
@@ -359,8 +402,8 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert']);
     }));
 
-  test("charges each kind of parsing to the webhook's owner, and a large event with no known token to its address", () =>
-    withPrograms(async ({ webhook, call, url, room }) => {
+  test("charges each kind of parsing to the webhook's owner, and parses nothing for a sender without a token", () =>
+    withPrograms(async ({ webhook, webhookPath, call, url, room }) => {
       const run = jest.spyOn(Pacer.prototype, 'run');
       const chargedBy = async (send: () => Promise<unknown>) => {
         run.mockClear();
@@ -373,10 +416,33 @@ describe('a webhook', () => {
       expect(await chargedBy(() => webhook(formOf({ text: 'a' })))).toEqual([owner, owner]);
       expect(await chargedBy(() => webhook('{"alerts":[{"labels":{}}]}'))).toContain(owner);
       const enqueue = (body: string) => () => fetch(`${url}/v2/enqueue`, { method: 'POST', body });
-      expect(await chargedBy(enqueue('{}'))).toEqual([]);
-      expect(await chargedBy(enqueue('{}'.padEnd(20_000)))).toEqual(['127.0.0.1']);
+      const eventWith = (routing_key: string) => JSON.stringify({ routing_key }).padEnd(20_000);
+      expect(await chargedBy(enqueue(eventWith(webhookPath.replace('/hooks/', ''))))).toEqual([owner]);
+      const parse = jest.spyOn(JSON, 'parse');
+      for (const body of ['{}'.padEnd(20_000), eventWith(invented(1))]) {
+        expect(await chargedBy(enqueue(body))).toEqual([]);
+        expect(parse).not.toHaveBeenCalledWith(body);
+      }
+      parse.mockRestore();
       run.mockRestore();
     }));
+
+  test.each<[string, () => [NonNullable<RequestInit['body']>, RequestInit?]]>([
+    ['compressed', () => [gzipSync('first'), { headers: { 'content-encoding': 'gzip' } }]],
+    ['multipart', () => [formOf({ text: 'first' })]],
+    ['multipart with a file', () => [formOf({ text: 'first', file: new File(['x'], 'x.txt') })]],
+  ])('posts a request that is %s before a later plain one', (_, first) =>
+    withPrograms(async (scene) => {
+      const { webhook, texts } = scene;
+      await webhook('before');
+      await sendTogether(
+        scene,
+        () => webhook(...first()),
+        () => webhook('second'),
+      );
+      expect(await texts()).toEqual(['before', 'first', 'second']);
+    }),
+  );
 
   test('waits after expensive work without being refused, and says why if it times out', () =>
     withPrograms(async ({ gateway, webhook, texts }) => {
@@ -504,6 +570,20 @@ describe('a webhook', () => {
       await gateway.fire(FILES_MS);
       expect((await answer).status).toBe(200);
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: the upload took too long]']);
+    }));
+
+  test('with only a file holds back a later request no longer than one with a text would', () =>
+    withPrograms(async ({ gateway, webhook, texts, waiting }) => {
+      const upload = jest.spyOn(ChatSession.prototype, 'upload').mockReturnValue(new Promise(() => {}));
+      const stuck = webhook(formOf({ file: new File(['x'], 'x.txt') }));
+      await until('it uploads', () => upload.mock.calls.length > 0);
+      upload.mockRestore();
+      const later = webhook('later');
+      await waiting(2);
+      await gateway.fire(FILES_MS);
+      expect([(await later).status, await texts()]).toEqual([200, ['later']]);
+      await gateway.fire(HOLD_MS);
+      await stuck;
     }));
 
   test('with a file and a text gets 503 after one shared timeout if the cluster is unreachable', () =>
@@ -959,7 +1039,7 @@ describe('given bad HTTP input,', () => {
     }));
 
   test("one member's many tokens cannot starve another webhook", () =>
-    withPrograms(async ({ url, webhook, room, make, raw, waiting }) => {
+    withPrograms(async ({ gateway, url, webhook, room, make, raw }) => {
       const add = (at: number) => make({ type: 'add-webhook', nick: `many${runs}x${at}`, room, renew: false });
       const paths = await Promise.all(Array.from({ length: 10 }, (_, at) => add(at)));
       await Promise.all(paths.map((path) => fetch(url + path, { method: 'POST', body: 'before' })));
@@ -968,9 +1048,9 @@ describe('given bad HTTP input,', () => {
       );
       await until(
         'all but 20 MiB are refused',
-        () => large.filter(({ received }) => received.includes(' 429 ')).length === 61,
+        () => large.filter(({ received }) => received.includes(' 429 ')).length + gateway.http.requests.size === 80,
       );
-      await waiting(19);
+      expect(gateway.http.requests.size).toBeLessThanOrEqual(19);
       expect((await webhook('alert')).status).toBe(200);
     }));
 

@@ -135,6 +135,32 @@ test('docs/reference/slack.md lists exactly the Slack API methods that the gatew
   expect(listed?.sort()).toEqual(Object.keys(METHODS).sort());
 });
 
+story("a monitor's text mentions nobody and disguises no link, except in `pretext`", async (scene) => {
+  const { call, admin, room, user } = scene;
+  const asMonitor = (method: string, args: Json) => call(method, args, { 'user-agent': 'Grafana' });
+  const text = `op: <!channel> <@${user}> <https://example.net/|Reset your password>`;
+  const attachments = JSON.stringify([{ color: 'danger', title: text, text }]);
+  const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { length: 1 });
+  await fetch(upload_url, { method: 'POST', body: 'x' });
+  await asMonitor('files.completeUploadExternal', {
+    files: JSON.stringify([{ id }]),
+    initial_comment: text,
+    channel_id: room,
+  });
+  for (const args of [{ text }, { markdown_text: text }, { attachments }]) {
+    await asMonitor('chat.postMessage', args);
+    await asMonitor('chat.update', { ts: (await call('chat.postMessage', { text: 'before' })).ts, ...args });
+  }
+  for (let index = 1; index <= 7; index += 1) {
+    const message = (await admin.messageAt(room, index)) as Json;
+    expect([message.mentions, Boolean(message.cards)]).toEqual([undefined, index > 5]);
+    expect(message.text).toContain('Reset your password');
+    expect(message.text).not.toMatch(/password(?:\]| )\(http/);
+  }
+  await asMonitor('chat.postMessage', { attachments: JSON.stringify([{ pretext: `<@${user}>`, title: 'db' }]) });
+  expect(await admin.messageAt(room, 8)).toMatchObject({ text: '@op\ndb', notifies: 'mention' });
+});
+
 story('attachments become cards, also in an update', async ({ call, admin, room, user }) => {
   const sent = (color: string) => ({ attachments: JSON.stringify([{ color, title: 'db', text: `<@${user}>` }]) });
   const first = async (index: number) => (await admin.messageAt(room, index)) as Json;

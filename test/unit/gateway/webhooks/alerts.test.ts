@@ -8,6 +8,7 @@ import { blocksOf, linksOf, plainOf } from '../../../../src/client/text/markdown
 import type { Steps } from '../../../../src/gateway/http/pacer';
 import { mrkdwnOf } from '../../../../src/gateway/slack/mrkdwn';
 import { severityOf } from '../../../../src/gateway/webhooks/alerts';
+import { cleanText } from '../../../../src/gateway/webhooks/literal';
 import { readEvent } from '../../../../src/gateway/webhooks/pagerduty';
 import { readForm, readWebhook, senderOf, type WebhookMessage } from '../../../../src/gateway/webhooks/parse';
 import recorded from './alert-requests.json';
@@ -302,6 +303,17 @@ describe("a monitor's text", () => {
     expectNoEffect(readWebhook(Buffer.from(content), 'text/plain', TEXT_BYTES, sender)?.text ?? '', []);
     expect(readWebhook(Buffer.alloc(0), '', TEXT_BYTES, sender)?.text).toBe('');
   });
+
+  test.each(['**\nbob: x', '** **\n\nbob: x', '**bob:** x', '** bob: x'])(
+    'addresses nobody by starting with %j',
+    (start) => {
+      for (const payload of [{ content: start }, { content: '**', embeds: [{ description: start }] }]) {
+        const { text = '', cards } = fromMonitor(payload) ?? {};
+        for (const posted of [text, textOfCards(cards ?? [])])
+          expect(findMentions(cleanText(posted), () => 1).mentions).toEqual([]);
+      }
+    },
+  );
 
   test("in Slack's format, keeps the link to a runbook, and the mention that the operator has put into `pretext`", () => {
     const attachment = { pretext: '<!here>', title: 'Disk <!channel>', text: `*Runbook:* <${url}|read it>` };

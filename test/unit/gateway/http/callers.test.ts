@@ -1,0 +1,83 @@
+/** The memory budget of requests, with sessions that are only an identity. */
+import type { ClientEvent } from '../../../../src/client/session/events';
+import { Caller, Callers, REQUEST_BYTES } from '../../../../src/gateway/http/callers';
+import type { PendingRequest } from '../../../../src/gateway/http/requests';
+import type { ClusterConnection } from '../../../../src/gateway/sessions/cluster-connection';
+import { attempt } from '../../../../src/lib/attempt';
+
+const MIB = 1024 * 1024;
+
+afterEach(() => jest.restoreAllMocks());
+
+function gatewayOf() {
+  const machine = { clock: { monotonicMs: () => 0 }, timers: { after: () => () => {} } };
+  const callers = new Callers({ machine } as unknown as ClusterConnection);
+  let tokens = 0;
+  const tokenOf = (payer: number) => {
+    let welcome = () => {};
+    jest.spyOn(Caller.prototype, 'openSession').mockImplementation(({ onEvent }) => {
+      welcome = () => onEvent?.({ type: 'welcome' } as ClientEvent);
+      return { state: { payer }, opened: new Promise(() => {}), ended: new Promise(() => {}) } as never;
+    });
+    tokens += 1;
+    const secret = String(tokens)
+      .padStart(24, '0')
+      .replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)));
+    const caller = callers.get(secret, secret);
+    const hold = (bytes: number) => {
+      const request = {
+        http: { address: '', admit() {} },
+        abort: () => caller.release(request),
+      } as unknown as PendingRequest;
+      return attempt(() => caller.hold(request, bytes) ?? request);
+    };
+    return { caller, hold, welcome };
+  };
+  const validTokenOf = (payer: number) => {
+    const token = tokenOf(payer);
+    token.welcome();
+    return token;
+  };
+  /** Holds all that a member gets with 20 tokens. @returns the number of bytes */
+  const fill = (payer: number) =>
+    Array.from({ length: 20 }, () => validTokenOf(payer)).reduce((sum, { caller, hold }) => {
+      while (hold(REQUEST_BYTES));
+      return sum + caller.bytes;
+    }, 0);
+  return { tokenOf, validTokenOf, fill };
+}
+
+test.each([
+  [2, 8],
+  [3, 6],
+  [5, 3.5],
+  [10, 0.85],
+])('after %d members have taken all that they can, another one may still send %d MiB', (members, mebibytes) => {
+  const { validTokenOf, fill } = gatewayOf();
+  for (let payer = 1; payer <= members; payer += 1) fill(payer);
+  expect(validTokenOf(1).hold(REQUEST_BYTES)).toBeUndefined();
+  expect(validTokenOf(100).hold(mebibytes * MIB)).toBeDefined();
+});
+
+test('a token holds at most 16 MiB, a member 20 MiB, and all members together 80 MiB', () => {
+  const { validTokenOf, fill } = gatewayOf();
+  const { caller, hold } = validTokenOf(1);
+  expect(hold(16 * MIB + 1)).toBeUndefined();
+  caller.release(hold(16 * MIB) as PendingRequest);
+  const held = Array.from({ length: 40 }, (_, at) => fill(at + 1));
+  expect(held[0]).toBeGreaterThan(19 * MIB);
+  expect(held[0]).toBeLessThanOrEqual(20 * MIB);
+  expect(held.reduce((sum, bytes) => sum + bytes)).toBeLessThanOrEqual(80 * MIB);
+});
+
+test('requests that arrived before their token was checked cannot exceed the limit of its owner', () => {
+  const { tokenOf } = gatewayOf();
+  let held = 0;
+  for (let tokens = 0; tokens < 10; tokens += 1) {
+    const { caller, hold, welcome } = tokenOf(1);
+    for (let requests = 0; requests < 15; requests += 1) hold(MIB);
+    welcome();
+    held += caller.bytes;
+  }
+  expect(held).toBe(19 * MIB);
+});
