@@ -283,13 +283,31 @@ describe('a webhook of a monitor', () => {
       expect([(await scene.texts())[0], await open()]).toEqual([expect.stringContaining('Blip'), []]);
     }));
 
-  test('applies all reports of a storm before a later request that resolves them', () =>
+  test('posts all cards of a storm before a later message', () =>
     withPrograms(async (scene) => {
-      await scene.webhook('before');
-      const send = (status: string) => () => scene.webhook(stormOf(3, 3, status));
-      const last = JSON.stringify({ groupKey: '{}', alerts: JSON.parse(stormOf(3, 3, 'resolved')).alerts.slice(2) });
-      await sendTogether(scene, send('firing'), () => scene.webhook(last));
-      expect(await monitorOf(scene).open()).toHaveLength(2);
+      const { webhook, texts } = scene;
+      await webhook('before');
+      await sendTogether(
+        scene,
+        () => webhook(stormOf(300, 30)),
+        () => webhook('later'),
+      );
+      const posted = await texts();
+      expect(posted.length).toBeGreaterThan(3);
+      expect(posted.at(-1)).toBe('later');
+    }));
+
+  test('submits a request without waiting for the outcome of the one before', () =>
+    withPrograms(async ({ webhook }) => {
+      const outcome = deferred<Json>();
+      const post = jest.spyOn(Caller.prototype, 'post').mockReturnValueOnce(outcome.promise);
+      const first = webhook('first');
+      await until('it is submitted', () => post.mock.calls.length > 0);
+      const second = webhook('second');
+      await until('the next is submitted', () => post.mock.calls.length > 1);
+      post.mockRestore();
+      outcome.resolve({ type: 'ack', position: 1 });
+      expect([(await first).status, (await second).status]).toEqual([200, 200]);
     }));
 
   test("refuses a wrong event in PagerDuty's form", () =>
