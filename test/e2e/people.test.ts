@@ -3,6 +3,7 @@
 import { copyFileSync, cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { dateOf } from '../../src/client/text/dates';
 import { Cluster, synod } from '../support/harness/cluster';
 import { filesWith, unzipped } from '../support/harness/files';
 import { IrcClient } from '../support/harness/irc-client';
@@ -148,7 +149,7 @@ test('account recovery restores access on the same device, and a copy of the old
   // A wrong code leaves the new key in place.
   await run('chat', '--join', 'WRONG234', '--room', 'board', ...device('bob'));
   const welcomeOf = ({ events }: JsonClient) => events.find(({ type }) => type === 'welcome');
-  expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann'] });
+  expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann', '@bob'] });
   const historyOf = async (room: string) => {
     fresh.write(JSON.stringify({ type: 'history', room, id: room }));
     return JSON.stringify(await fresh.until(({ id }) => id === room, `the history of ${room}`));
@@ -197,7 +198,7 @@ test('a removed person has no access until the removal is undone', async () => {
 
   const back = cluster.client('alice', await run('people', 'recover', 'alice'), ...device('alice'));
   expect(await back.until(({ type }) => type === 'welcome', 'a welcome')).toMatchObject({
-    rooms: ['lobby', '@ann'],
+    rooms: ['lobby', '@alice', '@ann'],
   });
   expect((await audited('alice')).slice(2)).toEqual([
     'ann: gave alice 1 invitation',
@@ -342,7 +343,10 @@ test("the recovery of an admin names and suspends the thief's second admin, and 
   await cluster.client('ops', String(link), '--room', 'lobby', ...device('ops')).joined('lobby');
   await does(stolen, '/people role ops admin');
   expect(await run('people', 'recover', 'ada', '--dry-run')).toContain('ops (admin) will be suspended');
-  expect(await rowsOf('people', 'recover', 'ada', '--since', '2999-01-01')).toMatchObject([{ accounts: [] }]);
+  expect(await attempt('people', 'recover', 'ada', '--since', '2999-01-01')).toMatchObject({ status: 1 });
+  const soon = Date.now() + 60_000;
+  const nextMinute = `${dateOf(soon)} ${new Date(soon).toTimeString().slice(0, 5)}`;
+  expect(await rowsOf('people', 'recover', 'ada', '--since', nextMinute)).toMatchObject([{ accounts: [] }]);
   const { stderr } = await attempt('people', 'recover', 'ada');
   expect(stderr).toContain('ops (admin) is suspended');
   expect(await attempt('people', 'list', ...device('ops'))).toMatchObject({ status: 1 });

@@ -231,7 +231,7 @@ export class ClientSession {
     return this.stage === 'ended';
   }
 
-  /** Why the balancer refuses the connection, or the servers the login's signature; '' if neither does. */
+  /** Why the balancer refuses the connection, or why the servers refuse the login's signature; '' if neither does. */
   get refusal(): string {
     return this.connection.refusal || this.proofError;
   }

@@ -51,7 +51,7 @@ export function markEarlierAdmins(state: ChatState): void {
 interface TheftScope {
   /** The IDs of trusted credentials. They are left out with their descendants, and grants to their owners do not count. */
   readonly kept: ReadonlySet<number | undefined>;
-  /** Older credentials and grants do not count. Both are in milliseconds since the epoch. */
+  /** Credentials from before `since`, and grants from before `grantsSince`, do not count. Both are in milliseconds since the epoch. */
   readonly since: number;
   readonly grantsSince: number;
 }
