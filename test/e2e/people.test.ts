@@ -277,6 +277,25 @@ test('a restore warns that removed people regain access, and revokes open invita
   await rex.end();
 });
 
+// This test gives a time by its own clock, so it comes before the one that moves the server's.
+test("the recovery of an admin names and suspends the thief's second admin, and one command undoes that", async () => {
+  const stolen = await newcomer('ada');
+  await run('people', 'role', 'ada', 'admin');
+  const { link } = await does(stolen, '/people invite ops');
+  await cluster.client('ops', String(link), '--room', 'lobby', ...device('ops')).joined('lobby');
+  await does(stolen, '/people role ops admin');
+  expect(await run('people', 'recover', 'ada', '--dry-run')).toContain('ops (admin) will be suspended');
+  expect(await attempt('people', 'recover', 'ada', '--since', '2999-01-01')).toMatchObject({ status: 1 });
+  const soon = Date.now() + 60_000;
+  const nextMinute = `${dateOf(soon)} ${new Date(soon).toTimeString().slice(0, 5)}`;
+  expect(await rowsOf('people', 'recover', 'ada', '--since', nextMinute)).toMatchObject([{ accounts: [] }]);
+  const { stderr } = await attempt('people', 'recover', 'ada');
+  expect(stderr).toContain('ops (admin) is suspended');
+  expect(await attempt('people', 'list', ...device('ops'))).toMatchObject({ status: 1 });
+  await run('people', 'confirm', /synod people confirm (\d+)/.exec(stderr)?.[1] ?? '');
+  await run('people', 'list', ...device('ops'));
+});
+
 test('after two weeks offline people keep their accounts, and a stolen device is still refused', async () => {
   const [stolen, carol] = [await newcomer('dave', 'board'), await newcomer('carol', 'board')];
   const [password, unused] = [await passwordOf(carol), await linkFor('late')];
@@ -334,24 +353,6 @@ test('erasing a person needs confirmation, and then leaves nothing that they wro
   expect(await run('history', '--room', 'lobby')).toContain('<erna> (deleted)');
   expect(['my home', 'my diagnosis'].flatMap((text) => filesWith(cluster.folder, text))).toEqual([]);
   expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 messages');
-});
-
-test("the recovery of an admin names and suspends the thief's second admin, and one command undoes that", async () => {
-  const stolen = await newcomer('ada');
-  await run('people', 'role', 'ada', 'admin');
-  const { link } = await does(stolen, '/people invite ops');
-  await cluster.client('ops', String(link), '--room', 'lobby', ...device('ops')).joined('lobby');
-  await does(stolen, '/people role ops admin');
-  expect(await run('people', 'recover', 'ada', '--dry-run')).toContain('ops (admin) will be suspended');
-  expect(await attempt('people', 'recover', 'ada', '--since', '2999-01-01')).toMatchObject({ status: 1 });
-  const soon = Date.now() + 60_000;
-  const nextMinute = `${dateOf(soon)} ${new Date(soon).toTimeString().slice(0, 5)}`;
-  expect(await rowsOf('people', 'recover', 'ada', '--since', nextMinute)).toMatchObject([{ accounts: [] }]);
-  const { stderr } = await attempt('people', 'recover', 'ada');
-  expect(stderr).toContain('ops (admin) is suspended');
-  expect(await attempt('people', 'list', ...device('ops'))).toMatchObject({ status: 1 });
-  await run('people', 'confirm', /synod people confirm (\d+)/.exec(stderr)?.[1] ?? '');
-  await run('people', 'list', ...device('ops'));
 });
 
 test('an admin who has lost everything gets back in with the key of a server', async () => {
