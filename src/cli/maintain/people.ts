@@ -243,7 +243,9 @@ async function reportSuspects(user: UserSession, nick: string, since?: number) {
 }
 
 export async function confirmAccounts(numbers: readonly string[], flags: SessionFlags): Promise<void> {
-  if (!numbers.every((one) => /^\d{1,15}$/.test(one))) throw usageError('give the numbers that the recovery printed');
+  const wrong = numbers.find((one) => !/^\d{1,15}$/.test(one));
+  if (wrong !== undefined)
+    throw usageError(`${wrong}: not a number; give those that the recovery printed, or that /people waiting lists`);
   const ids = numbers.map(Number);
   await postAsAdmin(flags, { type: 'confirm-accounts', ids, on: true });
   printResult(flags, { ids }, 'the accounts can sign in again');

@@ -28,7 +28,7 @@ export function inert(sanitized: string): string {
   const broken = sanitized.replaceAll('`', "'").replace(BREAK, NO_MENTION);
   return broken.replace(ACTIVE, (whole, sign, marks, at: number) => {
     if (!marks) return sign ? NO_MENTION + sign : whole;
-    // Directly after these characters, clients take a backtick for that of a shell command.
+    // Clients do not start inline code at a backtick that directly follows =, " or \, as in a pasted shell command. A mark separates them.
     const isShell = /[="\\]/.test(broken.charAt(at - 1));
     return `${isShell ? NO_MENTION : ''}\`${marks}\``;
   });

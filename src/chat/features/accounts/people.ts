@@ -119,7 +119,7 @@ function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<
   const found = findPerson(state, nick);
   if (!found) return refuse('no-such-person', nick);
   if (found.key === person.key) return refuse('recovering-self');
-  // The minute allows for the admin's clock.
+  // A time in the future would spare the thief. One minute is allowed, because the admin's clock may be ahead.
   if (since !== undefined && since > state.time + MINUTE_MS) return refuse('future-theft');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   if (refusal) return refusal;

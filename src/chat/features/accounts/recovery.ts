@@ -105,6 +105,7 @@ export function suspendSuspects(application: Application, victim: Person, recove
 /** Resets the settings with which a thief can keep pages from a person. Call it before their mailbox is deleted. */
 export function resetPagingSettings(application: Application, person: EditablePerson): void {
   const { state } = application;
+  if (person.state === 'invited' || !state.isEnabled(VERSION_0_6)) return;
   const { key } = person;
   const { pausedUntil, quietHours, ignored } = state.table(Settings).of(key);
   const levels = person.levels.filter(({ level }) => level === 'all');
@@ -117,7 +118,6 @@ export function resetPagingSettings(application: Application, person: EditablePe
     lowered > 0 && `the lowered notification level of ${counted(lowered, 'room')}`,
     mailboxOf(state, key) && 'your e-mail address',
   ].filter(Boolean);
-  if (person.state === 'invited' || !state.isEnabled(VERSION_0_6)) return;
   state.table(UrgentOptOuts).delete(key);
   state.table(Settings).merge({ key, pausedUntil: 0, quietHours: undefined, ignored: [] });
   person.levels = levels;

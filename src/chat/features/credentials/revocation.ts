@@ -108,16 +108,15 @@ export function recoveredWith(
 ): readonly Person[] {
   const ids = new Set(rows.map(({ id }) => id));
   const holders = new Set(rows.map((row) => holderOf(state, row)));
-  return [...holders].flatMap((key) => {
-    const held = state.everHeldBy(key);
+  holders.delete(victim.key);
+  const wasRecovered = (key: PersonKey) => {
     const isFromOthers = ({ kind, parent }: Credential) =>
       kind === 'device' && state.table(Credentials).get(String(parent))?.owner !== key;
-    // A newcomer's first device came from somebody else too.
-    const entry = held.slice(1).findLast(isFromOthers);
-    return key !== victim.key && entry && entry.since >= since && ids.has(entry.parent)
-      ? (state.people.get(key) ?? [])
-      : [];
-  });
+    // The oldest credential is left out, because a newcomer's first device came from somebody else too.
+    const entry = state.everHeldBy(key).slice(1).findLast(isFromOthers);
+    return entry !== undefined && entry.since >= since && ids.has(entry.parent);
+  };
+  return [...holders].filter(wasRecovered).flatMap((key) => state.people.get(key) ?? []);
 }
 
 /**
@@ -133,14 +132,14 @@ export function suspendInvitees(
   const { state } = application;
   const isEnabled = state.isEnabled(VERSION_0_6);
   const recovered = isEnabled ? recoveredWith(state, victim, rows, since) : [];
-  const isRecovered = (row: Credential) => recovered.some(({ key }) => key === holderOf(state, row));
+  const recoveredKeys = new Set(recovered.map(({ key }) => key));
   const held = rows.filter((row) => !row.isRevoked && holderOf(state, row) !== victim.key);
-  const others = held.filter((row) => !row.isUnconfirmed && !isRecovered(row));
+  const revoked = held.filter((row) => recoveredKeys.has(holderOf(state, row)));
+  const others = held.filter((row) => !row.isUnconfirmed && !recoveredKeys.has(holderOf(state, row)));
+  const signedOut = new Set(revoked.map((row) => holderOf(state, row)));
   const accounts = accountsIn(state, victim, others);
-  const bots = [...others, ...held.filter(isRecovered)]
-    .map(({ owner }) => state.people.get(owner) as Person)
-    .filter(isBot);
-  for (const row of held.filter(isRecovered)) revoke(application, row);
+  const bots = [...others, ...revoked].map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
+  for (const row of revoked) revoke(application, row);
   for (const row of others) {
     // Push subscriptions stay, so that a confirmation restores them.
     if (isEnabled) application.endSessionsOf(row, refuse('account-unconfirmed'));
@@ -159,7 +158,7 @@ export function suspendInvitees(
   }
   announceStopped(application, withoutCommand(NOTICE_SENDER_NICK), bots, () => 'its owner is suspended');
   if (accounts.length > 0) tellOfLoss(formatSuspension(state, accounts));
-  for (const { nick } of recovered.filter(({ key }) => held.some((row) => holderOf(state, row) === key)))
+  for (const { nick } of recovered.filter(({ key }) => signedOut.has(key)))
     tellOfLoss(
       `${nick} is signed out, whose account was recovered with it. Give ${nick} a new link with /people recover ${nick}`,
     );
