@@ -2,6 +2,7 @@
 
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { type QueryKind, queryOf, type RowsOf } from '../../../src/chat/api/queries';
+import { Credentials } from '../../../src/chat/state/credentials';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { hashOfCode } from '../../../src/chat/values/codes';
 import {
@@ -338,6 +339,14 @@ test('a device that is suspended after a theft gets no pushes, and gets them aga
   const ids = story.rows(ANN, 'waiting-accounts').map(({ id }) => id);
   story.does(ANN, { type: 'confirm-accounts', ids, on: true });
   expect(pushesOf('@eve afterwards')).toHaveLength(1);
+});
+
+test('a suspended device gets no pushes, although its person has another device that works', () => {
+  const story = new Story().addsToBob('invite').does(BOBS_PHONE, subscribing('phone'));
+  const { chat } = Object(story.server.core).context;
+  chat.table(Credentials).merge({ id: chat.credentialWithKey(personKey(BOBS_PHONE)).id, isUnconfirmed: true });
+  story.does(ANN, urgent('@bob wake up'));
+  expect([...story.pushes(), ...story.pushes()].flatMap(({ message }) => message)).toEqual([]);
 });
 
 describe('an invitation by mail', () => {
