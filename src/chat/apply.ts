@@ -49,7 +49,9 @@ import { hasLogId } from './values/log-id';
 import { type Refusal, refuse, withoutNote } from './values/refusals';
 import { Texts } from './values/text';
 
-/** What the server that received a group has added to it. */
+/**
+ * What the server that received a group of commands looked up before logging it: target messages, mentions and threads.
+ */
 type Facts = Pick<Request, 'checked' | 'resolved'>;
 const NO_FACTS: Facts = { checked: [], resolved: [] };
 
@@ -62,7 +64,8 @@ export function applyBatch(application: Application, batch: Batch): void {
     const { version } = state.cluster;
     applyEntry(application, entry);
     if (!hadAdmin && state.hasAdmin) cancelRescueLinks(application);
-    // The first round of a restored log can switch the version too.
+    // Check after every entry, not only `version` entries: the log ID of a restored log can also raise the protocol
+    // version.
     const hasSwitched = version > 0 && state.cluster.version > version && state.isEnabled(VERSION_0_6);
     if (hasSwitched) onVersionSwitch(application, version);
     erases ||= hasSwitched || entry.type === 'erase';
@@ -71,14 +74,15 @@ export function applyBatch(application: Application, batch: Batch): void {
 }
 
 /**
- * Converts the state for a new protocol version, and makes the round an erasure. Each server then takes a checkpoint, and removes all
- * earlier rounds and snapshots, so that it never needs the rules of the old version again (ADR 26).
+ * Converts the state for a new protocol version, and makes this round erase old data. Each server then takes a
+ * checkpoint and removes all earlier rounds and snapshots, so that it never needs the rules of the old version again
+ * (ADR 26).
  */
 function onVersionSwitch({ state }: Application, from: number): void {
   state.unerased.hasCopies = true;
   if (from >= VERSION_0_6) return;
   markEarlierAdmins(state);
-  // 0.5.0 has kept the addresses of the invitees whom it erased.
+  // Version 0.5.0 did not delete the e-mail addresses of invited people when it erased them, so delete those now.
   if (state.table(ErasedPeople).size > 0) eraseInviteeAddresses(state);
 }
 
@@ -255,7 +259,10 @@ function limitOutcomes(application: Application, { person, outcomes }: Session):
   application.end(state.edit(fullest.id));
 }
 
-/** @param repeated how many of the command's messages are duplicates that were already applied */
+/**
+ * Applies one command of a session, and records its outcomes.
+ * @param repeated how many of the command's messages are duplicates that were already applied
+ */
 function applyNewCommand(
   application: Application,
   session: EditableSession,
@@ -318,7 +325,7 @@ const FEATURE_COMMANDS = new Map<string, unknown>(GroupCommand.members.map((one)
 
 /**
  * Dispatches the session's next command to the feature that declares it.
- * @returns for a duplicate found by its idempotency key, the position of the first execution
+ * @returns a refusal, if any; for a duplicate that its idempotency key reveals, the position of the first execution
  */
 function applyCommand(
   application: Application,

@@ -18,7 +18,7 @@ import { type Refusal, refuse } from './values/refusals';
 
 /**
  * - `known`: an existing person, identified by one of their devices or by a code that adds a new device to them.
- *   `source` is the credential that lets a new key in.
+ *   `source` is the credential, such as a link or a passkey, that authorizes the new device.
  * - `new`: an unknown device for which a new person is created. `source` is its join link, if any.
  * - `reader`: an unknown device that gets no account, and may only read.
  */
@@ -27,12 +27,12 @@ export type Identity =
   | { readonly kind: 'new'; readonly role: 'anonymous' | 'member'; readonly source?: Credential }
   | { readonly kind: 'reader' };
 
-/** Who opens this session, or why their key and code do not let them in. */
+/** Returns who is opening this session, or the refusal if their key and code give no access. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (isGateway(state, open) && !open.isRelayed) return { kind: 'reader' };
   const owner = state.people.get(state.personOf(open.key));
   const device = state.credentialWithKey(open.key);
-  // No code brings a revoked key back.
+  // A revoked key stays revoked, even if it comes with a valid code.
   if (owner && (!device || device.isRevoked))
     return open.code === '' ? refuseRevoked(state, owner, open) : refuse('wrong-code');
   const source = sourceOf(state, open) ?? (owner ? undefined : tokenMadeWithKey(state, open));
@@ -57,7 +57,10 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
     : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
 }
 
-/** The credential that the code names, if it can still let a new key in. A join link that has ended is returned, to say why. */
+/**
+ * Returns the credential that matches the session's code, if it can still authorize a new device. A join link is
+ * returned even after it has expired or was revoked, so that the refusal can give the reason.
+ */
 function sourceOf(state: ChatState, { code, isPasskey = false }: Open): Credential | undefined {
   const row = state.credentialWithHash(code);
   if (!row || (row.kind === 'passkey') !== isPasskey) return undefined;
@@ -65,7 +68,10 @@ function sourceOf(state: ChatState, { code, isPasskey = false }: Open): Credenti
   return isOpen || row.kind === 'join link' ? row : undefined;
 }
 
-/** The unused token that was made with this key. A member can name any key, so a login that asks for a nick is never taken for one. */
+/**
+ * Returns the unused bot token that was registered with this public key. A member could register somebody else's key as
+ * a token, so a login that asks for a nick, as a person's does, never matches.
+ */
 function tokenMadeWithKey(state: ChatState, open: Open): Credential | undefined {
   if (open.nick !== '' || !state.isEnabled(VERSION_0_6)) return undefined;
   const row = sourceOf(state, { ...open, code: hashOfKey(open.key) });
@@ -80,15 +86,20 @@ function refuseLocked(state: ChatState, person: Person, row: Credential): Refusa
 
 function refuseSource(state: ChatState, person: Person, source: Credential): Refusal | undefined {
   if (source.kind === 'token' || source.kind === 'password') return undefined;
-  // Required single sign-on still allows links into accounts that are in use, and a server's key can always make an admin.
+  // Even where single sign-on is required, a link may add a device to an account that is already in use, and an admin's
+  // link that was made with a server's key always works.
   const isExempt = isLink(source) && (person.state !== 'invited' || (person.role === 'admin' && source.creator === ''));
   return (isExempt ? undefined : refuseOtherSignIn(state, person.role)) ?? refuseNewKey(state, person);
 }
 
-/** A join link only creates people. It adds nothing to a device that has an account. */
+/**
+ * Identifies somebody who uses a join link. Such a link only creates new people; it does nothing for a device that has
+ * an account.
+ */
 function identifyByJoinLink(state: ChatState, open: Open, link: Credential, owner?: Person): Identity | Refusal {
   if (owner) {
-    // Somebody who has asked for an imported account repeats the name by which they asked.
+    // A person who has claimed an imported account opens the link again with the name that they first gave, so match
+    // that too.
     const isSame =
       isRequestedPerson(state, owner, open) ||
       state.table(Profiles).keys('name', comparableName(open.nick)).has(owner.key);

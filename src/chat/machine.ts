@@ -21,11 +21,14 @@ import { Digest, hasherOf } from './values/digest';
 import { Epochs } from './values/epochs';
 import { type ChatEvent, type EventRun, Outcome } from './values/events';
 
-/** How far the clocks of two leaders may normally differ, milliseconds. */
+/** The clock skew between two leaders that counts as normal, in milliseconds. */
 const LEADERS_DIFFER_MS = 1000;
 /** The initial value of the hash chain. */
 const EMPTY_CHAIN = new Digest().hex();
-/** How many recently active rooms keep their retention marks as objects, which are quicker to change. */
+/**
+ * How many recently active rooms keep their retention marks (state/retention.ts) as objects, which are quicker to
+ * change. Other rooms keep them packed, to save memory.
+ */
 export const MAX_UNPACKED_ROOMS = 256;
 const EVENT_RULES = { messageKinds: ALL_MESSAGE_KINDS, encodeDetails, notify };
 const TRIGGERS = [...TABLES.map(cascadeOf), ...FEATURES.map(({ triggers }) => triggers)];
@@ -34,7 +37,10 @@ const hashOfHead = hasherOf(ChatFacts, 'head');
 export class ChatMachine extends ChatState {
   /** A hash chain over the results of all batches, without the texts of events. */
   chain = EMPTY_CHAIN;
-  /** The sum of the hashes of all rows. A deleted row is subtracted again, and so leaves no trace (ADR 13). */
+  /**
+   * The sum of the hashes of all table rows. A deleted row's hash is subtracted, so it leaves no trace in the digest
+   * (ADR 13).
+   */
   rowHashes = 0;
   /** The keys of the rooms whose retention marks a batch has left unpacked, oldest first. */
   private readonly unpackedRooms = new Set<string>();
@@ -102,7 +108,10 @@ export class ChatMachine extends ChatState {
     return application;
   }
 
-  /** Packs the retention marks of idle rooms. Their encoding stays the same, so a snapshot may share such a room. */
+  /**
+   * Packs the retention marks of idle rooms to save memory. Their encoding does not change, so this is safe even while
+   * a snapshot that shares the room's object is being written.
+   */
   private packIdleRooms(): void {
     for (const { key, after } of this.table(Rooms).changes)
       if (typeof after?.marks === 'object') this.unpackedRooms.add(key);
@@ -129,7 +138,10 @@ export class ChatMachine extends ChatState {
     return this.deferredDigest()();
   }
 
-  /** Returns a function that computes the present digest later. Few of the rounds are ever compared. */
+  /**
+   * Returns a function that computes the digest of the current state later. Few rounds are ever compared, so most are
+   * never hashed.
+   */
   deferredDigest(): () => string {
     const head = this.head();
     return () => new Digest().number(hashOfHead(head)).hex();
@@ -150,7 +162,8 @@ function restoreMembers(people: Iterable<Person>, rooms: ReadonlyMap<string, Edi
   }
   for (const [room, { members, joins }] of byRoom) {
     const order = joins.map((_, at) => at).sort((a, b) => (joins[a] as number) - (joins[b] as number));
-    // The references in a snapshot with parts are not checked, and a broken one must not keep all servers from starting.
+    // A snapshot that is stored in parts is loaded without checking its references. Tolerate a missing room, or one
+    // broken reference would keep all servers from starting.
     const found = rooms.get(room);
     if (found) found.members = order.map((at) => members[at] as string);
   }
@@ -166,8 +179,8 @@ function nextChain(chain: string, { round, time, runs, outcomes, closed }: Appli
 }
 
 /**
- * Hashes events without their texts. The hash is kept forever, and could be used to confirm a guess at a deleted text (ADR
- * 13).
+ * Hashes events without their texts. The hash is kept forever, so it could otherwise confirm a guess at a deleted text
+ * (ADR 13).
  */
 function addRun(digest: Digest, { kind, room, index, session, nick, author, seq, texts, target = 0 }: EventRun): void {
   digest.text(kind).text(room).text(session).text(nick);

@@ -24,7 +24,10 @@ import {
   storedDetails,
 } from './values/notified';
 
-/** Finds the parent of an `early` reply in this round. If an earlier round has it, the reply stays `early`, and must be resent. */
+/**
+ * Completes a reply whose parent did not exist yet when the server received it (`early`), by finding the parent among
+ * this round's events. If the parent is in an earlier round, the reply stays `early`, and must be proposed again.
+ */
 export function withParent({ state, runs }: Application, sender: PersonKey, resolution: Resolution): Resolution {
   if (!resolution.early) return resolution;
   const { room: name, index } = resolution.early;
@@ -48,15 +51,17 @@ export function notify(application: Application, actor: Actor, resolution: Resol
   const { room, author, target = 0 } = run;
   const { edited, thread } = resolution;
   if (edited ? run.kind !== 'edit' : !isPostedMessage(run)) return;
-  // `@channel` or `@here` would turn a member's reply into an announcement.
+  // In an announcements room, members may only reply. They may not use `@channel` or `@here`, which would make the
+  // reply an announcement.
   const mayNotifyAll = mayStartMessages(state, state.roomsByKey.get(room) as Room, actor);
   const everyone = mayNotifyAll ? resolution.everyone : undefined;
   const sent = storedDetails(run);
-  // A reply that notifies the whole room is shown there, or reading the room would dismiss it unseen.
+  // A reply that notifies the whole room must also be shown in the room. Otherwise, reading the room would clear the
+  // notification without showing the reply.
   const details = everyone && sent.threadOnly ? { ...sent, threadOnly: false } : sent;
   const index = edited ? target : run.index;
   const { position = run.position, threadOnly = details.threadOnly === true } = edited ?? {};
-  // The root is 0 if the message is no reply.
+  // `root` is 0 if the message is not a reply.
   const root = edited?.root ?? (target && (thread?.root ?? target));
   const canReach = (person: number) => isReachable(state, state.personNumbered(person), room);
   const others = (people: Iterable<number>) => [...new Set(people)].filter((one) => one !== author && canReach(one));
@@ -69,13 +74,13 @@ export function notify(application: Application, actor: Actor, resolution: Resol
     person === WHOLE_ROOM ? mayNotifyAll : canReach(person),
   );
   const groups = groupMentionsIn(state, resolution.mentions);
-  // Correcting a message must not notify those who have joined its groups since.
+  // Editing a message must not notify people who have joined a mentioned group since it was posted.
   const inGroups = [...new Set(groups.map(({ group }) => group))].flatMap((group) =>
     edited?.named.includes(group) ? edited.named : (groupNumbered(state, group) as UserGroup).members,
   );
   const mention = others([...mentions.map(({ person }) => person), ...inGroups]);
   const keyword = others(resolution.keyword);
-  // Correcting a message with `@here` must not notify those who have come online since.
+  // Editing a message with `@here` must not notify people who have come online since it was posted.
   const here =
     everyone !== 'here'
       ? []
@@ -144,7 +149,7 @@ export function notify(application: Application, actor: Actor, resolution: Resol
   work.chargeScan(sender.key, inGroups.length + (everyone === 'here' ? listeners.length : 0));
 }
 
-/** Those of a text's mentions that name a group, as its message records them. */
+/** Picks out the mentions that name a group, in the form in which a message stores them. */
 export function groupMentionsIn(state: ChatState, mentions: readonly Mention[]) {
   return mentions.flatMap(({ person: group, from, to }) => (groupNumbered(state, group) ? { group, from, to } : []));
 }
@@ -181,9 +186,12 @@ export function reasonFor(event: Recorded, person: Person | undefined): Reason |
   return isConversation(event.room) || wasMember(person, event.room, event.position) ? 'everyone' : reason;
 }
 
-/** The details of a stored event for one reader, who learns only whether it notifies themselves. */
+/**
+ * Returns a stored event's details for one reader. They say whether the event notifies that reader, but not whom else
+ * it notifies.
+ */
 export function detailsFor(event: Recorded, reader: Person | undefined): string | undefined {
   const json = JSON.stringify({ ...parse(event).shared, notifies: reasonFor(event, reader) });
-  // Empty details would reveal that the text has somebody's keyword.
+  // Return undefined rather than `{}`, which would reveal that the text matched somebody else's keyword.
   return json === '{}' ? undefined : json;
 }

@@ -1,4 +1,7 @@
-/** Opens and resumes sessions in two steps: credentials.ts identifies the person, and this file admits them if the limits allow. */
+/**
+ * Opens and resumes sessions in two steps: identify.ts identifies the person, and this file admits them if the limits
+ * allow.
+ */
 
 import type { Open } from './api/commands';
 import { requestAccount } from './features/accounts/confirmations';
@@ -63,7 +66,10 @@ export function applyOpen(application: Application, open: Open): void {
   opened.push({ session: id, server, assignment, nick, position: resume ? before : session.since });
 }
 
-/** Ends the sessions that a stopped gateway ran for this device. They have kept the person online, and nobody can resume them. */
+/**
+ * Ends this device's sessions that were hosted by a gateway which has stopped. Nobody can resume them, and they would
+ * keep the person shown as online.
+ */
 function endOrphans(application: Application, { id, person, device }: Session): void {
   const { state } = application;
   for (const one of state.sessionsOf(person))
@@ -81,7 +87,10 @@ function isOpenedBySameDevice(session: Session | undefined, { key }: Open): sess
   return session?.device === key;
 }
 
-/** Refuses a new account to somebody who must use single sign-on, or for whom an imported account waits. */
+/**
+ * Refuses to create an account for somebody who must use single sign-on, or whose name matches an unclaimed imported
+ * account.
+ */
 function refuseNewcomer(application: Application, open: Open, identity: Identity): Refusal | undefined {
   const { state } = application;
   if (identity.kind !== 'new' || state.isFirstAdmin(open.key)) return undefined;
@@ -107,7 +116,7 @@ function refuseAdmission(application: Application, open: Open, identity: Identit
   return person.cameAs === 'command' ? refuseNick(state, open.nick, person.key) : refuse('other-person', person.nick);
 }
 
-/** Refuses another session if the cluster or the person has as many as allowed. */
+/** Refuses a new session if the cluster or the person has reached the limit on sessions. */
 function refuseSession(state: ChatState, open: Open, identity: Identity): Refusal | undefined {
   if (isGateway(state, open)) return undefined;
   const { sessions, limits } = state;
@@ -176,7 +185,10 @@ function addPerson({ state, round }: Application, open: Open, role: Role): Edita
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
 
-/** Registers the key of a session. @param source the credential that lets it in, if it needs one */
+/**
+ * Registers the key of a new device or token.
+ * @param source the credential that authorizes the key, if one is needed
+ */
 function addKey(application: Application, person: EditablePerson, source: Credential | undefined, open: Open): void {
   const { state } = application;
   if (source?.kind === 'token' || source?.kind === 'password') return state.bindKey(source, open.key);

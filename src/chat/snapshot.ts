@@ -52,7 +52,7 @@ export const ChatFacts = record({
   access: AccessRules,
   cluster: ClusterRecord,
   lastNumber: count,
-  /** `Erasure.hasCopies` of the data that waits for the next erasure. */
+  /** Whether copies of deleted data may remain on disk until the next erasure (`Erasure.hasCopies`). */
   hasCopies: flag,
   lastErasure: LastErasure,
   rowHashes: count,
@@ -105,7 +105,10 @@ export class SnapshotWalk {
     return [number, END];
   }
 
-  /** Skips a chunk of `items` that the caller has stored elsewhere. @returns false, and does nothing, unless `list` comes next */
+  /**
+   * Skips a chunk of `items` items that the caller has stored elsewhere.
+   * @returns false, without skipping, if `list` is not the next list to be written
+   */
   skip(list: string, items: number): boolean {
     if (this.chunks === 0 || this.unfinishedList()?.name !== list) return false;
     this.chunks += 1;
@@ -161,8 +164,8 @@ export class SnapshotReader {
   private readonly strings = new Map<string, string>();
 
   /**
-   * @param keepsItems false: the items are only checked, and the lists of the image stay empty
-   * @param checksReferences false: each item is checked against its schema only, and not against other items
+    * @param keepsItems if false, the items are only checked, and the lists of the image stay empty
+    * @param checksReferences if false, each item is checked only against its schema, and not against other items
    */
   constructor(
     private readonly keepsItems: boolean,
@@ -175,7 +178,7 @@ export class SnapshotReader {
     addCount(this.found, list, items);
   }
 
-  /** @throws SchemaError */
+  /** Reads and checks the next chunk. @throws SchemaError if it is invalid or out of order */
   add(chunk: unknown): void {
     const [number, kind, row, more]: Chunk = Array.isArray(chunk) ? chunk : [];
     const what = `chunk ${this.chunks} of the snapshot`;
@@ -190,7 +193,10 @@ export class SnapshotReader {
     }
   }
 
-  /** To be called after the last chunk. @throws SchemaError */
+  /**
+   * Returns the state after the last chunk was added.
+   * @throws SchemaError if the snapshot is incomplete or inconsistent
+   */
   end(): ChatImage {
     if (!this.head || !this.ended) throw new SchemaError('the snapshot is truncated: its end marker is missing');
     for (const [at, { name }] of TABLES.entries()) {
@@ -270,7 +276,7 @@ class Consistency {
   }
 
   end(): void {
-    for (const [room, nick] of this.awaited) throw new SchemaError(`${nick} is in ${room}, which does not exist`);
+    for (const [room, nick] of this.awaited) throw new SchemaError(`the snapshot says that ${nick} is in ${room}, which does not exist`);
   }
 
   messagesOf(room: string): number {
@@ -288,7 +294,7 @@ class Consistency {
   }
 }
 
-/** Checks that the outcomes have no gap and end with the last command. */
+/** Checks that a session's stored outcomes have no gap, and end with its last command. */
 function checkOutcomes({ id, lastSeq, outcomes }: Session): void {
   let through = outcomes.droppedThrough;
   let isWhole = true;

@@ -1,6 +1,9 @@
 /**
- * A sweep is the entry of the log in which time takes effect. It scans every session, person and room, which takes milliseconds
- * at the size limits. The leader proposes one only if something is due. The order of its steps is replicated.
+ * A sweep is the log entry that performs all work that has become due, such as ending idle sessions, sending reminders
+ * and deleting expired messages. Because it is in the log, all servers do that work at the same point.
+ *
+ * A sweep scans every session, person and room, which takes milliseconds at the size limits, so the leader proposes one
+ * only if something is due. The order of its steps affects the replicated state, and must not change.
  */
 
 import { invariant } from '../lib/assert';
@@ -13,13 +16,16 @@ import { isAbandoned } from './state/rooms';
 import type { ChatState } from './state/state';
 import { VERSION_0_5 } from './values/cluster';
 
-/** In how many rooms one sweep deletes history. The next sweep then follows at once. */
+/**
+ * The maximum number of rooms in which one sweep deletes expired history. If more are due, the next sweep follows at
+ * once.
+ */
 export const MAX_EXPIRING_ROOMS = 1000;
 
 const TIMED_WORK = FEATURES.flatMap(({ timedWork }) => timedWork ?? []).sort((a, b) => a.order - b.order);
 invariant(
   TIMED_WORK.every(({ order }, at) => order === at + 1),
-  'the timed work of the features is not numbered 1, 2, 3',
+  'the `order` values in the timedWork of all features must be 1, 2, 3 and so on, without gaps or duplicates',
 );
 
 export function isSweepDue(state: ChatState, now: Now): boolean {
@@ -61,8 +67,9 @@ export function applySweep(application: Application): void {
 }
 
 /**
- * Deletes a conversation's history up to `to`. If that is the floor, this only records the time of the next message, so that the
- * leader need not read it again. The entry may be late: the floor may have passed `to`, or the retention may be longer by now.
+ * Deletes a conversation's expired history up to the checkpoint `to`. If history is already deleted exactly that far,
+ * this only records the time of the next message, so that the leader need not read it again. The entry may arrive late,
+ * when more is already deleted or the retention limit has been raised; it then does nothing.
  */
 export function applyExpireMessages(application: Application, key: string, to: Mark): void {
   const { state, monotonicTime } = application;

@@ -1,4 +1,7 @@
-/** The commands and queries that the features have listed under `access`. */
+/**
+ * The commands and queries that guests and webhooks may use, and those that need a full credential, collected from each
+ * feature's `access`.
+ */
 
 import type { Access } from '../rules/feature';
 import { FEATURES } from './features';

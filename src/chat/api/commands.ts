@@ -245,7 +245,7 @@ const Open = typed('open', {
   via: optional(Via),
   /** Whether `code` names a passkey whose signature the server has verified. */
   isPasskey: optional(flag),
-  /** The display name of somebody who comes by a join link. */
+  /** The display name that a new person entered when they used a join link. */
   fullName: optional(Name),
 });
 export type Open = Of<typeof Open>;
@@ -302,11 +302,17 @@ export const Entry = union(
   Announce,
   BackedUp,
   ReportIncident,
-  /** After this round, every server writes a snapshot. A server proposes it if nobody can replace its damaged one. */
+  /**
+   * After this round, every server writes a snapshot. A server proposes this if its snapshot is damaged and no other
+   * server has a copy.
+   */
   typed('checkpoint', {}),
   ReportBackup,
   AnnounceAlerts,
-  /** Deletes a conversation's history up to a mark that the leader has found in it, if that has expired (ADR 90). */
+  /**
+   * Deletes a conversation's history up to a point that the leader has found by reading it, if that point has passed
+   * the retention limit (ADR 90).
+   */
   typed('expire-messages', { room: text, to: Mark }),
 );
 export type Entry = Of<typeof Entry>;

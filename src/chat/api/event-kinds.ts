@@ -58,7 +58,7 @@ export function numberOfKind(kind: EventKind): number {
   return NUMBERS.get(kind) as number;
 }
 
-/** @returns undefined: this version has no such kind */
+/** Returns the event kind with this wire number; undefined if this version does not know it. */
 export function kindOfNumber(number: number): EventKind | undefined {
   return BY_NUMBER.get(number)?.kind;
 }
@@ -87,7 +87,7 @@ export function encodeDetails(happening: Detailed): string | undefined {
   return json === '{}' ? undefined : json;
 }
 
-/** @returns undefined: this version does not know the kind, or one of the values */
+/** Decodes an event's details from JSON; undefined if this version does not know the kind, or one of the values. */
 export function decodeDetails(kind: EventKind, json = '{}'): object | undefined {
   // Nearly every event is a message without details, and parsing those slows delivery.
   if (kind === 'message' && json === '{}') return {};
@@ -101,12 +101,15 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
   }
 }
 
-/** The index of the reply that a `reply` event in the history's indexes stands for. */
+/**
+ * The history's indexes represent each reply by a `reply` event. This returns the index of the message that such an
+ * event stands for.
+ */
 export function replyIndexOf({ details }: { readonly details?: string | undefined }): number {
   return { replyIndex: 0, ...decodeDetails('reply', details) }.replyIndex;
 }
 
-// ---- For those who show events ------------------------------------------------------------------------------------
+// ---- Displaying events --------------------------------------------------------------------------------------------
 
 /** Formats an event as one sentence. @param event with its details decoded */
 export function formatEvent(kind: EventKind, event: Happened): string {

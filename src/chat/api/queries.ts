@@ -48,9 +48,10 @@ export function queryOf<What extends QueryKind>(what: What, args?: ArgsOf<What>)
 /** Why a query does not match its declaration; undefined if it does. */
 export function problemIn({ what, args }: QueryCall): string | undefined {
   const fields = QUERIES.get(what)?.args;
-  if (!fields) return 'what has to be the name of a query';
+  if (!fields) return 'the field "what" has to be the name of a query';
   try {
-    // JSON takes only names, so whether the query takes an ID is left to the check of its row.
+    // The JSON form accepts only names in these arguments, so blank out numeric IDs for that check. The round trip
+    // through the wire form below checks whether the query accepts an ID.
     const ids = ['room', 'nick', 'owner', 'group'].flatMap((key) => (isCount(Object(args)[key]) ? [[key, '']] : []));
     fromExactJson(fields, ids.length > 0 ? { ...args, ...Object.fromEntries(ids) } : args);
     fromRow(QueryCall, toRow(QueryCall, { what, args } as QueryCall), what);
@@ -74,7 +75,10 @@ export const QueryResult = unionOf<QueryResult>(({ row }) => ({ rows: listOf(rec
 
 /** Building, measuring and encoding one row of a result takes about as long as this many lookups. */
 const ROW_STEPS = 12;
-/** An argument may name a hidden person or room, so it pays in advance like this many items of a scan. */
+/**
+ * Each argument is charged like scanning this many items. The charge is fixed, so that a query's cost does not reveal
+ * whether an argument names a hidden person or room.
+ */
 const ARGUMENT_ITEMS = 4;
 
 /** Why a query has no result. */

@@ -1,4 +1,4 @@
-/** Strips erased content from events (ADR 37), and what guests may not read. */
+/** Removes erased content from events (ADR 37), and removes from notices what guests may not read. */
 
 import { type Erasure, type ReplacedText, TOPIC } from '../state/erasure';
 import { DELETED_CHANGE, isAlertChange } from '../values/alerts';
@@ -14,7 +14,8 @@ const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as 
  * Applies an erasure to a run of events. A deleted message becomes a tombstone without text. Its edits and reactions are dropped.
  * An edited message gets its latest text. Earlier edits and topics are dropped.
  * @param room the room's key. Pass it for events read through a secondary index, whose `run.room` is the index's key instead
- * @param mayGrow false: an edit that is longer than its message leaves only an ellipsis there. Readers get its text from the edit
+ * @param mayGrow if false, a message whose edit is longer than the original gets only `…`, and readers take the text from
+ *   the edit event
  * @returns a list with just the original run if nothing changes
  */
 export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow = true): readonly EventRun[] {
@@ -66,7 +67,10 @@ export function afterEdit(message: Content, edit: Content): Content {
   return { texts: edit.texts, details: JSON.stringify({ ...before, ...changed, cards, alert }) };
 }
 
-/** @returns undefined if the message already has the edit's content, so that its segment need not be written again */
+/**
+ * Returns a message's content after an edit; undefined if it already has that content, so that its segment need not be
+ * rewritten.
+ */
 function changeBy({ text, details }: ReplacedText, message: Content, mayGrow: boolean): Content | undefined {
   const fits =
     mayGrow || utf8Length(text) + details.length <= message.texts.bytes.length + (message.details?.length ?? 0);
@@ -74,7 +78,10 @@ function changeBy({ text, details }: ReplacedText, message: Content, mayGrow: bo
   return change.details === message.details && change.texts.at(0) === message.texts.at(0) ? undefined : change;
 }
 
-/** A deleted reply stays in its thread, so that its tombstone does not appear in the room. */
+/**
+ * Returns the empty placeholder for a deleted message. A reply keeps its thread fields, or its placeholder would appear
+ * in the room.
+ */
 function tombstoneOf(run: EventRun): Partial<EventRun> {
   const details = run.target ? JSON.stringify(replyDetailsIn(run.details)) : '{}';
   return details === '{}' ? BLANK : { ...BLANK, details };
@@ -85,7 +92,10 @@ export function withoutErased(runs: readonly EventRun[], erasures: readonly Eras
   return erasures.reduce((left, one) => (one.isEmpty ? left : left.flatMap((run) => scrub(one, run))), runs);
 }
 
-/** A notice of `announceStopped` as a room with guests would have got it. */
+/**
+ * Removes the reasons from a notice that bots have stopped working (`announceStopped`), because guests may not read
+ * them.
+ */
 export function withoutCauses(notice: string): string {
   return notice.replace(/^(The \w+ \S+ has stopped working): .*/gm, '$1.');
 }

@@ -1,4 +1,7 @@
-/** What servers and clients must agree on about subscribed queries (ADR 65). */
+/**
+ * A client can subscribe to a query, and the server then sends it the rows that change (ADR 65). This file has the
+ * definitions that both sides must share.
+ */
 
 import { toRow } from '../../lib/schema';
 import { NO_BRANDING } from '../features/files/pictures';
@@ -8,7 +11,7 @@ import { QueryCall } from './queries';
 
 export interface Subscription {
   readonly call: QueryCall;
-  /** Identifies the rows that the client has; 0 if it has none. */
+  /** The digest of the rows that the client already has; 0 if it has none. */
   readonly digest: number;
 }
 
@@ -16,12 +19,18 @@ export function keyOfCall(call: QueryCall): string {
   return JSON.stringify(toRow(QueryCall, call));
 }
 
-/** @param rows each as JSON */
+/**
+ * Hashes a query's result, so that client and server can tell whether they have the same rows.
+ * @param rows each row as JSON
+ */
 export function digestOf(rows: readonly string[], refusal = ''): number {
   return new Digest().row(rows).text(refusal).integer();
 }
 
-/** Every session has these subscriptions without asking. Clients begin with the defaults, so those need not be sent. */
+/**
+ * The subscriptions that every session has without asking. Clients start with the default settings, so a server need
+ * not send those.
+ */
 export const OWN_SETTINGS: readonly Subscription[] = [
   { call: { what: 'own-settings', args: {} }, digest: digestOf([JSON.stringify(DEFAULT_SETTINGS)]) },
   { call: { what: 'levels', args: {} }, digest: digestOf([]) },

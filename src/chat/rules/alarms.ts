@@ -1,4 +1,9 @@
-/** Alarms about new ways into an account (ADR 70). Read markers are shared by all devices, so an alarm overrides them on some. */
+/**
+ * A security notice tells a person that a new credential can access their account, or that something else sensitive was
+ * done with it (ADR 70). Read markers are shared by all of a person's devices, so a thief could hide a notice by
+ * reading it. A notice therefore stays unread on the person's older credentials, whatever the marker says, until one of
+ * them dismisses it.
+ */
 
 import { count, listOf, type Of, oneOf, optional, record } from '../../lib/schema';
 import { type Credential, Credentials, MAX_DEVICES, MAX_DEVICES_EVER } from '../state/credentials';
@@ -10,23 +15,26 @@ import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import type { Request } from './application';
 
-/** What raises an alarm besides a new credential: a change of the e-mail address, an export of a person, and a sign-out that leaves a way in. */
+/**
+ * What causes a security notice other than a new credential: a change of the e-mail address, an export of a person's
+ * data, or a sign-out that leaves a working credential behind.
+ */
 const Action = record({ kind: oneOf(['mail', 'export', 'sign-out']), credential: count });
 export type Action = Of<typeof Action>;
 
 const Alarm = record({
-  /** The ID of the new credential. An action takes one from the same sequence. */
+  /** The ID of the new credential. A notice about an action takes an unused ID from the same sequence. */
   id: count,
   owner: PersonKey,
-  /** The notice in the owner's conversation with themselves. */
+  /** The index of the notice's message in the owner's conversation with themselves. */
   index: count,
-  /** The IDs of the credentials that have read it, but may not dismiss it. */
+  /** The IDs of the credentials that have read the notice, but are not trusted to dismiss it for the others. */
   seenBy: listOf(count, MAX_DEVICES),
   action: optional(Action),
 });
 type Alarm = Of<typeof Alarm>;
 
-/** The alarms that nobody has dismissed. */
+/** The security notices that nobody has dismissed. */
 export const Alarms = table('alarms', {
   row: Alarm,
   key: ({ id }) => String(id),
@@ -36,12 +44,15 @@ export const Alarms = table('alarms', {
   since: VERSION_0_5,
 });
 
-/** Whether an alarm is unread on a credential: one that is older than the new credential, and did not make it. */
+/**
+ * Whether a security notice is unread on a credential. That applies only to credentials that are older than the notice,
+ * and did not cause it.
+ */
 export function isUnreadOn(state: ChatState, { id }: Credential, alarm: Alarm): boolean {
   return id < alarm.id && !alarm.seenBy.includes(id) && id !== makerOf(state, alarm).id;
 }
 
-/** The alarms that an actor's credential has in the room with this key. */
+/** The security notices in this room that are unread on the actor's credential. */
 export function alarmsOn(state: ChatState, { person, device }: Actor, room: string): readonly Alarm[] {
   const own = room === conversationKey(person, person) && state.credentialWithKey(device);
   const all = own ? state.table(Alarms).find('owner', person) : [];
@@ -53,8 +64,9 @@ export function isAlarmOn(state: ChatState, actor: Actor, { room, index }: Messa
 }
 
 /**
- * Ends the alarms up to a message on the sender's credential. They end everywhere only if it and the maker are two devices, because
- * a stolen device may hold any token, password, passkey or code.
+ * Marks the security notices up to `marker` as read on the sender's credential. They are dismissed on all credentials
+ * only if both the reader and the credential that caused the notice are devices, because one stolen device may also
+ * hold any token, password, passkey or code.
  * @param isRead false if the message has only been delivered
  */
 export function acknowledgeAlarms({ state, actor, application }: Request, marker: MessageId, isRead: boolean): void {

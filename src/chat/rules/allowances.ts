@@ -1,6 +1,7 @@
 /**
- * Who may invite (ADR 48). Admins invite anybody. A member has an allowance, which is spent for good when an invitee joins, as a
- * member or as a guest. A removal gives nothing back, because the removed person's files and rooms remain.
+ * Decides who may invite people (ADR 48). Admins may invite anybody. A member has an allowance: a number of
+ * invitations, of which one is used up for good when an invitee joins, as a member or as a guest. Removing the invitee
+ * does not return it, because the removed person's files and rooms still take space.
  */
 
 import type { Person } from '../state/people';
@@ -10,7 +11,7 @@ import { asPerson } from '../values/actor';
 import { MAX_INVITATIONS } from '../values/limits';
 import { mayRead } from './visibility';
 
-/** How many accounts wait for an invitation link of this person to be used. */
+/** How many of the person's invitation links have not been used yet. */
 export function openInvitations(state: ChatState, { key }: Person): number {
   return [...state.inviteesOf(key)].filter((one) => state.people.get(one)?.until).length;
 }
@@ -36,7 +37,10 @@ export function needsNoAllowance(state: ChatState, { key, role }: Person): boole
   return state.isAdmin(key) || (role === 'member' && state.isUnlimited(key) && !onlyAdminsInvite(state));
 }
 
-/** Whether an unused link would open a private room to the member who made it, and who could use it themselves. */
+/**
+ * Whether adding this invitee to a private room would expose it to their inviter. Until the invitation link is used,
+ * the member who made it could use it themselves.
+ */
 export function leaksToInviter(state: ChatState, { until, inviter }: Person, room: string): boolean {
   return until > 0 && state.people.get(inviter)?.role === 'member' && !mayRead(state, asPerson(inviter), room);
 }

@@ -134,7 +134,10 @@ export class Application implements Applied {
     this.audiences.push(listenersOf(room));
   }
 
-  /** Notifies people of the message that was just added. For a message that is a command's only one, apply.ts does that. */
+  /**
+   * Notifies people of the message that was just added. Only commands that add several messages call this; for the
+   * others, apply.ts does it.
+   */
   notify(sender: Actor, resolution: Resolution): void {
     this.events.notify(this, sender, resolution);
   }
@@ -153,7 +156,8 @@ export class Application implements Applied {
 
   /** Adds an event about a person who sent no command for it, such as a kick. @param by the numeric ID of whoever acted */
   addAbout(room: Room, { key, nick, number }: Person, happening: Happening, by = number): void {
-    // The text is a reason, such as that of a removal, which customers must not read.
+    // The text is a reason, such as why somebody was removed. It is left out in rooms with guests, who may be
+    // customers.
     const isWithheld = happening.text && this.hasGuests(room, key);
     this.addEvent(room, withoutCommand(nick, by), isWithheld ? { ...happening, text: '' } : happening);
   }
@@ -174,7 +178,8 @@ export class Application implements Applied {
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms = new Map(person.rooms).set(room.key, this.state.position + 1);
     this.state.trigger('roomJoined', person, room.key);
-    // Send a presence update: the room's members may not have the newcomer's away text yet, and take them for online.
+    // Send a presence update if the newcomer is away or offline, because the room's members would otherwise assume that
+    // they are online.
     if (person.away !== '' || (!author && !this.state.isOnline(person.key))) this.onChanged(person);
     const happening = {
       kind: 'join',
@@ -235,12 +240,13 @@ export class Application implements Applied {
 
   private noteUse({ person: key, device }: Session): void {
     if (!this.state.people.has(key)) return;
-    // A push may become due, and `touchedSubscribers` finds that by the person's row.
+    // Going on or offline can make a notification due. Write the person's row, so that `touchedSubscribers` notices the
+    // change.
     this.state.editPerson(key);
     this.state.markUsed(this.state.credentialWithKey(device) as Credential);
   }
 
-  /** Ends the sessions and push subscriptions of a credential. */
+  /** Ends the sessions of a credential, and removes its contact methods. */
   disconnect(credential: Credential, refusal?: Refusal): void {
     this.endSessionsOf(credential, refusal);
     this.state.trigger('deviceLockedOut', credential.owner, credential.key);

@@ -26,7 +26,7 @@ export function isWorkingBot(state: ChatState, person: Person): boolean {
   return isBot(person) && state.credentialsOf(person.key).length > 0;
 }
 
-/** Whether this bot would let its owner read a private room that they may not enter. */
+/** Whether this bot would let its owner read a private room that the owner may not enter. */
 export function isStray(state: ChatState, bot: Person, room: Room): boolean {
   return bot.role === 'bot' && isWorkingBot(state, bot) && !mayOwnerRead(state, bot, room);
 }
@@ -91,7 +91,7 @@ export function announceStopped(
     for (const room of roomsOf(bot)) pushTo(byRoom, room, bot);
   for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
     const hasGuests = application.hasGuests(state.editRoom(room));
-    // `withoutCauses` relies on this wording.
+    // Keep this wording: `withoutCauses` matches it to hide the reason from guests.
     const sentences = stopped
       .slice(0, MAX_ANNOUNCED_BOTS)
       .map((bot) => `The ${bot.role} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`);

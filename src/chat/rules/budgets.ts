@@ -1,11 +1,12 @@
 /**
  * Shared budgets for quotas and rate limits (ADR 48). A member can create accounts, so per-account limits would be easy to evade.
  *
- * A bot or webhook uses its owner's budget, unless an admin has given it its own. The holder of the budget is its **payer**.
+ * A bot or webhook uses its owner's budget, unless an admin has given it its own. The account that holds a budget is the
+ * **budget owner**.
  * Invited people have their own budgets, so a member may invite only a few (allowances.ts).
  *
  * The state's tables record which account holds each entry. Usage is summed on demand, so it follows a bot to its new owner. Only
- * a claim to a lock stays with the payer that it had when it was made.
+ * a claim to a lock stays with the budget owner that it had when it was made.
  */
 
 import { record } from '../../lib/schema';
@@ -46,7 +47,7 @@ export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey
   return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.table(OwnBudgets).has(bot))];
 }
 
-/** The bots and webhooks that share a budget with this account: `accountsOf` without the budget's holder. */
+/** The bots and webhooks that share a budget with this account: `accountsOf` without the budget owner. */
 export function botsInBudget(state: ChatState, key: PersonKey): readonly PersonKey[] {
   return accountsOf(state, key).slice(1);
 }

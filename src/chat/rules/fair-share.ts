@@ -3,7 +3,8 @@
 import { pushTo } from '../../lib/multimap';
 
 /**
- * Chooses `count` items to evict, each from the sender who then has the most, so that a flood displaces only itself.
+ * Chooses `count` items to evict, always from the sender who has the most left, so that somebody who floods the list
+ * displaces only their own items.
  * @param items in the order in which one sender's items are evicted
  */
 export function evictFairly<Item>(items: readonly Item[], count: number, senderOf: (item: Item) => number): Item[] {

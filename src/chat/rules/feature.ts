@@ -49,11 +49,13 @@ type NameOf<Item> = Item extends { readonly what: infer Name } | { readonly type
 /** Who may use which of a feature's commands and queries. This is checked before a handler runs, which checks all other rights. */
 export interface Access<Name> {
   /**
-   * What is open to guests, besides posting. It must check rooms with `mayRead` and people with `maySee`, and treat hidden ones
-   * exactly like those that do not exist.
+   * The commands and queries that guests may use, besides posting. Each must check rooms with `mayRead` and people with
+   * `maySee`, and treat hidden ones exactly like those that do not exist.
    */
   readonly guests?: readonly Name[];
-  /** What is open to webhooks, besides posting. It must reveal nothing of their room. */
+  /**
+   * The commands and queries that webhooks may use, besides posting. They must reveal nothing about the webhook's room.
+   */
   readonly webhooks?: readonly Name[];
   /** Commands that manage accounts, and so need the scope `full`. An operator with a server's key may send only these. */
   readonly accounts?: readonly Name[];
@@ -61,9 +63,15 @@ export interface Access<Name> {
   readonly credentials?: readonly Name[];
 }
 
-/** What a feature does when a time has come. It runs in a sweep (sweep.ts), and so once, whichever server leads. */
+/**
+ * Work that a feature does at a certain time, such as sending reminders. It runs in a sweep (sweep.ts), which is a log
+ * entry, so it happens once, whichever server is the leader.
+ */
 export interface TimedWork {
-  /** A sweep runs the lowest first. All servers must agree on this, so new work takes the next number. */
+  /**
+   * The work's place in a sweep, lowest first. All servers must agree on the order, so new work takes the next free
+   * number.
+   */
   readonly order: number;
   isDue(state: ChatState, now: Now): boolean;
   run(application: Application): void;
@@ -104,7 +112,10 @@ export interface CommandDescription<Type extends string, Described extends Field
   publish(summary: string): Omit<CommandDescription<Type, Described>, 'publish'> & { readonly summary: string };
 }
 
-/** @param apply annotate its return type as `Result`, or type inference becomes circular */
+/**
+ * Declares a command.
+ * @param apply the handler. Annotate its return type as `Result`, or type inference becomes circular
+ */
 export function command<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
@@ -252,10 +263,16 @@ export interface QueryContext {
 /** Formats milliseconds since the epoch as a date in the reader's time zone, optionally with the time of day. */
 export type DateOf = (time: number, withClock?: boolean) => string;
 
-/** What a subscribed query is about: `#` and a room's key, a person's number, the sender's own key, or '' for nothing. */
+/**
+ * Identifies which subscribers of a query can share one answer. It is `#` and a room's key, a person's numeric ID, the
+ * sender's own key, or '' if the answer is the same for everybody.
+ */
 export type Scope = string | number;
 
-/** The scope of a query about the sender's rooms. A credential with fewer rights than its person must not share their rows. */
+/**
+ * The scope of a query about the sender's own rooms. An admin's chat-only credential gets no scope, because it must not
+ * share the rows that the admin's other credentials see.
+ */
 export function personalScope({ state, person, actor }: QueryContext): Scope | undefined {
   return state.actsAsAdmin(actor) === state.isAdmin(person) ? person : undefined;
 }
@@ -272,9 +289,12 @@ export interface QueryDescription<What extends string, Args extends Fields, Row 
   readonly abridged?: keyof Row & string;
   /** What the user can do instead, for the message of a `too-many-rows` error. */
   readonly advice?: string;
-  /** Set if older servers cannot decode the query. A client repeats its subscriptions without such queries for them. */
+  /**
+   * Set if older servers cannot decode the query. With such a server, a client resends its subscriptions without this
+   * query.
+   */
   readonly since?: number;
-  /** Set if only gateways may send the query. It is then no part of the HTTP API. */
+  /** Set if only gateways may send the query. The HTTP API then does not offer it. */
   readonly isForGateways?: true;
   /** @returns the result rows, or an error message */
   answer(context: QueryContext, args: ValuesOf<Args>): readonly ValuesOf<Row>[] | string;

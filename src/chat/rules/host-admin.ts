@@ -19,7 +19,10 @@ export function addHostAdmin(state: ChatState): void {
   if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'admin' });
 }
 
-/** @param code the hash of the token's secret */
+/**
+ * Adds a short-lived token with which one command acts as the host admin.
+ * @param code the hash of the token's secret
+ */
 export function addHostToken(application: Application, code: string): void {
   const { state } = application;
   addHostAdmin(state);
@@ -33,7 +36,7 @@ export function expiredHostTokens(state: ChatState, monotonicTime: number): read
   return state.credentialsOf(HOST_ADMIN).filter(({ expiry }) => expiry && expiry.monotonicTime < monotonicTime);
 }
 
-/** Ends these tokens and their sessions. */
+/** Revokes these tokens of the host admin, and ends their sessions. */
 export function revokeHostTokens(application: Application, tokens: readonly Credential[]): void {
   const { state } = application;
   for (const token of tokens) {

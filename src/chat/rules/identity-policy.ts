@@ -1,7 +1,10 @@
 /**
- * Decides what the identity provider's answers mean for a person's access (ADR 56). A provider says `invalid_grant` for a disabled
- * person, but also for a token that has expired or was replaced. So only a refusal without another explanation suspends, and only
- * if it is repeated while the provider confirms other people. Any other refusal starts a grace period for signing in again.
+ * Decides what the identity provider's answers mean for a person's access (ADR 56). Gateways check each person
+ * periodically by renewing their refresh token. The provider answers `invalid_grant` for a disabled person, but also
+ * for a token that has expired or was replaced. A person is therefore suspended only if a refusal has no other
+ * explanation, and is repeated while the provider confirms other people. Any other refusal starts a grace period in
+ * which to sign in again.
+ *
  * All times are on the log's monotonic clock.
  */
 import { count, flag, type Of, oneOf, record } from '../../lib/schema';
@@ -9,6 +12,7 @@ import type { SignInRules } from '../values/access-rules';
 import { DAY_MS } from '../values/limits';
 
 /**
+ * The result of checking one person with the identity provider.
  * - `confirmed`: the provider has renewed the token.
  * - `denied`: it has renewed the token, but refuses the person.
  * - `left`: it lists none of the required groups for the person.
@@ -21,16 +25,19 @@ import { DAY_MS } from '../values/limits';
 export const CheckResult = oneOf(['confirmed', 'denied', 'left', 'revoked', 'invalid', 'expired', 'failed', 'lost']);
 export type CheckResult = Of<typeof CheckResult>;
 
-/** What the checks have found out about one person. */
+/** What the periodic checks with the identity provider have found out about one person. */
 export const Standing = record({
   confirmedAt: count,
   /** One bit for each configured group that the person was in at `confirmedAt`; 0 if that is unknown. */
   groups: count,
-  /** The first definite refusal since `confirmedAt`; 0 for none. */
+  /** The time of the provider's first definite refusal since `confirmedAt`; 0 for none. */
   refusedAt: count,
   /** The end of the grace period; 0 if none has begun. */
   graceUntil: count,
-  /** Whether an answer was lost since `confirmedAt`, so that the stored token may have been replaced. */
+  /**
+   * Whether an answer of the provider was lost since `confirmedAt`. It may have replaced the refresh token that is
+   * stored here.
+   */
   mayBeStale: flag,
   isSuspended: flag,
 });
@@ -39,12 +46,15 @@ export type Standing = Of<typeof Standing>;
 export const PROVIDER_HEALTH = {
   /** When the provider last confirmed anybody. */
   workedAt: count,
-  /** A token that was last confirmed before this time may be refused through no fault of its person. */
+  /**
+   * When the provider was last suspected of a fault. A refusal of a token last confirmed before then is not held
+   * against its owner.
+   */
   suspectedAt: count,
 };
 
 export const GRACE_DAYS = 3;
-/** A token of unknown lifetime is assumed to last this long. Keycloak's last 30 minutes. */
+/** A refresh token of unknown lifetime is assumed to last this long, a little less than Keycloak's 30 minutes. */
 const ASSUMED_LIFETIME_MS = 25 * 60_000;
 
 export function confirmedAt(now: number, groups = 0): Standing {
@@ -52,6 +62,7 @@ export function confirmedAt(now: number, groups = 0): Standing {
 }
 
 /**
+ * Updates a person's standing with the result of one check, and decides whether to suspend them.
  * @param everybody lists all who are checked, including this person. It is called only if a suspension is possible
  * @returns the new standing, or `suspect-provider` if the provider refuses most people
  */
@@ -68,7 +79,8 @@ export function judge(
   const { refusedAt, graceUntil } = standing;
   const isProviderSuspect = standing.confirmedAt < suspectedAt;
   if (result === 'left' && isRefused(standing)) {
-    // A renamed group looks as if all had left it. The margin skips answers that were on their way when it was renamed.
+    // Renaming a group at the provider looks as if all its members had left, so suspend only if another member was
+    // confirmed after this refusal. The margin skips answers that were in flight during the renaming.
     const since = (refusedAt || graceUntil - GRACE_DAYS * DAY_MS) + rules.checkIntervalMs / 2;
     const peers = everybody().filter((one) => (one.groups & standing.groups) !== 0);
     if (peers.some((one) => one.confirmedAt > since)) return { ...standing, isSuspended: true };
@@ -78,7 +90,8 @@ export function judge(
   }
   if (isProviderSuspect || (refusedAt === 0 && hasOtherCause(standing, result, now))) {
     if (graceUntil === 0) return { ...standing, refusedAt: 0, graceUntil: now + GRACE_DAYS * DAY_MS };
-    // The grace period lasts until there is evidence that signing in was possible lately.
+    // Suspend at the end of the grace period only if there is evidence that the provider has recently let people sign
+    // in.
     const works = workedAt > now - GRACE_DAYS * DAY_MS || (!isProviderSuspect && result !== 'expired');
     return { ...standing, isSuspended: works && now >= graceUntil };
   }
@@ -87,7 +100,8 @@ export function judge(
   const areMajority = ({ length }: readonly Standing[]) =>
     length >= (all.length > 2 ? 3 : 2) && 2 * length > all.length;
   if (areMajority(all.filter((one) => one.refusedAt > 0))) return 'suspect-provider';
-  // While most people have not been confirmed since the first refusal, they may yet turn out to be refused too.
+  // Do not suspend while most people have not been confirmed since the first refusal: the provider may be refusing
+  // everybody.
   return {
     ...standing,
     isSuspended: !areMajority(all.filter((one) => one.refusedAt > 0 || one.confirmedAt < refusedAt)),

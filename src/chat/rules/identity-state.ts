@@ -10,11 +10,14 @@ import { type Refusal, refuse } from '../values/refusals';
 import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';
 
 export const IDENTITY_ID = /^[0-9a-f]{64}$/;
-/** The SHA-256 of issuer and subject. Some providers use names as subjects, and the ID outlives the erasure of its person. */
+/**
+ * Identifies an account at the provider by the SHA-256 of issuer and subject. It is hashed because some providers use
+ * names as subjects, and the ID is kept after its person is erased.
+ */
 export const IdentityId = textLike(IDENTITY_ID, 'the hash of an issuer and a subject');
 /** A refresh token, encrypted with the gateways' secret; '' for none. */
 export const SealedToken = textTo(MAX_SEALED_TOKEN_UNITS);
-/** A gateway's random name for one sign-in, or for one batch of checks. */
+/** A random ID that a gateway gives to one sign-in attempt, or to one batch of checks. */
 export const RandomId = textTo(16);
 export const MAX_ATTEMPTS = 4;
 export const EmailAddress = textTo(254);
@@ -26,7 +29,7 @@ const LinkedIdentity = record({
   issuer: ISSUER,
   /** The IDs of the latest sign-ins, to refuse a replay. */
   attempts: listOf(RandomId, MAX_ATTEMPTS),
-  /** Whether the person was in the group of admins when the provider last said so. */
+  /** Whether the person was in the provider's group for admins at its last answer. */
   inAdminGroup: flag,
   token: SealedToken,
   /** When the next check is due, on the monotonic clock; 0 for never. */
@@ -39,7 +42,10 @@ export type LinkedIdentity = Of<typeof LinkedIdentity>;
 /** The field values that stop the periodic checks of a person. */
 export const UNCHECKED = { token: '', dueAt: 0, batch: '' };
 
-/** The configured provider, and how well it works. An admin said that `acceptedIssuer` has the subjects of `sameAs`; '' for none. */
+/**
+ * The configured identity provider and its health. If the provider has moved, an admin has declared that the new issuer
+ * `acceptedIssuer` has the same accounts as the old one, `sameAs`; '' otherwise.
+ */
 export const IdentityProvider = singleRow(
   'identityProvider',
   record({
@@ -54,7 +60,10 @@ export const IdentityProvider = singleRow(
   { rules: NO_SIGN_IN, acceptedIssuer: '', sameAs: '', lack: '', lackedAt: 0, workedAt: 0, suspectedAt: 0 },
 );
 
-/** A row stays when its credential is revoked, so that the checks go on, and a removed person cannot sign in as somebody new. */
+/**
+ * Links people to their accounts at the identity provider. A row stays when its credential is revoked, so that the
+ * checks continue, and a removed person cannot sign in as somebody new.
+ */
 export const Identities = table('identities', {
   row: LinkedIdentity,
   key: ({ person }) => person,
@@ -64,7 +73,10 @@ export const Identities = table('identities', {
   deleteOn: { personForgotten: ['key'] },
 });
 
-/** The addresses of people, from an admin, an import or their first sign-in. `id` is the address in lower case, or after an erasure its SHA-256. */
+/**
+ * People's e-mail addresses, which come from an admin, an import or the first sign-in. `id` is the address in lower
+ * case, or its SHA-256 after the person was erased.
+ */
 export const EmailAddresses = table('emailAddresses', {
   row: record({ person: PersonKey, id: EmailAddress }),
   key: ({ person }) => person,
@@ -74,7 +86,7 @@ export const EmailAddresses = table('emailAddresses', {
   deleteOn: { personForgotten: ['key'] },
 });
 
-/** @returns '' if the person has no address, or was erased */
+/** Returns a person's e-mail address; '' if they have none, or were erased. */
 export function emailOf(state: ChatState, person: PersonKey): string {
   return state.table(EmailAddresses).get(person)?.id.match(EMAIL_ADDRESS)?.[0] ?? '';
 }
@@ -92,7 +104,10 @@ export function stopChecks(state: ChatState, { key: person }: Person): void {
   if (state.table(Identities).has(person)) state.table(Identities).merge({ person, ...UNCHECKED });
 }
 
-/** Resumes the checks of somebody who was removed, and whose recovery keeps their link. A suspension stays. */
+/**
+ * Resumes the checks with the identity provider for a removed person who is restored with their single sign-on link. It
+ * does not lift a suspension.
+ */
 export function recoverIdentity(state: ChatState, person: PersonKey): void {
   const [identities, now] = [state.table(Identities), state.monotonicTime];
   const row = identities.get(person);
@@ -100,7 +115,10 @@ export function recoverIdentity(state: ChatState, person: PersonKey): void {
     identities.merge({ person, dueAt: now, standing: confirmedAt(now) });
 }
 
-/** A server's key must always make an admin. If the provider refuses them, they are not checked until their next sign-in. */
+/**
+ * If the identity provider refuses this person, lifts that and stops checking them until their next sign-in. An
+ * operator with a server's key must always be able to make an admin.
+ */
 export function exemptFromChecks(state: ChatState, person: PersonKey): void {
   const { isSuspended, refusedAt, graceUntil } = state.table(Identities).get(person)?.standing ?? {};
   if (isSuspended || refusedAt || graceUntil)
@@ -111,13 +129,19 @@ export function signInRules(state: ChatState): SignInRules {
   return state.table(IdentityProvider).of().rules;
 }
 
-/** The issuer under which people are linked. It stays when a provider moves, because their IDs are hashed with it. */
+/**
+ * The issuer with which people's identity IDs are hashed. It stays the old one when the provider moves, so that the IDs
+ * still match.
+ */
 export function issuerOfLinks(state: ChatState): string {
   const { rules, acceptedIssuer, sameAs } = state.table(IdentityProvider).of();
   return (rules.issuer === acceptedIssuer && sameAs) || rules.issuer;
 }
 
-/** The other issuers at which people are linked, until an admin has accepted the configured one. */
+/**
+ * Lists the former issuers to which people are still linked after the configured issuer has changed. Empty once an
+ * admin has accepted the change.
+ */
 export function undecidedIssuers(state: ChatState): readonly string[] {
   const { rules, acceptedIssuer } = state.table(IdentityProvider).of();
   const links = rules.issuer === '' || rules.issuer === acceptedIssuer ? [] : state.table(Identities).rows();

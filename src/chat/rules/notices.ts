@@ -1,4 +1,4 @@
-/** What the servers write to people about their accounts. */
+/** Helpers that post notices from the system to people, about their accounts or about the cluster. */
 
 import { conversationKey } from '../state/rooms';
 import type { ChatState } from '../state/state';
@@ -11,7 +11,7 @@ import { type Application, roomOfKey } from './application';
 
 /**
  * Posts a notice in a person's conversation with themselves, which every kind of client shows.
- * @param sender by default a name that nobody can take; the rules of 0.4.0 used another
+ * @param sender the nick that the notice appears under. By default `_synod`, which nobody can take; 0.4.0 used `sign-in`
  */
 export function tell(
   application: Application,

@@ -1,4 +1,7 @@
-/** The results of "Send me a test" (ADR 82). features/notifications/channels.ts starts a test. */
+/**
+ * The results of the test notifications that people send to their own contact methods (ADR 82).
+ * features/notifications/channels.ts starts a test.
+ */
 
 import { count, listOf, record } from '../../lib/schema';
 import type { ChatState } from '../state/state';
@@ -11,7 +14,10 @@ import { NOTICE_SENDER_NICK } from '../values/names';
 import type { Application } from './application';
 import { tell } from './notices';
 
-/** Each person's latest test. `position`: that of its notice. `startedAt`: of the recent tests, on the log's monotonic clock. */
+/**
+ * Each person's latest test notification. `position` is that of the test's message. `startedAt` has the times of their
+ * recent tests, on the log's monotonic clock, for the rate limit.
+ */
 export const NotificationTests = table('notificationTests', {
   row: record({
     person: PersonKey,
@@ -30,7 +36,10 @@ export function isTest(state: ChatState, person: PersonKey, one: { position: num
   return !one.isShown && state.table(NotificationTests).get(person)?.position === one.position;
 }
 
-/** Records one channel's result. After the last, a notice lists them all. @param problem '' if the test was accepted */
+/**
+ * Records a test's result for one contact method. After the last result, posts a notice that lists them all.
+ * @param problem '' if the test notification was accepted
+ */
 export function recordTest(application: Application, person: PersonKey, subscription: number, problem: string): void {
   const tests = application.state.table(NotificationTests);
   const status = problem === '' ? 'accepted' : 'failed';
@@ -38,7 +47,7 @@ export function recordTest(application: Application, person: PersonKey, subscrip
     .of(person)
     .results.map((one) => (one.subscription === subscription ? ({ ...one, status, problem } as const) : one));
   tests.merge({ person, results });
-  // Subscribed queries about a person are answered again at once if the person's row was written.
+  // Write the person's row, so that subscribed queries about the person are answered again at once.
   application.state.editPerson(person);
   if (results.some((one) => one.status === 'waiting')) return;
   const lines = results.map((one) => `- \`${formatDelivery(one).replaceAll('`', "'")}\``);

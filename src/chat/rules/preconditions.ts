@@ -65,7 +65,10 @@ export function readableRoom({ state, actor }: Pick<Request, 'state' | 'actor'>,
   return key !== undefined && mayRead(state, actor, key) ? state.roomsByKey.get(key) : undefined;
 }
 
-/** The scope of a query about a room. Other spellings of its name have none: each would be one more list to keep up to date. */
+/**
+ * The scope under which subscribers share the answer to a query about a room. Other spellings of the room's name get no
+ * scope, because each would be one more shared answer to keep up to date.
+ */
 export function roomScope(request: Pick<Request, 'state' | 'actor'>, args: { readonly room: WhichRoom }) {
   const room = readableRoom(request, args.room);
   return room && !isConversation(room.key) && nameIn(args.room, room.name) === room.name ? `#${room.key}` : undefined;
@@ -81,8 +84,8 @@ export function notInRoom(name: WhichRoom): Refusal {
 }
 
 /**
- * Only somebody who may rename the room `holder` may give its former name to another room, as scripts may still use that
- * name.
+ * Refuses to reuse a former name of the room `holder`, unless the actor may rename that room. Scripts may still post to
+ * the name.
  */
 export function refuseTakeover(state: ChatState, holder: Room, actor: Actor, name: string): Refusal | undefined {
   return requireLifecycleRight(state, holder, actor, 'rename-room') && refuse('room-exists', name);
@@ -152,7 +155,10 @@ export function requireLifecycleRight(state: ChatState, room: Room, actor: Actor
     : requireModerator(state, room, actor, what);
 }
 
-/** Refuses a moderator if only admins may delete history. In a chat without admins, nobody could allow it. */
+/**
+ * Refuses a moderator if the chat lets only admins delete history. A chat without admins is exempt, because nobody
+ * there could change that setting.
+ */
 export function refuseDeletingHistory(state: ChatState, actor: Actor): Refusal | undefined {
   const isForAdmins = state.hasAdmin && state.table(Permissions).of().deleteHistory === 'admins';
   return isForAdmins ? requireAdmin(state, actor, 'delete-history') : undefined;
@@ -177,8 +183,8 @@ export function refuseInRoom(state: ChatState, room: Room, actor: Actor): Refusa
 }
 
 /**
- * In an announcements room, only moderators, admins and their webhooks start messages. A bot does not get that right from its
- * owner, because any member can make it answer.
+ * Whether the actor may post outside of threads. In an announcements room, only moderators, admins and their webhooks
+ * may. A bot does not get that right from its owner, because any member can make it answer.
  */
 export function mayStartMessages(state: ChatState, { options, moderators }: Room, actor: Actor): boolean {
   const moderates = (one: Actor) =>
@@ -206,7 +212,10 @@ export function requireAdmin(state: ChatState, actor: Actor, what: Action): Refu
   return state.isAdmin(actor.person) ? refuse('chat-scope') : refuse('only-admins', what);
 }
 
-/** The answer to a query that needs an admin's rights. @param what such as "see join links" */
+/**
+ * The error message for somebody who sends a query that needs an admin's rights.
+ * @param what the action, such as "see join links"
+ */
 export function onlyAdminsMay(state: ChatState, actor: Actor, what: string): string {
   return state.isAdmin(actor.person) ? explain(refuse('chat-scope')).message : `only admins may ${what}`;
 }
@@ -246,7 +255,7 @@ function ownerOf({ people }: ChatState, key: PersonKey): Person | undefined {
   return person && isBot(person) ? people.get(person.inviter) : undefined;
 }
 
-/** Exports cannot represent later times. */
+/** The upper bound for dates that people choose, because exports cannot represent later ones. */
 export const YEAR_10000 = 253_402_300_800_000;
 
 /** Checks a date that a person has chosen, such as the end of a guest's account or of a status. */

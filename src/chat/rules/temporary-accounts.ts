@@ -32,7 +32,9 @@ export function hasOverdueAccounts(state: ChatState, { monotonicTime }: Now): bo
   return [...state.people.values()].some((person) => isOverdue(state, person, monotonicTime));
 }
 
-/** Only their gateway's process had the key of such an anonymous user, so they cannot return. */
+/**
+ * Whether this is an anonymous user whose gateway has stopped. Only that process had their key, so they cannot return.
+ */
 function hasLostGateway(state: ChatState, { key, role }: Person): boolean {
   const sessions = role === 'anonymous' ? state.sessionsOf(key) : [];
   return sessions.length > 0 && sessions.every((session) => state.isOrphan(session));
@@ -80,7 +82,8 @@ export function forget(application: Application, person: EditablePerson, text: s
   const { key } = person;
   for (const { id } of state.sessionsOf(key)) application.end(state.edit(id), refusal);
   application.removeEverywhere(person, text);
-  // Without the address, single sign-on would take a guest or a removed invitee for a new member.
+  // Keep the account of a guest or a removed invitee who has an e-mail address, and mark it as removed. If the address
+  // were forgotten, single sign-on would admit them as a new member.
   if (state.table(EmailAddresses).has(key) && (person.role === 'guest' || refusal)) {
     state.endCode(person);
     return state.updatePerson(person, {

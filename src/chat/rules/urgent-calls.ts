@@ -1,4 +1,7 @@
-/** Who is called by which urgent message (ADR 81). features/notifications/urgent.ts changes this state, and the rules for pushes read it. */
+/**
+ * The state of escalations: whom each urgent message has paged, and when its next step is due (ADR 81).
+ * features/notifications/urgent.ts changes this state, and the rules for notifications read it.
+ */
 
 import { count, listOf, type Of, oneOf, record, text } from '../../lib/schema';
 import { maxRoomKeyUnits } from '../state/rooms';
@@ -8,7 +11,10 @@ import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import { DAY_MS, MAX_CALLED, MAX_MENTIONS, MAX_USER_GROUPS, URGENT_PER_HOUR } from '../values/limits';
 
-/** People are given by their numbers. Steps follow the log's wall-clock time, because the monotonic one stands still in an outage. */
+/**
+ * The escalation of one urgent message. People are given by their numeric IDs. Steps are timed by the log's wall clock,
+ * because the monotonic clock stands still during an outage.
+ */
 const UrgentMessage = record({
   room: text,
   index: count,
@@ -16,20 +22,23 @@ const UrgentMessage = record({
   /** The index of the first message of its thread, which may be its own. */
   root: count,
   author: count,
-  /** The account whose allowance it has used. */
+  /** The budget owner whose hourly limit of urgent messages this one counts towards. */
   payer: PersonKey,
-  /** Those whom it mentions by name, or the others in its conversation. */
+  /** The people whom the message mentions by name, or the other participants of its conversation. */
   people: listOf(count, MAX_MENTIONS),
-  /** The groups that it mentions, then the fallbacks that it has reached. Each has been called from `since` on. */
+  /**
+   * The groups that the message mentions, followed by the fallback groups that it has escalated to. `since` is when
+   * each was first paged.
+   */
   groups: listOf(record({ group: count, since: count, via: oneOf(['mention', 'fallback']) }), MAX_USER_GROUPS),
-  /** Everybody whom a step has called, the latest step first. */
+  /** Everybody who has been paged, with the recipients of the latest step first. */
   called: listOf(count, MAX_CALLED),
-  /** Resolving an alert acknowledges its message. */
+  /** The message of an alert also becomes `acknowledged` when the alert is resolved. */
   state: oneOf(['waiting', 'acknowledged', 'unanswered']),
   postedAt: count,
-  /** When the next step is due, while it waits. */
+  /** When the next step of the escalation is due, in the state `waiting`. */
   dueAt: count,
-  /** When it leaves the inboxes, and can no longer be acknowledged. On the log's monotonic clock. */
+  /** When the message leaves the inboxes, and can no longer be acknowledged, on the log's monotonic clock. */
   keptUntil: count,
 });
 export type UrgentMessage = Of<typeof UrgentMessage>;
@@ -41,10 +50,10 @@ export const UrgentMessages = table('urgentMessages', {
     author: ({ author }) => author,
     payer: ({ payer }) => payer,
     state: ({ state }) => state,
-    /** The people who are still asked to acknowledge it. */
+    /** Indexes an unacknowledged message by the people whom it has paged. */
     asked: ({ state, called }) => (state === 'acknowledged' ? undefined : called),
   },
-  // An account keeps an hour's allowance of finished messages, besides those that wait.
+  // Each account can have an hour's limit of waiting messages, and as many finished ones.
   bounds: (limits) => ({ rows: 2 * URGENT_PER_HOUR.member * limits.people, room: maxRoomKeyUnits(limits) }),
   expiresAt: ({ state, keptUntil }) => (state === 'waiting' ? undefined : keptUntil),
   sweepDelayMs: () => DAY_MS,
@@ -53,7 +62,10 @@ export const UrgentMessages = table('urgentMessages', {
   since: VERSION_0_5,
 });
 
-/** The people for whom urgent messages obey pauses, quiet hours and muted rooms like any other. */
+/**
+ * The people who have chosen that urgent messages respect their pauses, quiet hours and muted rooms, like any other
+ * message.
+ */
 export const UrgentOptOuts = table('urgentOptOuts', {
   row: record({ key: PersonKey }),
   key: ({ key }) => key,
@@ -67,7 +79,7 @@ export function allowsUrgent(state: ChatState, person: PersonKey): boolean {
   return !state.table(UrgentOptOuts).has(person);
 }
 
-/** The row of an urgent message, if it has called this person. It may have been acknowledged since. */
+/** Returns the escalation of an urgent message if it has paged this person, even if it was acknowledged since. */
 export function callOf(state: ChatState, person: PersonKey, message: MessageId): UrgentMessage | undefined {
   const messages = state.table(UrgentMessages);
   const row = messages.size > 0 ? messages.get(messageKey(message)) : undefined;

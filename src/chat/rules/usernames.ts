@@ -25,10 +25,10 @@ export function withSuffix(stem: string, number: number, limits: ChatLimits): st
   return letters.slice(0, limits.nameChars - suffix.length).join('') + suffix;
 }
 
-/** A valid nick that nobody has: `maria-lopez`, or else `maria-lopez-2`. */
+/** Derives a valid nick that nobody has yet, such as `maria-lopez`, or `maria-lopez-2` if that is taken. */
 export function freeUsername(state: ChatState, wanted: string): string {
   const { limits, people } = state;
-  // Such as `maria-lopez` for "Maria Lopez".
+  // The stem is in lower case, such as `maria-lopez` for "Maria Lopez".
   const stem = withSuffix(stemOf(stemOf(wanted, limits).toLowerCase(), limits), 1, limits);
   // After a few attempts, skip to numbers that are unlikely to be taken, so that many namesakes do not slow the search down.
   for (let number = 1; ; number += number === 9 ? people.size + 1 : 1) {

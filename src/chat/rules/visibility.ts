@@ -91,13 +91,19 @@ export function visiblePerson(state: ChatState, viewer: Actor, who: PersonRef): 
   return person && maySee(state, viewer.person, person.key) ? person : undefined;
 }
 
-/** The person with this number, if `viewer` may see them. A guest reads messages of people who have left, but not their present names. */
+/**
+ * The author with this numeric ID, if `viewer` may see them. A guest can read the messages of people who have left the
+ * room, but may not learn their current names.
+ */
 export function visibleAuthor(state: ChatState, viewer: PersonKey, number: number): Person | undefined {
   const person = state.personNumbered(number);
   return person && maySee(state, viewer, person.key) ? person : undefined;
 }
 
-/** The person whose number a client has sent, and may have guessed. Members also find removed and imported authors, but no invitees. */
+/**
+ * Looks up a numeric ID that a client has sent, and may have guessed, so it finds only people whom the viewer may see.
+ * Members also find removed and imported people, but not those with an unused invitation.
+ */
 export function visibleNumbered(state: ChatState, viewer: Actor, number: number): Person | undefined {
   const person = state.personNumbered(number);
   if (!person) return undefined;
@@ -147,8 +153,9 @@ export function missedRanges(state: ChatState, person: PersonKey, after: number)
 }
 
 /**
- * Whether a person gets an event of their `missedRanges`. Of a room that they may no longer read, they get only what their client
- * needs to learn that: their own arrival and departure, and the changes of the room's name and of their own nick in between.
+ * Whether a reconnecting client may be sent an event from its `missedRanges`. From a room that the person may no longer
+ * read, it gets only what it needs to notice that: the person's own joining and leaving, and changes of the room's name
+ * and of their nick.
  */
 export function mayReplay(state: ChatState, actor: Actor, event: ChatEvent | EventRun): boolean {
   const { kind, room, position, author } = event;

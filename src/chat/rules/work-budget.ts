@@ -33,7 +33,10 @@ export class WorkBudget {
   /** Per person, the cost of their commands beyond the first event of each. Charged to their rate limit after the round. */
   readonly fanOut = new Map<PersonKey, number>();
 
-  /** @param budget in bytes @param payerOf maps an account to the one whose budget it uses, such as a bot to its owner */
+  /**
+   * @param budget the most work that the round accepts, in bytes
+   * @param payerOf maps an account to its budget owner, such as a bot to its owner
+   */
   constructor(
     private readonly budget: number,
     private readonly payerOf: (account: PersonKey) => PersonKey,

@@ -1,4 +1,7 @@
-/** Alerts, and the cards that show them (ADR 84). An `author` is the number of the account that reports them; 0 for the servers. */
+/**
+ * The tables of alerts, and of the cards that show them (ADR 84). In each row, `author` is the numeric ID of the
+ * account that reports the alert, or 0 for the servers' own health alerts.
+ */
 
 import { count, flag, type Of, oneOf, optional, record, text, textTo } from '../../lib/schema';
 import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, Severity } from '../values/alerts';
@@ -12,7 +15,10 @@ import { messageKey, table } from './table';
 /** How many alerts and cards are remembered, for one person with their bots and for the cluster. */
 export const MAX_ALERTS = { ofOne: 8192, ofAll: 200_000 } as const;
 export const MAX_ALERT_CARDS = { ofOne: 400, ofAll: 10_000 } as const;
-/** Summary cards may exceed those limits by this factor, so that there is always a place to count alerts. */
+/**
+ * Summary cards, which only count alerts, may exceed the limits on cards by this factor, so that no alert goes
+ * uncounted.
+ */
 export const SUMMARY_FACTOR = 1.25;
 /** For how long a resolved alert is remembered, so that a late event does not reopen it. */
 export const REMEMBERED_MS = DAY_MS;
@@ -31,20 +37,22 @@ const Alert = record({
   key: textTo(MAX_ALERT_KEY_UNITS),
   /** The index of its card's message. */
   index: count,
-  /** `closed`: a person has resolved it, and its monitor has not. */
+  /**
+   * `closed` means that a person has resolved the alert by hand, although its monitor has not reported it as resolved.
+   */
   state: oneOf(['firing', 'resolved', 'closed']),
   severity: Severity,
   label: textTo(MAX_ALERT_LABEL_UNITS),
-  /** As the monitor gave it. */
+  /** The start of the outage as the monitor reported it, in milliseconds since the epoch. */
   startsAt: optional(count),
-  /** When it began, and when it was last reported or ended, in milliseconds since the epoch. */
+  /** When the alert began firing, and when it was last reported or resolved, in milliseconds since the epoch. */
   since: count,
   lastAt: count,
-  /** How often it was reported as firing. */
+  /** How many times the alert was reported as firing. */
   reports: count,
-  /** Whether its card has yet to show its latest change. */
+  /** Whether the alert has changed since its card was last updated. */
   isNews: flag,
-  /** When its end was last reported, on the log's monotonic clock; undefined while it fires. */
+  /** When the alert was last reported as resolved, on the log's monotonic clock; undefined while it fires. */
   endedAt: optional(count),
 });
 export type Alert = Of<typeof Alert>;
@@ -68,7 +76,10 @@ export const Alerts = table('monitorAlerts', {
   since: VERSION_0_5,
 });
 
-/** `since` is in milliseconds since the epoch. The other times are on the log's monotonic clock. */
+/**
+ * A message that shows one or more alerts. `since` is in milliseconds since the epoch; the other times are on the log's
+ * monotonic clock.
+ */
 const AlertCard = record({
   author: count,
   room: text,
@@ -76,7 +87,7 @@ const AlertCard = record({
   index: count,
   position: count,
   content: Card,
-  /** Whether retention has replaced the monitor's `content`. */
+  /** Whether the card's content has passed the retention limit, and was replaced by a placeholder. */
   isExpired: flag,
   /** When the present outage began. */
   since: count,
@@ -85,11 +96,17 @@ const AlertCard = record({
   shownAt: count,
   resolvedAt: optional(count),
   calledAt: optional(count),
-  /** Whom it calls as soon as it may, unless they acknowledge another message of its author first. */
+  /**
+   * The recipients of a page that is being held back. They are paged as soon as that is allowed, unless they first
+   * acknowledge another alert of the same sender.
+   */
   held: optional(Callees),
-  /** Whether it has changes that wait to be shown. Only a summary card does. */
+  /** Whether the card has changes that its message does not show yet. Only summary cards delay their updates. */
   isBehind: flag,
-  /** Whether alerts have arrived for which there was no row. Only a person can then resolve the card. */
+  /**
+   * Whether some of the card's alerts were not stored, because the table was full. Only a person can then resolve the
+   * card.
+   */
   isFull: flag,
 });
 export type AlertCard = Of<typeof AlertCard>;
@@ -127,7 +144,7 @@ export const AlertCards = table('alertCards', {
   since: VERSION_0_5,
 });
 
-/** The group that the alerts of a bot or webhook call, from this severity on. */
+/** For each bot or webhook, the group that its alerts page if they have at least this severity. */
 export const AlertGroups = table('alertGroups', {
   row: record({ author: count, group: count, severity: Severity }),
   key: ({ author }) => String(author),

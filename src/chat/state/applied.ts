@@ -26,7 +26,7 @@ export interface Opened {
 
 export interface Closed {
   readonly session: SessionId;
-  /** The reason that its client gets. */
+  /** The reason for closing, which is sent to the session's client. */
   readonly refusal: Refusal;
 }
 
@@ -58,6 +58,9 @@ export interface Applied {
   readonly attention: readonly AttentionChange[];
   /** The deleted data that must now be erased from disk. */
   readonly erasure: Erasure | undefined;
-  /** Set if the round has looked for overdue accounts. `partial`: deleting them all was too much work. */
+  /**
+   * Set if the round ran a clean-up, such as deleting expired accounts. `partial` means that it ran out of budget, and
+   * must be continued.
+   */
   readonly cleanUp: 'complete' | 'partial' | undefined;
 }

@@ -1,14 +1,21 @@
-/** The one table of everything that opens an account (ADR 67). `PeopleState` reads and writes it. */
+/**
+ * The table of credentials: everything that gives access to an account, such as devices, tokens, passkeys and
+ * invitation links (ADR 67). Each row records the credential that created it, its parent, so that everything made with
+ * a stolen credential can be found and revoked. `PeopleState` reads and writes the table.
+ */
 import { count, flag, type Of, oneOf, optional, record, textTo } from '../../lib/schema';
 import { lookupIdOf } from '../values/codes';
 import { PersonKey } from '../values/ids';
 import { singleRow, table } from './table';
 
-/** How many credentials a person may have, without links. */
+/** How many credentials a person may have at a time, not counting links such as invitations. */
 export const MAX_DEVICES = 64;
-/** How many a person may add until an admin has to recover the account: one a day for over five years. */
+/**
+ * How many credentials a person may add before an admin has to recover the account. It allows one a day for over five
+ * years.
+ */
 export const DEVICE_ALLOWANCE = 2048;
-/** How many a person may ever have had, however often the account is recovered. */
+/** How many credentials a person may ever have had, however often the account is recovered. */
 export const MAX_DEVICES_EVER = 8192;
 /** The longest name of a credential, in UTF-16 units. */
 export const MAX_DEVICE_UNITS = 64;
@@ -16,28 +23,37 @@ export const MAX_ORIGIN_UNITS = 270;
 /** Enough for an RSA key of 4,096 bits. */
 export const MAX_PUBLIC_KEY_UNITS = 740;
 
-/** These kinds keep their row when they have ended. Those that open no sessions add a device. */
+/**
+ * The kinds of credential whose rows are kept after revocation. The last three do not open sessions themselves, but
+ * authorize a new device.
+ */
 export const LASTING_KINDS = ['device', 'token', 'password', 'passkey', 'recovery code', 'single sign-on'] as const;
-/** Links expire, and their rows do not stay. So a device that a link adds gets the parent of that link. */
+/**
+ * The kinds of credential that expire, and whose rows are then deleted. A device that is added by a link therefore
+ * records the link's parent as its own.
+ */
 const LINK_KINDS = ['device code', 'invitation', 'join link'] as const;
 export const CredentialKind = oneOf([...LASTING_KINDS, ...LINK_KINDS]);
-/** A `full` credential may do all that its owner may. A `chat` one has fewer rights (values/actor.ts). */
+/** A `full` credential has all the rights of its owner. A `chat` credential has fewer (values/actor.ts). */
 export const SCOPES = ['chat', 'full'] as const;
 
-/** `origin`: that of the web app where the passkey was created. `publicKey`: SPKI, in base64url. */
+/**
+ * `origin` is the origin of the web app in which the passkey was created. `publicKey` is in SPKI format, encoded as
+ * base64url.
+ */
 export const PASSKEY = { origin: textTo(MAX_ORIGIN_UNITS), publicKey: textTo(MAX_PUBLIC_KEY_UNITS) };
 
 const Credential = record({
   id: count,
   kind: CredentialKind,
-  /** The account that it opens. A join link belongs to its creator. */
+  /** The account to which the credential gives access. A join link belongs to its creator. */
   owner: PersonKey,
-  /** The ID of the credential that made it; 0 for none. */
+  /** The ID of the credential with which this one was created; 0 for none. */
   parent: count,
   /** The key of the person who made it; '' for nobody. */
   creator: textTo(43),
   scope: oneOf(SCOPES),
-  /** Unique among the owner's credentials that are not revoked. A link has none. */
+  /** The name that the owner sees, unique among their unrevoked credentials. Links have no name. */
   name: textTo(MAX_DEVICE_UNITS),
   /** The hash of its secret, of a token's public key (ADR 97), or of a passkey's WebAuthn ID; '' for none. */
   hash: textTo(32),
@@ -47,13 +63,19 @@ const Credential = record({
   /** When it was made, and when it last connected or disconnected (0 if never), in milliseconds since the epoch. */
   since: count,
   lastUse: count,
-  /** When it expires, on both clocks, as the monotonic one stops during an outage. The wall clock may be wrong, so it deletes no row. */
+  /**
+   * The expiry time on both clocks, because the monotonic clock stops during an outage. Either makes the credential
+   * unusable, but only the monotonic one deletes the row, since the wall clock may be wrong.
+   */
   expiry: optional(record({ time: count, monotonicTime: count })),
   usesLeft: optional(count),
   isRevoked: flag,
-  /** Set when the identity provider refuses the owner. It lasts beyond their next sign-in, because a thief may have made this row. */
+  /**
+   * Set when the identity provider refuses the owner. It stays set after the owner signs in again, because a thief may
+   * have created this credential.
+   */
   isSuspended: flag,
-  /** Set when it descends from somebody else's stolen credential, until an admin confirms the account. */
+  /** Set if the credential descends from another person's stolen credential, until an admin confirms the account. */
   isUnconfirmed: flag,
 });
 export type Credential = Of<typeof Credential>;
@@ -94,17 +116,20 @@ export function opensSessions({ kind }: Credential): boolean {
   return kind === 'device' || kind === 'token' || kind === 'password';
 }
 
-/** An account has at most one of these at a time. */
+/** Whether a credential is a device code or an invitation. An account has at most one of these at a time. */
 export function isOneTimeCode({ kind }: Pick<Credential, 'kind'>): boolean {
   return kind === 'device code' || kind === 'invitation';
 }
 
-/** Whether the account began with this link to the provider, so that no thief can have made it. */
+/**
+ * Whether this is the single sign-on link with which the account was created, and which therefore no thief can have
+ * added.
+ */
 export function isOriginalSignOn({ kind, creator, owner }: Credential): boolean {
   return kind === 'single sign-on' && creator !== owner;
 }
 
-/** The fields of a new credential that say where it came from. */
+/** Returns the `parent` and `creator` for a new credential that is created with `source`. */
 export function madeWith(source: Credential | undefined): Pick<Credential, 'parent' | 'creator'> {
   if (!source) return { parent: 0, creator: '' };
   return isLink(source)

@@ -1,6 +1,8 @@
 /**
- * Tracks deleted or replaced data that must still be erased from the servers' disks (ADR 37). The state collects it. An `erase` entry
- * hands it all to the history, which hides the data from readers until the affected segments are rewritten.
+ * Tracks deleted or replaced data that must still be erased from the servers' disks (ADR 37). The history's segment
+ * files are immutable, so deletions and edits are first collected in the replicated state. An `erase` entry in the log
+ * then hands them all to the history as one `Erasure`, and the history hides the data from readers until it has
+ * rewritten the affected segments.
  */
 
 import { addCount } from '../../lib/multimap';
@@ -10,7 +12,10 @@ import { EDIT_BYTES, MAX_EDIT_BYTES, MAX_UNERASED, MIN_FILE_BYTES, STRETCH_EVENT
 import { utf8Length } from '../values/text';
 import { messageKey, Table, type Tables, table } from './table';
 
-/** How far a room's history is deleted: the position of the last deleted event, and the index of the last deleted message. */
+/**
+ * A room's floor is the point up to which its history is deleted: the position of the last deleted event, and the index
+ * of the last deleted message.
+ */
 const Floor = record({ position: count, index: count });
 export type Floor = Of<typeof Floor>;
 
@@ -30,7 +35,10 @@ const ErasedAuthor = record({ author: count, through: count });
 /** The `index` that stands for a room's topic in `ReplacedText`. */
 export const TOPIC = 0;
 
-/** Details that list thousands of people are longer than a string that can be decoded, so they are stored in chunks. */
+/**
+ * An event's details as JSON. If they list thousands of people, they exceed the decoder's limit for one string, so they
+ * are stored in chunks.
+ */
 const LongDetails = converted(
   listOf(textTo(16_384)),
   (chunks) => chunks.join(''),
@@ -52,7 +60,7 @@ export const ReplacedText = record({
 });
 export type ReplacedText = Of<typeof ReplacedText>;
 
-/** What an edit counts against `MAX_EDIT_BYTES`. */
+/** Returns how many bytes an edit counts towards `MAX_EDIT_BYTES`. */
 export function bytesOfEdit(edit: Pick<ReplacedText, 'text' | 'details'> | undefined): number {
   return edit ? EDIT_BYTES + utf8Length(edit.text) + edit.details.length : 0;
 }
@@ -108,7 +116,7 @@ export const ReplacedTexts = table('replacedTexts', {
 });
 
 class EditedStretches {
-  /** For each editor's number, how many of their edits are in each stretch of the history. */
+  /** For each editor's numeric ID, how many of their edits are in each range of `STRETCH_EVENTS` events. */
   readonly byEditor = new Map<number, Map<number, number>>();
 
   update(before: ReplacedText | undefined, after: ReplacedText | undefined): void {
@@ -146,10 +154,16 @@ export const ERASURE_TABLES = [DeletedMessages, ReplacedTexts, MovedFloors, Eras
 
 export class Erasure {
   private readonly tables;
-  /** Whether the log may have erased text that no table here lists, such as a late retry or an address, so that another erasure is needed. */
+  /**
+   * Whether the log may hold copies of deleted data that the tables above do not list, such as a late retry of a
+   * deleted post or an e-mail address. If so, another erasure is needed.
+   */
   hasCopies = false;
 
-  /** @param state is given for the erasure that the state still collects, whose tables are replicated */
+  /**
+   * @param state the replicated tables, for the erasure that is still collecting deletions; other erasures get private
+   * tables
+   */
   constructor(stored?: StoredErasure, state: Tables = { table: (declaration) => new Table(declaration) }) {
     this.tables = {
       messages: state.table(DeletedMessages),
@@ -169,7 +183,7 @@ export class Erasure {
     return { messages, floors, authors: this.tables.authors.rows(), files, hasCopies, replaced };
   }
 
-  /** Moves everything into a new erasure. */
+  /** Moves all collected deletions into a new `Erasure`, and leaves this one empty. */
   take(): Erasure {
     const taken = new Erasure(this.stored);
     for (const table of Object.values<Table>(this.tables)) for (const key of table.byKey.keys()) table.delete(key);
@@ -219,11 +233,15 @@ export class Erasure {
     return this.hasReplaced ? this.tables.replaced.get(messageKey({ room, index })) : undefined;
   }
 
-  /** Forgets the edits that a later erasure has superseded. If this one is finished after it, they would bring old texts back. */
+  /**
+   * Drops the edits that a later erasure has superseded. If this erasure finished after the later one, they would bring
+   * old texts back.
+   */
   dropSuperseded(later: Erasure): void {
     const isKept = ({ room, index }: ReplacedText) =>
       index === TOPIC || !(later.replacedAt(room, index) || later.hasMessage(room, index));
-    // A new table, because one that is never committed remembers the texts of its deleted rows.
+    // Build a new table instead of deleting rows: a table that is never committed keeps its deleted rows, with their
+    // texts, in memory.
     const kept = new Table(ReplacedTexts);
     kept.restore(this.replaced.filter(isKept));
     this.tables.replaced = kept;

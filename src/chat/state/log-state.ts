@@ -49,7 +49,10 @@ export abstract class LogState {
     return this.cluster.version >= version;
   }
 
-  /** Tells all features of a change, after deleting the rows whose tables declare that. */
+  /**
+   * Notifies all features of a change (triggers.ts), after first deleting the rows whose tables declare a cascade for
+   * it.
+   */
   abstract trigger<Name extends keyof TriggerArguments>(name: Name, ...given: TriggerArguments[Name]): void;
 
   /**

@@ -33,14 +33,14 @@ export class Nicks {
     return found;
   }
 
-  /** Somebody else who has this nick, or one that looks like it. */
+  /** Returns a person other than `key` who has this nick, or one that looks like it. */
   conflictFor(nick: string, key: PersonKey): Holder | undefined {
     // Sorted, so that a state restored from a snapshot reports the same conflict.
     const alike = skeletonsOf(nick).flatMap((skeleton) => [...(this.bySkeleton.get(skeleton) ?? [])].sort());
     return alike.map((folded) => this.holders.get(folded) as Holder).find((holder) => holder.key !== key);
   }
 
-  /** Whether the nick of anybody but this person has this skeleton. */
+  /** Whether anybody other than `key` has a nick with this Unicode confusable skeleton. */
   hasOtherLike(skeleton: string, key: PersonKey): boolean {
     for (const folded of this.bySkeleton.get(skeleton) ?? []) if (this.holders.get(folded)?.key !== key) return true;
     return false;
@@ -58,7 +58,7 @@ export class Nicks {
     for (const skeleton of skeletonsOf(nick)) addTo(this.bySkeleton, skeleton, folded);
   }
 
-  /** @param nick with the same capitalization as when it was added */
+  /** Removes a nick from the index. It must have the same capitalization as when it was added. */
   private remove(nick: string): void {
     const folded = fold(nick);
     this.holders.delete(folded);

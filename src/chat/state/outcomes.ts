@@ -86,7 +86,7 @@ export const Outcomes: Schema<Outcomes> = {
     ({ runs, droppedThrough }): Outcomes => new OutcomeList(runs, droppedThrough),
     (outcomes) => ({ runs: [...outcomes], droppedThrough: outcomes.droppedThrough }),
   ),
-  // Each outcome has entered the digest in the round that produced it (machine.ts).
+  // The digest can skip the outcomes themselves: each was hashed in the round that produced it (machine.ts).
   digested: ({ size, droppedThrough }) => [size, droppedThrough],
 };
 
@@ -95,7 +95,7 @@ export function pushOutcome(outcomes: Outcome[], next: Outcome): void {
   const last = outcomes[outcomes.length - 1];
   if (!last || !continues(last, next)) outcomes.push(next);
   else {
-    // Field by field: spreading takes ten times as long, and this runs for each command.
+    // Copy field by field: spreading takes ten times as long, and this runs for each command.
     const { session, firstSeq, count, round, firstPosition } = last;
     outcomes[outcomes.length - 1] = { session, firstSeq, count: count + next.count, round, firstPosition };
   }

@@ -97,7 +97,10 @@ export abstract class PeopleState extends LogState {
     return id;
   }
 
-  /** A one-time code replaces the account's earlier one. The first device or token makes an invited account active. */
+  /**
+   * Adds a credential to an account. A one-time code replaces the account's earlier one, and the first device or token
+   * makes an invited account active.
+   */
   addCredential(fields: NewCredential): Credential {
     const { id = this.newCredentialId(), kind, owner } = fields;
     const usesLeft = isOneTimeCode(fields) || kind === 'recovery code' ? 1 : fields.usesLeft;
@@ -111,7 +114,10 @@ export abstract class PeopleState extends LogState {
     return row;
   }
 
-  /** Records a use, which may be the last that the credential allows. A join link then stays, to say that it is used up. */
+  /**
+   * Records a use of a credential, and revokes it after its last allowed use. A join link is not revoked, so that a
+   * later refusal can say that it is used up.
+   */
   markUsed(row: Credential): void {
     this.credentials.merge({ id: row.id, lastUse: this.time, usesLeft: row.usesLeft && row.usesLeft - 1 });
     if (row.usesLeft === 1 && row.kind !== 'join link') this.revoke(row);
@@ -123,13 +129,19 @@ export abstract class PeopleState extends LogState {
     this.unlimited = undefined;
   }
 
-  /** Changes only the row. `revoke` in chat/features/credentials/revocation.ts also ends its sessions. */
+  /**
+   * Marks a credential as revoked, but leaves its sessions open. `revoke` in chat/features/credentials/revocation.ts
+   * also ends them.
+   */
   revoke(row: Credential): void {
     if (isOneTimeCode(row)) this.endCode(this.personTable.of(row.owner));
     else this.credentials.merge({ id: row.id, isRevoked: true, passkey: undefined });
   }
 
-  /** Keeps only the newest `kept` revoked tokens. Only for accounts that no link or sign-in can add a key to, such as bots. */
+  /**
+   * Deletes all but the newest `kept` revoked tokens. Use it only for accounts such as bots, to which no link or
+   * sign-in could add a forgotten key again.
+   */
   trimRevoked({ key }: Person, kept: number): void {
     this.credentials.deleteAll(this.revokedOf(key).slice(0, -kept));
     this.unlimited = undefined;
@@ -208,7 +220,7 @@ export abstract class PeopleState extends LogState {
     return this.credentials.find('revoked', owner).sort(byId);
   }
 
-  /** `credentialsOf` and `revokedOf` together, oldest first. */
+  /** All credentials that an account has or had, oldest first, without links. */
   everHeldBy(owner: PersonKey): readonly Credential[] {
     return [...this.credentials.find('revoked', owner), ...this.credentialsOf(owner)].sort(byId);
   }
@@ -241,21 +253,24 @@ export abstract class PeopleState extends LogState {
 
   /** The first of `laptop`, `laptop 2`, `laptop 3`, … that no credential of the account has. */
   freeDeviceName(owner: PersonKey, wanted: string): string {
-    // `/devices stolen laptop keep 1` ends `laptop`, so no credential may be named `laptop keep 1`.
+    // `keep` and `since` are keywords in `/devices stolen laptop keep 1`, so a name that contained them could not be
+    // selected.
     const visible = cleanProfileText(wanted).replace(/ (?=keep|since)/g, '-');
     const plain = clipped(visible, MAX_DEVICE_UNITS - 4) || 'device';
-    // A revoked parent keeps its name, or a thief could sign out and have a decoy reported instead.
+    // A revoked credential that created others keeps its name reserved. Otherwise a thief could sign out, and give the
+    // name to a decoy that the owner would report instead.
     const parents = this.credentials
       .find('revoked', owner)
       .filter(({ id }) => this.credentials.count('parent', id) > 0);
     const taken = new Set([...this.credentialsOf(owner), ...parents].map(({ name }) => name));
     let name = plain;
-    // Digits or `*` alone would select other credentials for removal.
+    // Avoid names that are only digits or `*`: the command that removes credentials would read them as an ID or a
+    // wildcard.
     for (let number = 2; taken.has(name) || /^(\d+|\*)$/.test(name); number += 1) name = `${plain} ${number}`;
     return name;
   }
 
-  /** Whom a person has invited, in any order. */
+  /** The keys of the people whom a person has invited, in any order. */
   inviteesOf(inviter: PersonKey): ReadonlySet<PersonKey> {
     return this.personTable.keys('inviter', inviter);
   }
@@ -340,7 +355,8 @@ export abstract class PeopleState extends LogState {
   /** Whether a session has been offline for so long that it ends. */
   isExpired({ online, person, device, lastActive }: Session, monotonicTime: number): boolean {
     const { offlineAfterMs, sessionTtlMs } = this.limits;
-    // Anonymous users end with their gateway's session, so it must last as long as they may be away.
+    // Anonymous users are deleted when their gateway's session ends, so that session must last as long as they may be
+    // offline.
     const visitorMs = device === this.access.gatewayKey ? ANONYMOUS_MS : offlineAfterMs;
     return !online && lastActive < monotonicTime - (this.people.has(person) ? sessionTtlMs : visitorMs);
   }

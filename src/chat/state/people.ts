@@ -63,15 +63,17 @@ const PersonFields = record({
   /** How many people this member may ever invite; undefined for `limits.invitationsPerMember` (allowances.ts). */
   allowance: optional(count),
   /**
-   * How the account was created. If by a one-off CLI command (`command`), the first interactive session may still set the
-   * nick.
+   * How the account was created. If a one-off CLI command created it (`command`), the first interactive session may
+   * still set the nick.
    */
   cameAs: oneOf(['chat', 'command', 'passer-by']),
   /** A numeric ID that identifies the person in events, and is never reused. 0 until `ChatState.addPerson` assigns it. */
   number: count,
   /** How many messages the person posted in sessions that have ended. */
   messages: count,
-  /** How many credentials the person may have had, including revoked ones. A recovery raises it. */
+  /**
+   * The limit on how many credentials the person may ever add, counting revoked ones. Recovering the account raises it.
+   */
   keyLimit: count,
   // These lists are replaced, never changed in place.
   /** The rooms that the person is in, by key, in the order of joining, each with the position of the join. */

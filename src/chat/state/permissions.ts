@@ -3,7 +3,10 @@
 import { oneOf, record } from '../../lib/schema';
 import { singleRow } from './table';
 
-/** `chosen`: admins, and the members who were given invitations (allowances.ts). */
+/**
+ * The choices for who may invite people. `chosen` means admins, and the members to whom an admin has granted
+ * invitations (allowances.ts).
+ */
 export const INVITERS = ['admins', 'chosen', 'members'] as const;
 /** Who may set a room's retention, and delete a room that has messages. */
 export const DELETERS = ['admins', 'moderators'] as const;

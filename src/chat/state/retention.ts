@@ -97,7 +97,10 @@ export function packMarks(marks: Marks): Marks {
   return packFields(fieldsOf(marks));
 }
 
-/** @param newest how many of the last marks are needed; the result may have more */
+/**
+ * Decodes a room's packed retention marks.
+ * @param newest how many of the last marks are needed; the result may have more
+ */
 export function unpackMarks(packed: Marks, newest = MAX_MARKS): readonly Mark[] {
   if (typeof packed !== 'string') return packed;
   const fields = fieldsOf(packed, newest);
@@ -110,7 +113,9 @@ export function unpackMarks(packed: Marks, newest = MAX_MARKS): readonly Mark[] 
 
 /**
  * Call before adding an event. Adds a checkpoint up to which history can later be deleted, unless the last one is too close.
- * @param retentionMs as `retentionOf` gives it @param time of the event @param isNeeded forces a mark
+ * @param retentionMs the room's effective limit, from `retentionOf`
+ * @param time the time of the event
+ * @param isNeeded adds the checkpoint even if the last one is close
  */
 export function markBefore(room: Growing, retentionMs: number, time: number, isNeeded: boolean): void {
   const last = unpackMarks(room.marks, 1).at(-1) ?? room.floor;
@@ -118,7 +123,7 @@ export function markBefore(room: Growing, retentionMs: number, time: number, isN
     room.floor = endOf(room, time);
     return;
   }
-  // Events with the same time expire together.
+  // Events with the same time expire together, so they need no checkpoint between them.
   if (time === room.lastTime) return;
   const spacingMs = retentionMs > 0 ? retentionMs / MAX_MARKS : SPACING_MS;
   if (!isNeeded && countMarks(room.marks) >= MAX_MARKS && time - last.time < spacingMs) return;
@@ -134,7 +139,8 @@ export function markBefore(room: Growing, retentionMs: number, time: number, isN
  * @param time now, on the log's monotonic clock
  */
 export function dueFloor(room: RetainedRoom, retentionMs: number, time: number): Mark | undefined {
-  // With a retention for the whole chat, each sweep asks this of every room, so their marks are unpacked only if one is due.
+  // If the whole chat has a retention limit, every sweep calls this for every room, so avoid unpacking the marks unless
+  // one is due.
   if (retentionMs === 0 || !isExpired(retentionMs, firstMarkTime(room), time)) return undefined;
   const due = [...unpackMarks(room.marks), endOf(room)].findLast((mark) => isExpired(retentionMs, mark.time, time));
   return due && due.position > room.floor.position ? due : undefined;
@@ -158,11 +164,11 @@ export interface Forecast {
   readonly later: number;
 }
 
-/** @param time now, on the log's monotonic clock */
+/** Predicts which messages a new retention limit would delete. @param time now, on the log's monotonic clock */
 export function forecast(before: RetainedRoom, retentionMs: number, time: number): Forecast {
   if (!isExpired(retentionMs, before.floor.nextTime, time)) return { through: before.floor.index, later: 0 };
   const room = { ...before };
-  // The event that announces the change adds a mark, which may displace another.
+  // Changing the limit posts an event, which adds a checkpoint and may displace another. Simulate that on the copy.
   markBefore(room, retentionMs, time, true);
   const floor = dueFloor(room, retentionMs, time) ?? room.floor;
   const next = unpackMarks(room.marks).find(({ position }) => position > floor.position) ?? endOf(room);

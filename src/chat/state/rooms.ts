@@ -20,7 +20,7 @@ export type RoomOption = Of<typeof RoomOption>;
 /** How many rooms may have the option `auto-join`. */
 export const MAX_AUTO_JOINED = 16;
 
-/** Stands for the account in the quotas that all anonymous users share. */
+/** The pseudo account under which the quotas that all anonymous users share are counted. */
 export const ANONYMOUS_SHARE = 'anonymous';
 
 const FormerName = record({
@@ -66,7 +66,10 @@ const RoomFields = record({
   invited: listOf(PersonKey),
   /** The room's former names, oldest first. */
   formerNames: listOf(FormerName, 1 + MAX_FORMER_NAMES),
-  /** What clients know the room by. Unlike the key, it reveals no name, and is never used again (ADR 66). */
+  /**
+   * The permanent ID by which clients refer to the room. Unlike the key, it reveals no name, and is never reused (ADR
+   * 66).
+   */
   id: count,
   /** The position of the last edit or deletion of a message; 0: there was none. */
   lastRevision: count,
@@ -110,7 +113,10 @@ export function maxRoomKeyUnits({ nameChars }: ChatLimits): number {
 /** A room without members and messages is removed after this delay, which lets its last members' devices read their leave events. */
 const ABANDONED_MS = 10 * 60 * 1000;
 
-/** @param founder becomes the room's moderator, unless it is a conversation */
+/**
+ * Creates the row of a new room.
+ * @param founder the room's creator, who becomes its moderator unless it is a conversation
+ */
 export function newRoom(
   key: string,
   name: string,
@@ -165,7 +171,7 @@ export function copyRoom(room: Of<typeof RoomFields> & Partial<Room>): Room {
     retentionMs,
     // Rooms with the default floor share one object, to save memory.
     floor: floor.position === 0 && floor.nextTime === 0 ? NO_MARK : floor,
-    // Each periodic clean-up reads the marks of a room that has a retention limit.
+    // Keep the marks unpacked if the room has a retention limit, because each periodic clean-up then reads them.
     marks: retentionMs > 0 ? unpackMarks(marks) : marks,
     isDeleted: room.isDeleted,
     formerNames: room.formerNames,

@@ -16,7 +16,10 @@ const SessionFields = record({
   since: count,
   /** The position up to which the client had read when it last connected. */
   read: count,
-  /** The server that last opened the session. `serverOf` gives the present one. */
+  /**
+   * The server that last opened the session. Use `serverOf` for the current one, since a hosted session moves with its
+   * gateway.
+   */
   server: count,
   assignment: text,
   online: flag,
@@ -70,7 +73,7 @@ export function newSession(
 }
 
 export function copySession(session: Session): Session {
-  // Field by field: walking over objects that were made by spreading takes ten times as long.
+  // Copy field by field: iterating over objects that were made by spreading takes ten times as long.
   const { id, person, device, since, read, server, assignment, online, lastSeq, lastActive, outcomes } = session;
   return {
     id,

@@ -79,7 +79,10 @@ export class ChatState extends PeopleState {
     room.marks = unpackMarks(room.marks).filter(({ position }) => position > floor.position);
   }
 
-  /** The old name remains an alias of the room. The new name may be a former name of any room, which then loses that alias. */
+  /**
+   * Renames a room, and keeps the old name as an alias. The new name may be a former name of any room, which then loses
+   * that alias.
+   */
   renameRoom(room: EditableRoom, name: string): void {
     this.releaseName(name);
     const formerNames = withNameEnded(room, this.position, fold(room.name) !== fold(name));
@@ -133,7 +136,10 @@ export class ChatState extends PeopleState {
     return [...this.roomTable.keys('participant', person)];
   }
 
-  /** Everybody in the person's conversations, each with their `placeholderOf`. One request may ask for this many times. */
+  /**
+   * Everybody in the person's conversations, each with their `placeholderOf`. The result is cached, because one request
+   * may need it many times.
+   */
   partnersOf(person: PersonKey): ReadonlyMap<PersonKey, string> {
     const partners =
       this.partnerTable.get(person) ??
@@ -186,7 +192,8 @@ export class ChatState extends PeopleState {
 
   /** Like `roomNamed`, but also finds a deleted private room that still reserves the name. */
   holderOfName(name: string): Room | undefined {
-    // Most clients send a name that needs no normalization. Counting the steps of that would reveal that no room has the name.
+    // Try the name as sent first, since most need no normalization. The normalization is left out of the query's
+    // measured cost, which would otherwise reveal whether a hidden room has the name.
     const normalize = () => fold(roomName(name, this.limits) ?? '');
     return this.roomTable.first('name', name) ?? this.roomTable.first('name', measureSteps(normalize)[0]);
   }
@@ -214,7 +221,8 @@ export class ChatState extends PeopleState {
     }
     if (name !== AUDIT_ROOM && !isConversation(name)) {
       const key = this.roomNamed(name)?.key;
-      // For a guest no other room exists, so that not even the cost of a lookup reveals one.
+      // To a guest, rooms that they are not in do not exist. Stopping here keeps even the cost of later lookups from
+      // revealing one.
       return this.isGuest(person) && !this.people.get(person)?.rooms.has(key ?? '') ? undefined : key;
     }
     const key = name === AUDIT_ROOM ? name : this.conversationWith(person, name);

@@ -15,7 +15,10 @@ import type { ChatLimits } from '../values/limits';
 export type IndexValue = string | number;
 /** The value under which an index lists a row, or several different values. Undefined leaves the row out. */
 export type IndexValues = IndexValue | readonly IndexValue[] | undefined;
-/** The type of a method, so that the declarations of different rows fit into one list. */
+/**
+ * An index function. It is typed as a method, which TypeScript checks bivariantly, so that tables with different rows
+ * fit into one list.
+ */
 type IndexOf<Row> = { of(row: Row): IndexValues }['of'];
 
 /** The changes that can delete the rows which refer to a person or a room. triggers.ts explains them. */
@@ -46,7 +49,7 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
   /** The indexes in which no two rows have the same value. Commands must ensure that, and snapshots are checked for it. */
   readonly unique?: readonly NoInfer<Index>[];
   customIndex?(): Custom & CustomIndex<Row>;
-  /** Stands in for a missing row in `of` and `merge`. */
+  /** The row that `of` and `merge` use if the table has none with the key. */
   readonly defaults?: Row;
   /** Set for a table whose rows are changed with `edit`. The copy must share nothing that is changed in place. */
   copy?(row: Row): Row;
@@ -56,8 +59,9 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
   /** How much of the quota a row takes; 1 by default. */
   cost?(row: Row): number;
   /**
-   * The most rows that members can cause, and by field path the maximum length of each text and list that the schema leaves
-   * unbounded. Commands must refuse to exceed them, which test/faults/greedy checks.
+   * The table's size limits: the most rows that members can create, and the maximum length of each text or list that
+   * the schema leaves unbounded, by field path. Commands must refuse to exceed them; test/faults/greedy checks that
+   * they do.
    */
   bounds(limits: ChatLimits): { readonly rows: number; readonly [path: string]: number };
 
@@ -67,7 +71,10 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
   sweepDelayMs?(row: Row, state: Tables): number;
   /** Foreign keys: for each kind of removal, the indexes that lead to the rows which it deletes. `key` is the primary key. */
   readonly deleteOn?: { readonly [Kind in Removal]?: readonly NoInfer<Index | 'key'>[] };
-  /** The message with which the row is deleted, also by retention or with its room. `ofMessage` and `ofRoom` find such rows. */
+  /**
+   * The message that a row belongs to. The row is deleted when that message is deleted, expires, or goes with its room.
+   * `ofMessage` and `ofRoom` find such rows.
+   */
   message?(row: Row): MessageId | undefined;
   /** Whether the row stays when its `message` expires or is deleted. It must then hold none of the message's text. */
   readonly outlivesMessage?: true;
@@ -100,7 +107,7 @@ export function personalKey(person: IndexValue, message: MessageId): string {
   return `${person} ${messageKey(message)}`;
 }
 
-/** `before` is undefined for a new row, and `after` for a deleted one. */
+/** A change to one row. `before` is undefined for a new row, and `after` for a deleted one. */
 export interface RowChange<Row> {
   readonly key: string;
   readonly before: Row | undefined;
@@ -129,7 +136,7 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
 
   readonly byKey: ReadonlyMap<string, Row> = this.stored;
   readonly customIndex: Custom;
-  /** The cost of all rows. */
+  /** The total quota that all rows use: the sum of their `cost`. */
   used = 0;
   /** The rows that the last round has written. A row may be listed although its values are the same. */
   changes: readonly RowChange<Row>[] = NONE;
@@ -166,7 +173,7 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
     return this.stored.get(key);
   }
 
-  /** The row, or else the declared defaults. */
+  /** Returns the row with this key, or the table's declared defaults if there is none. */
   of(key = ''): Row {
     const row = this.stored.get(key) ?? this.declaration.defaults;
     invariant(row, 'a row must exist, or its table must declare defaults');
@@ -174,15 +181,16 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
   }
 
   /**
-   * The keys that an index has for a value, in the order in which the rows got that value. If a row can get it after its insertion,
-   * the order differs after a restart, and so must not affect the state.
+   * Returns the keys of the rows that have this value in an index, in the order in which they got the value. If a row
+   * can get the value after its insertion, the order differs after a restart, and so must not affect the replicated
+   * state.
    */
   keys(index: Name, value: IndexValue): ReadonlySet<string> {
     const found = this.lookUp(index, value);
     return typeof found === 'string' ? new Set([found]) : (found ?? new Set());
   }
 
-  /** The rows of `keys`. */
+  /** Returns the rows that have this value in an index, in the same order as `keys`. */
   find(index: Name, value: IndexValue): Row[] {
     const found = this.lookUp(index, value) ?? NONE;
     const rows: Row[] = [];
@@ -214,12 +222,12 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
     return this.find('room' as Name, room);
   }
 
-  /** The cost of an owner's rows. */
+  /** The quota that one owner's rows use: the sum of their `cost`. */
   usedBy(owner: IndexValue): number {
     return this.usedByOwner.get(owner) ?? 0;
   }
 
-  /** @param monotonicTime now, on the log's monotonic clock */
+  /** Returns the rows whose `expiresAt` has passed. @param monotonicTime now, on the log's monotonic clock */
   expired(monotonicTime: number): Row[] {
     const { expiresAt } = this.declaration;
     return expiresAt ? this.rows().filter((row) => (expiresAt(row) ?? monotonicTime) < monotonicTime) : [];
@@ -275,7 +283,9 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
     return copy;
   }
 
-  /** Edits fields on which an index depends. */
+  /**
+   * Changes fields of a row, and updates the indexes. Use it instead of `edit` for fields on which an index depends.
+   */
   update(key: string, change: Partial<Row>): void {
     const row = this.edit(key) as Row & object;
     this.reindex(key, { ...row }, Object.assign(row, change));
@@ -310,7 +320,11 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
     this.changes = NONE;
   }
 
-  /** Publishes the writes as `changes`. @param sum of the hashes of all rows before the writes @returns that sum now */
+  /**
+   * Publishes this round's writes as `changes`, and updates the checksum of the state.
+   * @param sum the sum of the hashes of all rows before the writes
+   * @returns that sum after the writes
+   */
   commit(sum: number): number {
     if (this.written.size === 0) return sum;
     const changes: RowChange<Row>[] = [];
@@ -335,7 +349,10 @@ export function listOfValues(values: IndexValues): readonly IndexValue[] {
 }
 
 class Index<Row> {
-  /** Most values have one row, whose key is stored without a set to save memory. */
+  /**
+   * The row keys for each indexed value. Most values have only one row, whose key is stored without a set to save
+   * memory.
+   */
   readonly keys = new CountingMap<IndexValue, string | Set<string>>();
 
   constructor(private readonly valuesOf: IndexOf<Row>) {}

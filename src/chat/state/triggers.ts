@@ -1,4 +1,7 @@
-/** How features learn of changes to people, rooms and messages. Most only delete rows, which a table declares instead. */
+/**
+ * Triggers are the callbacks by which features learn of changes to people, rooms and messages. A feature that only
+ * needs to delete related rows declares `deleteOn` or `message` in its table instead.
+ */
 import { VERSION_0_5 } from '../values/cluster';
 import type { PersonKey } from '../values/ids';
 import type { Person } from './people';

@@ -1,4 +1,7 @@
-/** Groups of people, such as `@oncall` (ADR 80). A group shares its name space with usernames, and its numbers with people. */
+/**
+ * Groups of people, such as `@oncall` (ADR 80). A mention can name a group or a person, so group names never clash with
+ * usernames, nor group IDs with those of people.
+ */
 
 import { count, countFrom, listOf, type Of, optional, record, text } from '../../lib/schema';
 import { VERSION_0_5 } from '../values/cluster';
@@ -9,11 +12,11 @@ import { type Tables, table } from './table';
 const UserGroup = record({
   number: count,
   name: text,
-  /** The numbers of its people. */
+  /** The numeric IDs of the group's members. */
   members: listOf(count, MAX_IN_USER_GROUP),
-  /** The numbers of the people and bots who may set its members, besides admins. */
+  /** The numeric IDs of the people and bots who may change the group's members, in addition to admins. */
   managers: listOf(count, MAX_USER_GROUP_MANAGERS),
-  /** The group that is called too, once this one has left an urgent message unacknowledged for so long. */
+  /** The group that is paged too if this one leaves an urgent message unacknowledged for `afterMinutes`. */
   fallback: optional(record({ group: count, afterMinutes: countFrom(1, MAX_FALLBACK_MINUTES) })),
 });
 export type UserGroup = Of<typeof UserGroup>;

@@ -1,12 +1,18 @@
-/** The access rules from the configuration: who may enter the chat. Roles are not here; they belong to people (people.ts). */
+/**
+ * The access rules from the configuration, which decide who may enter the chat. Roles are not configured here: each
+ * person's record has one (people.ts).
+ */
 import { count, flag, listOf, type Of, oneOf, optional, record, textTo } from '../../lib/schema';
 import { PersonKey } from './ids';
 import { MAX_KEYS } from './limits';
 
-/** `closed`: only invited people can connect. `open`: so can anybody who has the cluster's client key file. */
+/**
+ * In a `closed` chat, only invited people can connect. An `open` chat also admits anybody who has the cluster's client
+ * key file.
+ */
 export const ACCESS_MODES = ['closed', 'open'] as const;
 
-/** DNS allows no longer name. */
+/** The longest host name that DNS allows. */
 export const MAX_HOST_UNITS = 255;
 
 export const AccessRules = record({
@@ -17,7 +23,10 @@ export const AccessRules = record({
   unlimited: listOf(PersonKey, MAX_KEYS),
   /** Whether anonymous users are allowed. */
   anonymousUsers: flag,
-  /** The key with which gateways prove that they may host sessions, send pushes and vouch for sign-ins. It belongs to no person. */
+  /**
+   * The key with which a gateway proves that it may host sessions, send notifications and confirm single sign-on
+   * logins. It belongs to no person.
+   */
   gatewayKey: optional(PersonKey),
   /** The host name in the chat's URL. Passkeys that were created under another name do not work there. */
   webHost: optional(textTo(MAX_HOST_UNITS)),
@@ -29,13 +38,13 @@ export const OPEN_TO_ALL: AccessRules = { mode: 'open', firstAdmin: undefined, u
 export const MAX_ISSUER_UNITS = 256;
 export const ISSUER = textTo(MAX_ISSUER_UNITS);
 
-/** What the servers enforce of the configuration of single sign-on. */
+/** The part of the single sign-on configuration that the servers enforce. */
 export const SignInRules = record({
-  /** The only identity provider for which gateways may vouch; '' for none. */
+  /** The only identity provider whose logins the servers accept from a gateway; '' if single sign-on is off. */
   issuer: ISSUER,
-  /** Whether it is the only way in for members. */
+  /** Whether members must use single sign-on, and cannot sign in by any other method. */
   isRequired: flag,
-  /** Whether the provider may make admins. */
+  /** Whether membership of a group at the identity provider can make a person an admin. */
   hasAdminGroup: flag,
   checkIntervalMs: count,
 });

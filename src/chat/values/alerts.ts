@@ -1,4 +1,8 @@
-/** What a monitor reports about its alerts, and what a message shows of them (ADR 84). */
+/**
+ * The schemas and texts of alerts (ADR 84). A monitoring system, such as Alertmanager, sends a report that lists alerts
+ * as firing or resolved. The chat shows related alerts together on one card, a structured message that is edited as
+ * they change.
+ */
 
 import { formatDuration } from '../../lib/format';
 import {
@@ -40,9 +44,12 @@ const EVENT_FIELDS = {
   key: textTo(MAX_ALERT_KEY_UNITS),
   state: withDefault(oneOf(['firing', 'resolved', 'acknowledged']), 'firing'),
   severity: withDefault(Severity, 'error'),
-  /** One line that tells this alert from the others on its card, such as the host's name. */
+  /** One line, such as a host name, that distinguishes this alert from the others on its card. */
   label: withDefault(textTo(MAX_ALERT_LABEL_UNITS), ''),
-  /** In milliseconds since the epoch. `startsAt` tells one outage from the next, and so orders the events of a key. */
+  /**
+   * In milliseconds since the epoch. `startsAt` identifies an outage, so it orders reports about one key that arrive
+   * out of order.
+   */
   startsAt: optional(count),
   endsAt: optional(count),
 };
@@ -50,11 +57,11 @@ export const AlertEvent: Schema<AlertEvent> = nested(EVENT_FIELDS);
 
 export const ALERT_REPORT = {
   alerts: listOf(AlertEvent, MAX_ALERTS_IN_REPORT),
-  /** What the card says. Without it, alerts that begin are counted on the sender's summary card. */
+  /** The content of the alerts' card. Without it, new alerts are only counted, on the sender's summary card. */
   card: optional(Card),
   /** New alerts join the open card with this key. By default it is the key of the first alert. */
   cardKey: optional(textTo(MAX_ALERT_KEY_UNITS)),
-  /** Whether alerts that begin call those whom the card mentions. */
+  /** Whether newly firing alerts page the people whom the card mentions. */
   urgent: withDefault(flag, false),
 };
 export type AlertReport = ValuesOf<typeof ALERT_REPORT>;
@@ -76,19 +83,31 @@ const STATUS_FIELDS = {
   total: count,
   /** How often the most repeated of its alerts had been reported when the card last changed. */
   reports: count,
-  /** If there are several alerts, or this is a summary card: the first of them, those that fire first. */
+  /**
+   * The first few alerts, with firing ones before resolved ones. Set only on a summary card, or a card with several
+   * alerts.
+   */
   listed: optional(listOf(ListedAlert, MAX_LISTED_ALERTS)),
 };
 export const AlertStatus: Schema<AlertStatus> = nested(STATUS_FIELDS);
 
-/** Details of messages and edits. An alert's message has one card, whose colour follows from `alert`. */
+/**
+ * The fields that cards add to a message or an edit. An alert's message has one card, whose colour follows from
+ * `alert`.
+ */
 export const CARD_DETAILS = { cards: optional(Cards), alert: optional(AlertStatus) };
 export type CardDetails = ValuesOf<typeof CARD_DETAILS>;
 
-/** What is left of a reply about an alert's change once its card is deleted. The reply had the card's title and labels. */
+/**
+ * Replaces the text of a reply that announced an alert's change when the alert's card is deleted, because the reply
+ * quoted the card.
+ */
 export const DELETED_CHANGE = '(a change of a deleted alert)';
 
-/** Whether a stored message is such a reply. Quotes inside JSON strings are escaped, so no other detail can imitate it. */
+/**
+ * Whether a stored message is a reply that announced an alert's change. A substring search is safe: quotes inside JSON
+ * strings are escaped, so no other field can imitate the key.
+ */
 export function isAlertChange({ details }: { readonly details?: string | undefined }): boolean {
   return details?.includes('"alertChange":') === true;
 }
@@ -98,13 +117,16 @@ export function colorOfAlert({ state, severity }: Pick<AlertStatus, 'state' | 's
   return isAtLeast(severity, 'error') ? 'red' : severity === 'warning' ? 'yellow' : 'blue';
 }
 
-/** Words the state, as in `FIRING 2 of 3, critical` or `RESOLVED after 12 min`. Like those below, this text is replicated. */
+/**
+ * Formats an alert's state, as in `FIRING 2 of 3, critical` or `RESOLVED after 12 min`. This text and those of the
+ * functions below become part of replicated messages, so changing them needs a new protocol version.
+ */
 export function formatAlertStatus({ state, severity, since, until = since, by, firing, total }: AlertStatus): string {
   if (state === 'resolved') return `RESOLVED${by ? ` by ${by}` : ''} after ${formatDuration(until - since)}`;
   return `FIRING${total > 1 ? ` ${firing} of ${total}` : ''}, ${severity}`;
 }
 
-/** One line for each listed alert that has a label, and one for the rest of `total`. */
+/** Returns one line for each listed alert that has a label, and an "and N more" line if `total` exceeds the list. */
 export function formatListedAlerts(listed: readonly ListedAlert[], total: number): readonly string[] {
   const lines = listed.flatMap(({ label, isFiring }) =>
     label ? `${CARD_SIGNS[isFiring ? 'red' : 'green']} ${label}` : [],
@@ -123,7 +145,7 @@ export function textOfAlert(status: AlertStatus, card: Card): string {
   return textOfCards([{ ...card, color: undefined, title, text: [card.text || [], listed].flat().join('\n') }]);
 }
 
-/** The text in which a report's mentions and keywords are found. */
+/** Returns the text of an alert report that is searched for mentions and for people's notification keywords. */
 export function textOfReport({ card, alerts }: Pick<AlertReport, 'card' | 'alerts'>): string {
   return [textOfCards(card ? [card] : []), ...alerts.slice(0, MAX_LISTED_ALERTS).map(({ label }) => label)].join('\n');
 }

@@ -50,8 +50,8 @@ export function typeOf(start: Uint8Array): string {
 }
 
 /**
- * Hashes the uploader's secret into a file ID. Knowing a deleted file's ID is thus not enough to upload new content at its
- * URL.
+ * Derives a file's ID by hashing a secret of the uploader. Somebody who knows only a deleted file's ID therefore cannot
+ * upload new content at its URL.
  */
 export function idOfSecret(secret: string): string {
   return sha256(new TextEncoder().encode(secret)).slice(0, 32);
@@ -84,7 +84,10 @@ export function urlOfFile(webUrl: string, { id, name }: Pick<Attachment, 'id' | 
   return `${baseUrlOf(webUrl)}files/${id}/${escaped}`;
 }
 
-/** The history stores a file's chunks like the messages of a room with this key. No real room key begins with `/`. */
+/**
+ * Returns the pseudo room key under which the history stores a file's chunks, as if they were messages. No real room
+ * key begins with `/`.
+ */
 export function keyOfFile(number: number): string {
   return `/${number}`;
 }

@@ -1,7 +1,12 @@
-/** What a backup, or a test of restoring it, reports to the servers (ADR 73). */
+/**
+ * The result that a backup or a restore test reports to the servers, so that health checks can notice failures (ADR
+ * 73). A report's `subject` names the backup that it is about.
+ */
 import { count, flag, type Of, optional, record, textTo } from '../../lib/schema';
 
-/** The subject of `synod backup FOLDER`. That of a continuous backup is its address. */
+/**
+ * The subject of reports from `synod backup FOLDER`. A continuous backup uses its destination address as the subject.
+ */
 export const FULL_BACKUP = 'full';
 
 /** The subject under which `synod backup --check` reports on a continuous backup. */
@@ -12,7 +17,7 @@ export function restoreTestOf(subject: string): string {
 export const MAX_REPORT_UNITS = 1024;
 export const MAX_BACKUP_SUBJECTS = 32;
 
-/** `problem`: why the run failed, and what to do; empty if it succeeded. */
+/** The fields of a backup's report. `problem` says why the run failed and what to do; it is empty after a success. */
 export const REPORT_FIELDS = {
   subject: textTo(MAX_REPORT_UNITS),
   problem: textTo(MAX_REPORT_UNITS),
@@ -21,6 +26,9 @@ export const REPORT_FIELDS = {
 export const BackupReport = record(REPORT_FIELDS);
 export type BackupReport = Of<typeof BackupReport>;
 
-/** The latest report of a subject, and the time since its last success, if it had one. `succeededAt` tells successes apart. */
+/**
+ * The latest report about a backup, with the time since its last success, if any. `succeededAt` changes with each
+ * success.
+ */
 export const BackupHealth = record({ ...REPORT_FIELDS, successAgeMs: optional(count), succeededAt: count });
 export type BackupHealth = Of<typeof BackupHealth>;

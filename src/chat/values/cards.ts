@@ -1,6 +1,7 @@
 /**
- * Cards: the structured form of a program's message (ADR 83). Servers derive the message's text from its cards, so a client that
- * shows the cards and one that shows the text say the same.
+ * Cards are the structured form of a bot's or webhook's message, with a colour, title, text, fields, buttons and footer
+ * (ADR 83). Servers derive the message's plain text from its cards, so clients that cannot show cards display the same
+ * content.
  */
 
 import { listOf, nested, oneOf, optional, type Schema, text, type ValuesOf } from '../../lib/schema';
@@ -16,7 +17,7 @@ const MAX_CARDS_BYTES = 8192;
 
 export const CARD_COLORS = ['red', 'yellow', 'green', 'blue', 'gray'] as const;
 export type CardColor = (typeof CARD_COLORS)[number];
-/** The signs that stand beside the colours with a meaning, for readers who cannot see a colour. */
+/** The symbols that accompany the status colours, for readers who cannot see a colour. */
 export const CARD_SIGNS: { readonly [Color in CardColor]?: string } = { red: '✗', yellow: '⚠', green: '✓' };
 
 /** `text`, the values of `fields` and `footer` are Markdown. `url` is the title's link. A card with only a `text` has no frame. */
@@ -63,7 +64,7 @@ function textOfCard({ color, title, url, text, fields = [], buttons = [], footer
   return sign ? `${sign}${BLOCK_START.test(body) ? '\n' : ' '}${body}` : body;
 }
 
-/** Changes each text of a card that is not empty, in the order of `textOfCards`. @param changeUrl changes its links */
+/** Applies `change` to each non-empty text of a card, in the order of `textOfCards`, and `changeUrl` to each link. */
 export function mapCard(card: Card, change: (text: string) => string, changeUrl = (url: string) => url): Card {
   const { title, url, text, fields, buttons, footer } = card;
   const of = (part: string) => part && change(part);
@@ -78,7 +79,10 @@ export function mapCard(card: Card, change: (text: string) => string, changeUrl 
   };
 }
 
-/** Returns why these cards are invalid, or undefined if they are valid. Blank parts are refused, as the text would not count them. */
+/**
+ * Returns why these cards are invalid, or undefined if they are valid. Blank parts are refused, because they take space
+ * without counting towards the limit on the text's length.
+ */
 export function refuseCards(cards: readonly Card[], limits: Pick<ChatLimits, 'textBytes'>): Refusal | undefined {
   for (const card of cards) {
     const { url, fields = [], buttons = [] } = card;
@@ -94,7 +98,10 @@ export function refuseCards(cards: readonly Card[], limits: Pick<ChatLimits, 'te
   return refuseText(textOfCards(cards), { textBytes: maxCardBytes(limits) });
 }
 
-/** Finds the mentions of one text in another that has some of the same passages, such as a part of a card. */
+/**
+ * Translates the offsets of mentions in `source` to offsets in `target`, a text that shares passages with it, such as
+ * one part of a card. Mentions that `target` lacks are dropped.
+ */
 export function movedMentions<One extends { readonly from: number; readonly to: number }>(
   mentions: readonly One[],
   source: string,

@@ -26,14 +26,14 @@ export type MemberChange = Of<typeof MemberChange>;
 export const ClusterRecord = record({
   /** The protocol version whose rules apply; 0 only in an empty log. */
   version: count,
-  /** The last membership change; undefined while the founding servers still vote. */
+  /** The last membership change; undefined while the cluster still has its initial members. */
   change: optional(MemberChange),
   /** Every server ID that has appeared in a membership change. */
   used: listOf(count),
 });
 export type ClusterRecord = Of<typeof ClusterRecord>;
 
-/** The record of a cluster whose founding servers still vote. */
+/** Returns the record of a newly bootstrapped cluster, which still has its initial members. */
 export function newCluster(version: number): ClusterRecord {
   return { version, change: undefined, used: [] };
 }

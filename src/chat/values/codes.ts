@@ -12,12 +12,18 @@ export function hashOfCode(code: string): string {
   return plain && hashOf(`synod device ${plain}`);
 }
 
-/** What the log stores of a token that was made with its public key. No code has this hash, so only the key itself can log in. */
+/**
+ * Returns the hash that the log stores for a token that was registered by its public key. The prefix differs from that
+ * of codes, so only the holder of the private key can log in with it.
+ */
 export function hashOfKey(key: string): string {
   return hashOf(`synod token key ${key}`);
 }
 
-/** Names a token by the hash of its secret, without revealing that hash (protocol/wire/sealed-token.ts). */
+/**
+ * Derives the ID by which a server looks up a token, without revealing the hash of its secret
+ * (protocol/wire/sealed-token.ts).
+ */
 export function lookupIdOf(hash: string): string {
   return hashOf(`synod token id ${hash}`);
 }

@@ -1,15 +1,19 @@
 /**
- * Digests for comparing servers. They have 64 bits, are fast, and equal on every machine. They are not cryptographic: they find
- * faults, but somebody could construct two inputs with the same digest.
+ * 64-bit digests, with which servers check that their states are equal. They are fast, and give the same result on
+ * every machine. They are not cryptographic: they detect faults, but an attacker could construct two inputs with the
+ * same digest.
  */
 
 import { getOrInsert } from '../../lib/multimap';
 import { type Schema, toRow } from '../../lib/schema';
 import { dataViewOf } from './text';
 
-/** The sum of two hashes in this range is still an exact number. */
+/** Hashes stay below this bound, so that the sum of two is still exact in a floating-point number. */
 const HASH_RANGE = 2 ** 52;
-/** The hashes of longer lists and maps are cached. The state replaces them to change them. */
+/**
+ * The hash of a list or map with more items than this is cached. That is safe, because the state never mutates them in
+ * place.
+ */
 const MAX_UNCACHED_ITEMS = 16;
 
 /** Two independent 32-bit hashes (FNV-1a with different offsets and multipliers) over numbers, texts and bytes. */
@@ -76,7 +80,10 @@ export class Digest {
     return this;
   }
 
-  /** An integer below `HASH_RANGE`. The bits are mixed once more, or similar inputs could cancel out in a sum. */
+  /**
+   * Returns the digest as an integer below `HASH_RANGE`. The bits are mixed once more, or similar inputs could cancel
+   * out in a sum.
+   */
   integer(): number {
     const low = nextB(nextB(this.b, this.a), 0);
     const high = nextB(nextB(this.a, low), 0);
@@ -89,7 +96,7 @@ export class Digest {
   }
 }
 
-/** Adds a hash to a sum of hashes, or with a negative sign takes it out again. */
+/** Adds a hash to a sum of hashes, modulo `HASH_RANGE`. Pass the negated hash to remove it from the sum. */
 export function addHashes(sum: number, hash: number): number {
   return (sum + (hash < 0 ? hash + HASH_RANGE : hash)) % HASH_RANGE;
 }

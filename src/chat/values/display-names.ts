@@ -26,7 +26,10 @@ export const LIKE_WHOLE_ROOM = /^(?:channel|all|everyone|room|here)(?![-._]?[a-z
 export const FULL_NAME = { fullName: optional(text), ambiguous: optional(flag) };
 export type FullName = ValuesOf<typeof FULL_NAME>;
 
-/** The one text that programs get, such as `Bob Okafor (@bob)`. */
+/**
+ * Returns the display name as one string for API clients. An ambiguous name includes the nick, as in `Bob Okafor
+ * (@bob)`.
+ */
 export function displayNameOf(nick: string, { fullName = '', ambiguous }: FullName = {}): string {
   return ambiguous ? `${fullName} (@${nick})` : fullName;
 }
@@ -40,7 +43,7 @@ export function cleanProfileText(text: string): string {
   return clipped(visible.replace(/ +/g, ' ').trim(), MAX_PROFILE_UNITS);
 }
 
-/** The same for "José Adams" and `jose-adams`, and on every server. */
+/** Normalizes a name so that "José Adams" and `jose-adams` compare as equal. The result is the same on every server. */
 export function comparableName(name: string): string {
   const stable = [...name].filter((character) => STABLE.test(character)).join('');
   return stable
@@ -53,15 +56,20 @@ const SIMPLER: Record<string, string> = { ...PLAINER, ð: 'd', þ: 'th', ħ: 'h'
 /** What comparisons of names ignore: accents, repeated spaces, and the optional space in a name such as 山田 太郎. */
 const IGNORED = new RegExp(String.raw`\p{M}| (?= )| (?<=${UNSPACED.source}\p{M}? )(?=${UNSPACED.source})`, 'gu');
 
-/** A text as a search for people compares it: without case and accents. Applying a round must not use it. */
+/**
+ * Removes case and accents from a text, for searching people by name. The result depends on the Unicode version, so the
+ * replicated state machine must not use it.
+ */
 export function simplify(text: string): string {
   const bare = text.normalize('NFKD').replace(IGNORED, '').toLowerCase().trim();
   return bare.replace(/[ß-ς’]/g, (letter) => SIMPLER[letter] ?? letter);
 }
 
 /**
- * The comparison forms of a display name, with and without accents, each as a list of words. Applying a round must not use them.
- * @returns none if the name has no letters, a wide gap, or characters whose lookalikes are unknown, such as symbols
+ * Returns the forms by which lookalike display names are detected: one with accents and one without, each as a list of
+ * words. The result depends on the Unicode version, so the replicated state machine must not use it.
+ * @returns an empty list if the name has no letters, a wide gap, or characters whose lookalikes are unknown, such as
+ * symbols
  */
 export function skeletonsOfName(name: string): readonly (readonly string[])[] {
   const spaced = name.normalize('NFKC').replace(/[,.'’·・_-]|\u200c|\u200d/g, ' ');

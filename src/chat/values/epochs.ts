@@ -35,7 +35,7 @@ export type Epoch = Of<typeof Epoch>;
 export const Tip = record({ position: count, epoch: Epoch });
 export type Tip = Of<typeof Tip>;
 
-/** How the ID of an epoch begins that `synod verify --repair` has put in place of those after a lost round. */
+/** The prefix of the epoch ID with which `synod verify --repair` replaces the epochs that came after a lost round. */
 export const REPAIR_EPOCH = 'repair-';
 
 /** How many epochs are kept: enough for years of server restarts. The oldest are dropped. */

@@ -1,4 +1,8 @@
-/** The results of applying a batch: events, which a room's members see, and each command's outcome. Also helpers for runs of events. */
+/**
+ * The results of applying a batch of commands: events, which a room's members see, and an outcome for each command. For
+ * speed, consecutive messages of one person are stored together as a run (`EventRun`); the helpers here split and
+ * expand runs.
+ */
 
 import { count, flag, type Of, optional, record, text } from '../../lib/schema';
 import { SessionId } from './ids';
@@ -18,7 +22,9 @@ export type Happening = (DeclaredEvents extends { readonly all: infer All } ? Al
   readonly target?: number | undefined;
 };
 
-/** The round of all imported messages. */
+/**
+ * The round number given to messages that were imported from another chat system, and so never went through the log.
+ */
 export const IMPORT_ROUND = 0;
 
 /** One event in one room. Immutable. */
@@ -87,7 +93,7 @@ export const CheckedMessage = record({
   author: count,
   isText: flag,
   isDeleted: flag,
-  /** For a reply that stays in its thread: the thread's root. */
+  /** The index of the thread's first message. Set only for a reply that is shown in its thread and not in the room. */
   threadRoot: optional(count),
 });
 export type CheckedMessage = Of<typeof CheckedMessage>;
@@ -115,11 +121,7 @@ export function eventsOf(runs: readonly EventRun[]): readonly ChatEvent[] {
   return events;
 }
 
-/**
- * Part of a run.
- * @param from offset of the first event
- * @param to offset after the last
- */
+/** Returns the events of a run from offset `from` up to, but not including, offset `to`. */
 export function sliceRun<Run extends EventRun>(run: Run, from: number, to: number): Run {
   if (from === 0 && to === run.texts.count) return run;
   const { position, index, seq, texts } = run;

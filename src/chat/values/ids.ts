@@ -9,23 +9,30 @@ export const ID = /^[0-9a-f]{16}$/;
 /** Identifies a client across reconnects: 16 hexadecimal digits, derived from its device key and bytes that the client chose. */
 export const SessionId = textLike(ID, 'a session id');
 export type SessionId = string;
-/** Where a hosted session is connected: the session of its gateway, and its channel there (ADR 41). */
+/**
+ * Locates a session that a gateway hosts: the gateway's own session, and the channel number within its connection (ADR
+ * 41).
+ */
 export const Via = record({ gateway: SessionId, channel: count });
 /** The session of events that no command caused. */
 export const NO_SESSION: SessionId = '0000000000000000';
 
-/** The author of an event that no command caused. @param number of the person; 0 for nobody */
+/**
+ * Returns the author fields for an event that no command caused.
+ * @param number the person's numeric ID; 0 for nobody
+ */
 export function withoutCommand(nick: string, number = 0) {
   return { session: NO_SESSION, seq: 0, nick, number };
 }
 
-/**
- * An Ed25519 public key, 43 characters of base64url. Each device has one, and each person is named by one (people.ts).
- */
+/** An Ed25519 public key, as 43 characters of base64url. Such keys identify both devices and people (people.ts). */
 export const PersonKey = textLike(PERSON_KEY, "a person's key");
 export type PersonKey = string;
 
-/** Generates an account ID shaped like a public key, with no private key. @param step tells apart a session's IDs in one round */
+/**
+ * Generates an account ID that is shaped like a public key, but has no private key.
+ * @param step distinguishes several IDs that one session creates in the same round
+ */
 export function syntheticKey(
   kind: 'anon' | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,
@@ -45,7 +52,10 @@ export function isSynthetic(key: PersonKey): boolean {
 /** The key of the host admin, the account that an operator uses by presenting a server's key (host-admin.ts). */
 export const HOST_ADMIN: PersonKey = syntheticKey('host', NO_SESSION, 0, 0);
 
-/** The other participant of the conversation in which an admin gets health notices (chat/features/alerts/health-notices.ts). It has no account. */
+/**
+ * The key of `_synod`, which sends health notices to admins as direct messages
+ * (chat/features/alerts/health-notices.ts). It has no account.
+ */
 export const NOTICE_SENDER: PersonKey = syntheticKey('host', NO_SESSION, 0, 1);
 
 /** Whether this is the placeholder key of a read-only session, which has no person (`Visit` in commands.ts). */

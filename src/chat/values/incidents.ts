@@ -1,27 +1,39 @@
-/** An incident: a loss of data, a disk that was reverted, or a repair (ADR 72). */
+/**
+ * A disk event is something that happened to a server's data and that admins should know of: a loss of data, a disk
+ * that was reverted to an older state, or a repair (ADR 72). Losses and reverts are shown until an admin acknowledges
+ * them.
+ */
 import { attempt } from '../../lib/attempt';
 import { toDate } from '../../lib/format';
 import { fromRow, type Of, oneOf, record, text, textTo, toRow } from '../../lib/schema';
 
-/** How the query `health` begins the text of an incident, which an admin can acknowledge. */
+/** The prefix that marks a disk event in the result of the query `health`. Clients offer to acknowledge such lines. */
 export const INCIDENT_PREFIX = 'Incident: ';
 
 export const INCIDENT_KINDS = ['loss', 'revert', 'repair'] as const;
 
-/** `id` is the same whichever server reports the incident, and however often. `text` is one or more sentences, without the last stop. */
+/**
+ * `id` is the same whichever server reports the disk event, and however often. `text` is one or more sentences, without
+ * the final full stop.
+ */
 export const INCIDENT_FIELDS = { id: textTo(128), kind: oneOf(INCIDENT_KINDS), text };
 export const Incident = record(INCIDENT_FIELDS);
 export type Incident = Of<typeof Incident>;
 
-/** An incident as the query `health` lists it. */
+/** Formats a disk event for the result of the query `health`. */
 export function formatIncident(incident: Incident): string {
   return `${INCIDENT_PREFIX}${incident.text}.`;
 }
 
-/** How the ID of an incident begins whose server has set aside what may be a last copy. */
+/**
+ * The prefix of a disk event's ID if the server has moved files aside that may be the only remaining copy of some data.
+ */
 const LAST_COPY = 'last copy ';
 
-/** An incident that keeps erasures away from the data that its server has set aside, until it is acknowledged (ADR 37). */
+/**
+ * Creates a disk event about files that were moved aside to `folder` and may be the only copy of some data. Erasures
+ * normally delete such files, but spare them until an admin has acknowledged the event (ADR 37).
+ */
 export function lastCopyIncident(id: string, kind: Incident['kind'], text: string, folder: string): Incident {
   const kept = `The last copy may be in ${folder}, which may also have deleted messages`;
   return { id: LAST_COPY + id, kind, text: `${text}. ${kept}. Once this is acknowledged, an erasure deletes it` };
@@ -37,18 +49,21 @@ export function adviceOn(kind: Incident['kind']): string {
     : 'see docs/how-to/recover.md, and then acknowledge it, with synod acknowledge or /cluster acknowledge';
 }
 
-/** A time span in UTC, because the text is the same for all readers. @param sinceMs 0 if the beginning is unknown */
+/** Formats a time span in UTC, because all readers get the same text. @param sinceMs 0 if the beginning is unknown */
 export function formatSpan(sinceMs: number, untilMs: number): string {
   const moment = (ms: number) => toDate(ms).toISOString().slice(0, 19).replace('T', ' ');
   return sinceMs === 0 ? `before ${moment(untilMs)} UTC` : `between ${moment(sinceMs)} and ${moment(untilMs)} UTC`;
 }
 
-/** A line of the note `incidents`, in which a command leaves its findings for the server's next start. */
+/**
+ * Encodes one line of the file `incidents`, in which an offline command leaves disk events for the server to report at
+ * its next start.
+ */
 export function encodeIncident(incident: Incident): string {
   return `${JSON.stringify(toRow(Incident, incident))}\n`;
 }
 
-/** Decodes the note `incidents`. Damaged lines are left out. */
+/** Decodes the disk events in the file `incidents`. Damaged lines are skipped. */
 export function incidentsIn(note = ''): readonly Incident[] {
   return note.split('\n').flatMap((line) => attempt(() => fromRow(Incident, JSON.parse(line), 'incident')) ?? []);
 }

@@ -1,6 +1,6 @@
 /**
- * Finds whose keywords a text has, as whole words and ignoring case. The result may differ between Unicode versions, so the state
- * machine must not depend on it.
+ * Finds the people whose notification keywords occur in a text, as whole words and ignoring case. The result may differ
+ * between Unicode versions, so the state machine must not depend on it.
  *
  * All keywords form one automaton (Aho and Corasick, 1975), so matching takes time linear in the text, whatever the keywords.
  * Its links are computed on first use, because anybody may change a keyword between any two messages.
@@ -12,7 +12,10 @@ import { isWordEnd, isWordStart, NO_KEYWORDS, NO_MENTION, proseOf } from './ment
 
 /** Keywords are matched in this many UTF-16 units at the start of a text. */
 export const KEYWORD_UNITS = 8192;
-/** Matches what a bot has marked as plain. */
+/**
+ * Matches the rest of a line after the invisible `NO_KEYWORDS` character, with which a bot exempts text from keyword
+ * matching.
+ */
 const PLAIN = new RegExp(`${NO_KEYWORDS}.*`, 'g');
 
 /** A state of the automaton. `undefined` stands for the empty prefix. */
@@ -62,7 +65,8 @@ export class KeywordIndex<Owner> {
       if (!prefix && !this.next(undefined, prose.charCodeAt(at))) continue;
       prefix = this.next(prefix, symbolAt(prose, at));
       let keyword = this.keywordEnding(prefix);
-      // `NO_MENTION` follows the last word of an open stream, which may go on.
+      // A streamed message that is still being written ends in `NO_MENTION`. Its last word may be incomplete, so it
+      // does not match.
       if (!keyword || found.has(keyword) || !isWordEnd(prose, at + 1) || prose[at + 1] === NO_MENTION) continue;
       for (; keyword && !found.has(keyword); keyword = this.linksOf(keyword).keyword) found.add(keyword);
     }
@@ -105,7 +109,10 @@ export class KeywordIndex<Owner> {
   }
 }
 
-/** A UTF-16 unit, inverted inside a word. So the automaton never follows a keyword that would begin inside a word. */
+/**
+ * Returns the automaton's input symbol: the UTF-16 unit at the start of a word, and its bitwise inverse elsewhere. A
+ * keyword therefore never matches from the middle of a word.
+ */
 function symbolAt(text: string, at: number): number {
   return isWordStart(text, at) ? text.charCodeAt(at) : ~text.charCodeAt(at);
 }

@@ -1,4 +1,6 @@
-/** All limits of the chat. */
+/**
+ * The limits of the chat: fixed constants first, and then the configurable limits that are replicated through the log.
+ */
 import { count, countFrom, listOf, record, type Schema, text, withDefault } from '../../lib/schema';
 
 /** The maximum UTF-8 bytes of any one string: a text, a name or a reason. */
@@ -11,7 +13,7 @@ export const MAX_IN_CONVERSATION = 8;
 export const MAX_NAME_UNITS = 512;
 /** The maximum number of keys in one list of `AccessRules`. */
 export const MAX_KEYS = 2000;
-/** How many credentials one command can keep, or how many accounts it can confirm. */
+/** The maximum number of credentials to keep, or of accounts to confirm, that one command can list. */
 export const MAX_CREDENTIAL_IDS = 500;
 /** The maximum number of commands in one log entry. */
 export const MAX_GROUP_COMMANDS = 4096;
@@ -19,9 +21,12 @@ export const MAX_GROUP_COMMANDS = 4096;
 export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
 /** The maximum length of an identity provider's refresh token after encryption. */
 export const MAX_SEALED_TOKEN_UNITS = 8192;
-/** Bounds the text that says what a refused sign-in lacked. */
+/** The maximum length of the text that names the requirement which a refused single sign-on login did not meet. */
 export const MAX_LACK_UNITS = 200;
-/** How many people a gateway checks with the identity provider at once, and how long no other gateway may check them. */
+/**
+ * How many accounts a gateway rechecks with the identity provider at once, and for how long other gateways leave them
+ * to it.
+ */
 export const CHECK_BATCH = 16;
 export const CHECK_LEASE_MS = 2 * 60_000;
 /** How many of the best matches a search for people or rooms returns. */
@@ -32,7 +37,7 @@ export const MAX_WELCOME_CONVERSATIONS = 256;
 export const PEOPLE_ROWS = 1000;
 /** How many people one session may watch for presence changes. */
 export const MAX_WATCHED = 100;
-/** Further mentions in one text are plain words. */
+/** The maximum number of mentions in one text. Any further ones are treated as plain words. */
 export const MAX_MENTIONS = 100;
 /** How many people one query for profiles may name. */
 export const MAX_PROFILE_NICKS = 100;
@@ -44,11 +49,14 @@ export const MAX_UNERASED = 65_536;
 export const MAX_EDIT_BYTES_OF_ONE = 4 * 1024 * 1024;
 /** How many bytes of edits may wait in the whole cluster. */
 export const MAX_EDIT_BYTES = 32 * 1024 * 1024;
-/** The bytes counted for a waiting edit besides its text. */
+/** The fixed overhead, in bytes, that each waiting edit counts towards those limits in addition to its text. */
 export const EDIT_BYTES = 2048;
-/** In how many stretches of the history a person and their bots may edit per erasure. This bounds the segments to rewrite. */
+/**
+ * In how many ranges of the history one person and their bots may edit messages between two erasures. This bounds the
+ * number of segment files that an erasure must rewrite.
+ */
 export const MAX_EDITED_STRETCHES = 8;
-/** The length of such a stretch, in events. */
+/** The number of events in each of the ranges that `MAX_EDITED_STRETCHES` counts. */
 export const STRETCH_EVENTS = 16_384;
 /** The minimum quota charged per file, so that the quotas also bound the number of files. */
 export const MIN_FILE_BYTES = 128 * 1024;
@@ -58,7 +66,7 @@ export const MAX_TOUCH_SESSIONS = 4096;
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
-/** How long a theft is assumed to have gone unnoticed, unless its report says when it began. */
+/** How long ago a credential is assumed to have been stolen, if the person who reports the theft gives no time. */
 export const THEFT_MS = 30 * DAY_MS;
 /** The longest pause of notifications. */
 export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
@@ -66,28 +74,45 @@ export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
 export const MAX_USER_GROUPS = 256;
 export const MAX_IN_USER_GROUP = 512;
 export const MAX_USER_GROUP_MANAGERS = 16;
-/** A fallback is called after this many minutes, which must leave it time to answer before the hour is over. */
+/**
+ * The default delay before a group's fallback is paged too. The maximum leaves it time to answer, as paging stops after
+ * an hour.
+ */
 export const DEFAULT_FALLBACK_MINUTES = 15;
 export const MAX_FALLBACK_MINUTES = 55;
-/** An urgent message is repeated at this interval, for an hour. */
+/** The recipients of an unacknowledged urgent message are paged again at this interval, for an hour. */
 export const URGENT_REPEAT_MS = 5 * MINUTE_MS;
-/** How many people one step of an urgent message calls. */
+/** The maximum number of people that one step of an escalation pages. */
 export const MAX_CALLED = 64;
-/** How many urgent messages call people in one hour. `trusted`: admins, and bots or webhooks with a budget of their own. */
+/**
+ * How many urgent messages of one sender may page people per hour. `trusted` applies to admins, and to bots and
+ * webhooks that have a budget of their own.
+ */
 export const URGENT_PER_HOUR = { member: 5, trusted: 60 } as const;
-/** The interval within which a webhook can expect a request. */
+/**
+ * The bounds on a heartbeat's interval: the time within which a webhook must receive a request, or else an alert fires.
+ */
 export const MIN_HEARTBEAT_SECONDS = 10;
 export const MAX_HEARTBEAT_SECONDS = 35 * 24 * 3600;
-/** How many push subscriptions a person may have, besides a mailbox. A further one evicts another. */
+/**
+ * How many push contact methods a person may have, in addition to an e-mail address. Adding one more evicts an existing
+ * one.
+ */
 export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
 /** How often a person may test their notifications. */
 export const TESTS_PER_HOUR = 10;
-/** How many invitations and confirmation codes are mailed in a day, for one person and for all. Members may fill only half of the last. */
+/**
+ * The daily limits on transactional mail (invitations and confirmation codes) for a member, an admin and the whole
+ * chat. Members may use only half of the chat's limit.
+ */
 export const LETTERS_OF_MEMBER = 10;
 export const LETTERS_OF_ADMIN = 500;
 export const LETTERS_OF_ALL = 2000;
 
-/** The largest allowance. With this many invitees, a member still cannot fill any table that people share. */
+/**
+ * The most invitations that a member can be granted. It is low enough that a member and their invitees cannot fill a
+ * shared table.
+ */
 export const MAX_INVITATIONS = 5;
 
 /** The defaults and limits of join links. */
@@ -97,7 +122,7 @@ export const JOIN_LINK_FIELDS = {
   uses: withDefault(countFrom(1, JOIN_LINKS.maxUses), JOIN_LINKS.uses),
   rooms: withDefault(listOf(text, JOIN_LINKS.maxRooms), []),
 };
-/** The longest name with which a terminal asks for approval. */
+/** The maximum length of the device name that a terminal gives when it asks to be signed in. */
 export const MAX_TERMINAL_NAME = 60;
 
 /** The maximum number of replies in one `advance` command, which atomically posts a bot's replies and moves its event cursor. */
@@ -127,7 +152,10 @@ export const CHAT_BOUNDS = {
   foundedPerPerson: [1, 10_000_000],
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
-  /** A member's allowance, unless an admin has set it or a member has invited them (allowances.ts). */
+  /**
+   * How many people a member may invite. It does not apply if an admin has set their number, or if another member
+   * invited them (allowances.ts).
+   */
   invitationsPerMember: [0, MAX_INVITATIONS],
   /** How many bots and webhooks a member may have. */
   botsPerMember: [0, 10_000_000],
@@ -196,5 +224,5 @@ export function differingLimits(one: ChatLimits, other: ChatLimits): readonly (k
 /** How many rooms the query `revisions` takes. It is more than the search results that a client keeps. */
 export const MAX_QUERIED_ROOMS = 1024;
 
-/** How many members of a room a window loads without being asked to. */
+/** How many members of a room a client loads automatically. */
 export const MAX_LOADED_MEMBERS = 1000;

@@ -1,5 +1,6 @@
 /**
- * The ID of a log (ADR 27). It is decided in up to two steps, and each step only appends to it:
+ * The ID of a log, which keeps servers from mixing the data of different clusters (ADR 27). It is decided in up to two
+ * steps, and each step only appends to it:
  *
  *   (empty)                             a server without a log
  *   5d1e0c7a9b3f2468                    a log that began empty: its first leader chose this at random
@@ -14,14 +15,15 @@ export const LogId = textLike(/^([0-9a-f]{16}(-([0-9a-f]{16})?)?)?$/, 'a log ID'
 
 const IMPORTED = 'ffffffff';
 
-/** The log ID in the result of an import. @param random 16 hexadecimal digits */
+/** Returns the log ID for a data folder that an import has created. @param random 16 hexadecimal digits */
 export function importedLogId(random: string): string {
   return IMPORTED + random.slice(IMPORTED.length);
 }
 
 /**
  * The partial log ID of a restored data folder, until its servers complete it at first start.
- * @param backup 16 hexadecimal digits @param earlier the log ID in the backup
+ * @param backup the hash of the backup, as 16 hexadecimal digits
+ * @param earlier the log ID in the backup
  */
 export function restoredFrom(backup: string, earlier = ''): string {
   const isImport = earlier.startsWith(IMPORTED) && !earlier.includes('-');

@@ -21,9 +21,12 @@ export function mapProse(text: string, inProse: (prose: string) => string, inCod
   return parts.join('');
 }
 
-/** A line of a quotation. `>= 5` and `>_<` are none. */
+/** Matches a line of a Markdown quotation, but not a line such as `>= 5` or `>_<`. */
 const QUOTATION = /^[ \t]*(?:[-+*] +|\d+[.)] +){0,8}>(?![=_<.:]).*/gm;
-/** A URL, from the first characters that show it to be one. In a Markdown link it ends at `)`, and without a scheme where ASCII ends. */
+/**
+ * Matches a URL from its first distinctive characters, such as `://`, to its end. In a Markdown link it ends at `)`,
+ * and without a scheme it ends at the first non-ASCII character.
+ */
 const URL_TAIL =
   /\]\([a-z]+:[^\s()]*\)|(?::\/\/|\bwww\.|\bmailto:)[\p{L}\p{N}\p{M}!#-;=?-~]*|(?<=\w)\.[a-z]{2,8}\/[!#-;=?-~]*/giu;
 
@@ -32,7 +35,9 @@ export const UNSPACED =
   /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}\p{sc=Tibt}]/u;
 /** Hebrew and Arabic write "and" and "to" directly before a name. */
 const AFTER_PREFIX = /(?<=[\p{sc=Hebr}\p{sc=Arab}]-?)@/u;
-/** A part of a word in a script with spaces. The two marks that end emoji, such as the warning sign, are none. */
+/**
+ * Matches a letter, digit or mark of a script that separates words by spaces. It excludes the two marks that end emoji.
+ */
 const LETTER = String.raw`(?!${UNSPACED.source}|\ufe0f|\u20e3)[\p{L}\p{N}\p{M}]`;
 /** These sticky patterns match where a word, an address or a path continues, so that no name can end or begin there. */
 const CONTINUES = new RegExp(
@@ -44,11 +49,17 @@ const IS_INSIDE = new RegExp(
   'uy',
 );
 
-/** An invisible character (word joiner). What directly follows it is no mention. */
+/** An invisible character (word joiner) that keeps an `@name` directly after it from counting as a mention. */
 export const NO_MENTION = '\u2060';
-/** Another invisible character (invisible separator). The rest of its line has no keywords. Clients remove it. */
+/**
+ * An invisible character (invisible separator) that turns off keyword matching for the rest of its line. Clients remove
+ * it.
+ */
 export const NO_KEYWORDS = '\u2063';
-/** Ends a bot's streamed answer while it is open. It also keeps the spaces at the end of a chunk. */
+/**
+ * The suffix of a message that a bot is still streaming. It also keeps the spaces at the end of a chunk from being
+ * trimmed.
+ */
 export const OPEN_END = `${NO_MENTION}…`;
 
 const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
@@ -59,7 +70,10 @@ const PHRASE = /^[^@＠\n\0]{0,120}/u;
 /** The names that mention a whole room. */
 export const WHOLE_ROOM_NAME = /^(?:channel|all|everyone|room|here)$/i;
 
-/** Where no space ends a nick, each beginning of the word is looked up. These bound its length, and the lookups for one text. */
+/**
+ * In scripts without spaces, a nick's end is unknown, so each prefix of the word is looked up. These constants bound
+ * the length of a prefix, and the number of lookups for one text.
+ */
 const MAX_PREFIX_UNITS = 32;
 const MAX_PREFIXES = 512;
 
@@ -86,7 +100,7 @@ export function proseOf(text: string): string {
   return withoutCode.replace(QUOTATION, blank).replace(URL_TAIL, blank);
 }
 
-/** The `name` of a text that begins with `name:`, which mentions anybody of that name. */
+/** Returns the name in a text that begins with `name:`, which is the IRC way to mention somebody. */
 export function leadingName(text: string): string | undefined {
   return text.matchAll(CANDIDATE).next().value?.[2];
 }
@@ -96,12 +110,16 @@ export function mentionedName(text: string, { from, to }: Pick<Mention, 'from' |
   return text.slice(from, to).replace(/^[@＠]/, '');
 }
 
-/** A fast test on UTF-8 that most texts fail: it looks for `@`, `:` and the first byte of their wide forms. */
+/**
+ * A quick check that rules out mentions in most texts: it searches the UTF-8 for `@`, `:` and the first byte of their
+ * wide forms.
+ */
 export function mayMention(bytes: Uint8Array): boolean {
   return bytes.includes(0x40) || bytes.includes(0x3a) || bytes.includes(0xef);
 }
 
 /**
+ * Finds the mentions of people, groups and the whole room in a text, outside of code, quotations and URLs.
  * @param numberOf the number of the person or group with this name. Where several nicks fit, the longest counts
  * @param decide chooses the mention for the `@` at `from`, given the text after it and the mention by nick, if there is one
  */
@@ -113,13 +131,13 @@ export function findMentions(
   const mentions: Mention[] = [];
   let prefixesLeft = MAX_PREFIXES;
   let everyone: Resolution['everyone'];
-  // Most texts have none of these signs, and `CANDIDATE` is slow to find that out.
+  // Test for `@` and `:` first: most texts have neither, and `CANDIDATE` is slow to rule them out.
   const prose = /[@＠:：]/.test(text) && text.search(CANDIDATE) >= 0 ? proseOf(text) : '';
   for (const { index: from, 1: word = '', 2: leading = '' } of prose === '' ? [] : prose.matchAll(CANDIDATE)) {
     const addressed = leading && numberOf(leading);
     if (addressed) mentions.push({ person: addressed, from, to: leading.length });
     if (leading || text[from - 1] === NO_MENTION || mentions.length >= MAX_MENTIONS) continue;
-    // `@ann/@bob` is no path.
+    // Skip an `@` inside a word or a path, unless it follows another mention, as in `@ann/@bob`.
     if (!isWordStart(prose, from) && mentions.at(-1)?.to !== from - 1) continue;
     const end = from + 1 + word.length;
     let found: Mention | undefined;

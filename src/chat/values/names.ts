@@ -26,9 +26,14 @@ const BAD_MARKS = /[_.-]\p{M}|(\p{Mn})\1|\p{Mn}{5}/u;
 /** Matches a combining dot above `i` or `j`, where it is invisible. By this step, `i` has been mapped to its lookalike `l`. */
 const DOT_OF_I_AND_J = /\u0307(?<=[lj]\p{M}+)/gu;
 
-/** Longer texts, in UTF-16 units, cannot be names and are not folded: that would take too long. */
+/**
+ * A text longer than this many UTF-16 units cannot be a name, and is not case-folded, because that would take too long.
+ */
 const MAX_COMPARED_UNITS = 1024;
-/** Nor are texts with such a run of marks, which normalization has to sort. The two half-width signs become marks. */
+/**
+ * Matches a run of combining marks so long that normalizing it would be slow. The two half-width signs normalize to
+ * marks.
+ */
 const MANY_MARKS = /[\p{Mn}\uff9e\uff9f]{30}/u;
 
 /** The result of validating a name: either its normalized form, or what is wrong with it. */
@@ -55,7 +60,7 @@ export function nicksIn(conversation: string): readonly string[] {
   return conversation.slice(1).split(',', MAX_IN_CONVERSATION + 1);
 }
 
-/** Whether a name is that of a conversation of three or more. */
+/** Whether a name is that of a direct conversation of three or more people. */
 export function isGroup(room: string): boolean {
   return isConversation(room) && room.includes(',');
 }
@@ -131,7 +136,10 @@ export function skeletonsOf(nick: string): readonly string[] {
   return shown === skeleton ? [skeleton] : [skeleton, shown];
 }
 
-/** Prepares a glob pattern for `matches`. Without runs of `*`, a long pattern takes no more steps than a short one. */
+/**
+ * Prepares a glob pattern for `matches`. It collapses runs of `*`, so that a long pattern takes no more steps than a
+ * short one.
+ */
 export function maskOf(pattern: string): string {
   return fold(pattern).replace(/\*+/g, '*');
 }
@@ -292,12 +300,12 @@ function normalizeSkeleton(skeleton: string): string {
   return skeleton.normalize('NFD').replace(DOT_OF_I_AND_J, '');
 }
 
-/** `#room`, and `@nick` for a conversation; '' for none. */
+/** Formats a room's name for display: `#room` for a room, `@nick` for a conversation, and '' for an empty name. */
 export function roomLabel(name: string): string {
   return isConversation(name) || name === '' ? name : `#${name}`;
 }
 
-/** The rooms of a bot, as `#lobby, #ops, 3 other rooms`. */
+/** Formats the list of a bot's rooms, as in `#lobby, #ops, 3 other rooms`. */
 export function formatRooms(
   { rooms, moreRooms }: { readonly rooms: readonly string[]; readonly moreRooms: number },
   separator = ', ',

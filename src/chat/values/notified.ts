@@ -1,11 +1,17 @@
-/** Whom a message notifies, as the log and the history record it (ADR 51). */
+/**
+ * How the log and the history record whom a message notifies (ADR 51). The server that receives a post looks up its
+ * mentions, keywords and thread, and logs the result as a `Resolution`, so that all servers apply the same facts.
+ */
 
 import { count, flag, listOf, nested, type Of, oneOf, optional, record, type ValuesOf } from '../../lib/schema';
 import type { CardDetails } from './alerts';
 import { MAX_MENTIONS } from './limits';
 import { WhichMessage } from './room-address';
 
-/** The maximum number of people in each list of a `Resolution`. The texts of one command share it. */
+/**
+ * The maximum number of people in each list of a `Resolution`. If a command carries several texts, they share this
+ * limit.
+ */
 export const MAX_RESOLVED = 4096;
 
 /** A mention's UTF-16 range in the text. `person` is 0 for `@channel` and `@here`. In a `Resolution` it may be a group's number. */
@@ -19,7 +25,7 @@ const Everyone = optional(oneOf(['channel', 'here']));
 const REASONS = ['mention', 'everyone', 'reply', 'keyword'] as const;
 export type Reason = (typeof REASONS)[number];
 
-/** Details of messages and edits. `notifies` is not stored: a server adds it for each reader. */
+/** The fields that mentions add to a message or an edit. `notifies` is not stored: a server adds it for each reader. */
 export const MENTION_DETAILS = {
   mentions: optional(Mentions),
   groups: optional(GroupMentions),
@@ -39,11 +45,17 @@ export const Resolution = record({
   everyone: Everyone,
   /** The people whose keywords are in the text. */
   keyword: People,
-  /** For a reply: its thread, the author whom it answers, and who follows the thread if the state does not have it. */
+  /**
+   * For a reply: its thread's root, the author of the message replied to, and the thread's followers in case the state
+   * no longer tracks them.
+   */
   thread: optional(record({ root: count, answered: count, writers: People })),
   /** The parent of a reply, if the server could not look it up yet. `room` is the name in the command. */
   early: optional(WhichMessage),
-  /** For an edit: the message as it was. Its text notified the groups and people `named`, and as a reply it notified `reply`. */
+  /**
+   * For an edit: facts about the message before the edit. `named` lists the groups and people whom its text notified,
+   * and `reply` those whom it notified as a reply.
+   */
   edited: optional(
     record({ position: count, root: count, threadOnly: flag, everyone: Everyone, named: People, reply: People }),
   ),
@@ -63,7 +75,7 @@ export interface StoredDetails extends MentionDetails, CardDetails {
   readonly notified?: Notified | undefined;
   readonly knownTo?: readonly string[];
   readonly urgent?: boolean;
-  /** Only in a search result: the inflections of the searched words that the text has (ADR 93). */
+  /** Set only in a search result: the inflected forms of the search words that occur in the text (ADR 93). */
   readonly forms?: readonly string[];
 }
 
@@ -78,7 +90,7 @@ export function hasNotified({ details }: Stored): boolean {
   return details?.includes('"notified":') === true;
 }
 
-/** The reason for each person who is listed. */
+/** Maps each notified person's number to the first reason for which the message notifies them. */
 export function reasonsOf(notified: Notified = {}): ReadonlyMap<number, Reason> {
   return new Map(REASONS.toReversed().flatMap((why) => notified[why]?.map((person) => [person, why] as const) ?? []));
 }

@@ -5,10 +5,12 @@
 import { counted, formatBytes, toDate } from '../../lib/format';
 import type { PersonRef } from './ids';
 
-/** A text with advice to type a command. The web app leaves the hint out. */
+/** Pairs a message with a hint that names a command to type. The web app shows only the message. */
 const hinted = (message: string, hint: string) => [message, hint];
 
-/** A number is never replaced by its nick, because the sender may have guessed it. */
+/**
+ * Names a person as the sender did. A numeric ID is never resolved to its nick, because the sender may have guessed it.
+ */
 const named = (who: PersonRef) => (typeof who === 'string' ? who : `number ${who}`);
 const nobodyIs = (who: PersonRef, advice = '') =>
   typeof who === 'string' ? `nobody has the username ${who}${advice}` : 'that person is not in this chat';
@@ -57,7 +59,10 @@ const LISTS = {
 export type TextKind = keyof typeof TEXTS;
 const TEXTS = { message: 'the message', note: 'the text', reaction: 'the reaction', tags: 'the text of the tags' };
 
-/** Whose budget is used up: the sender's, alone or with their bots; that of a bot's owner; or the one that anonymous users share. */
+/**
+ * Says whose quota is used up: the sender's (alone, or shared with their bots), that of a bot's owner, or the one that
+ * all anonymous users share.
+ */
 export type Budget = readonly [kind: 'own' | 'with-bots' | 'owner' | 'anonymous', owner?: string];
 
 /** The rule that a username or a room name breaks. */
@@ -71,11 +76,11 @@ export type NameProblem =
 export const MAX_NAMES = 5;
 type Names = readonly string[];
 
-/** The codes are part of `--json` and the API: never change one. */
+/** The outer keys are the public error codes of `--json` and the API, and must never change. */
 export const REFUSAL_TEXTS = {
   'account-requested': {
     'account-requested': (nick: string, id: number) =>
-      `the account ${nick} is waiting for you, with your rooms and messages; tell an admin the number ${id}, and use this link again when they have confirmed it. If you are somebody else, change the name and the username`,
+      `the account ${nick} was imported for you, with your rooms and messages; ask an admin to confirm request number ${id}, and then use this link again. If you are somebody else, change the name and the username`,
   },
   'account-unconfirmed': {
     'account-unconfirmed': () =>
@@ -83,7 +88,7 @@ export const REFUSAL_TEXTS = {
   },
   'already-in-room': { 'already-in-room': (nick: string, room: string) => `${nick} is in #${room} already` },
   announcements: {
-    announcements: (room: string) => `only moderators start messages in #${room}; react, or reply in a thread`,
+    announcements: (room: string) => `only moderators start messages in #${room}; you can react, or reply in a thread`,
   },
   archived: { archived: (room: string) => hinted(`#${room} is archived`, 'its moderators can /unarchive it') },
   'bad-code': {
@@ -95,8 +100,8 @@ export const REFUSAL_TEXTS = {
     'no-open-invitation': (nick: string) => `${nick} has no open invitation from you`,
     'no-such-join-link': (link: number) => hinted(`there is no join link ${link}`, '/people links lists them'),
     'passkey-reused': () => 'this passkey was registered before; create a new one',
-    'terminal-code-taken': () => 'somebody else has entered this code; start again in your terminal',
-    'terminal-not-expected': () => 'nobody is waiting for this terminal',
+    'terminal-code-taken': () => 'somebody else has entered this code; start signing in again in your terminal',
+    'terminal-not-expected': () => 'nobody is waiting for this terminal to sign in; enter its code in the web app',
     'unusable-code': () => 'this invitation or device code is malformed or already in use; create a new one',
     'wrong-code': () => 'the link or code is wrong, was already used, was revoked, or has expired; ask for a new one',
   },
@@ -115,7 +120,7 @@ export const REFUSAL_TEXTS = {
   'bad-room': {
     'bad-room': (...problem: NameProblem) => `a room name ${nameRule(problem)}`,
     'closed-auto-join': () =>
-      hinted('a room that new people start in cannot be private or archived', '/autojoin sets that'),
+      hinted('a room that new people start in cannot be private or archived', '/autojoin off changes that'),
     'no-room-for-bot': (room: string) => hinted(`there is no room ${room}`, 'a member has to /join it first'),
     'not-a-conversation': () => hinted('only a direct message can be closed', '/leave a room instead'),
     'unknown-room': (room: string) => hinted(`there is no room ${room}`, '/rooms lists them'),
@@ -124,7 +129,7 @@ export const REFUSAL_TEXTS = {
     'at-sign-in-name': () => 'a name cannot contain @',
     'name-like-whole-room': () =>
       'a name cannot begin with the word channel, all, everyone, room or here, because mentioning it would notify a whole room',
-    'alert-needs-key': () => 'a report needs at least one alert, and keys that are not empty',
+    'alert-needs-key': () => 'a report needs at least one alert, and each alert needs a key that is not empty',
     'bad-card-link': () => 'the links of a card must begin with http:// or https://, and contain no spaces',
     'blank-card': () => 'a card, a field or a button of the message is empty; leave it out',
     'heartbeat-too-short': (seconds: number) => `the interval of a heartbeat must be at least ${seconds} seconds`,
@@ -163,7 +168,7 @@ export const REFUSAL_TEXTS = {
   'device-removed': {
     'account-recovered': (nick: string, by: string) =>
       `${by || 'somebody with the key of a server'} has recovered the account of ${nick}, so this device no longer works; use the new link`,
-    'device-evicted': () => 'this device was signed out to make room for a newer one',
+    'device-evicted': () => 'this device was signed out to make room for a newer one; sign in again',
     'device-removed': (by: string) =>
       hinted(`${by} has removed this device`, 'to sign in again, use /devices add on another device'),
     'device-revoked': (nick: string) =>
@@ -194,7 +199,7 @@ export const REFUSAL_TEXTS = {
   'last-admin': { 'last-admin': (nick: string) => `${nick} is the last admin; give somebody else that role first` },
   'last-device': {
     'erasing-self': () => 'you cannot erase yourself; ask another admin',
-    'reporting-own-device': () => 'you are using this device; report it from another one',
+    'reporting-own-device': () => 'you are using this device; report it as stolen from another one',
     'only-device': () => 'you cannot remove your only device; add another one first',
     'recovering-self': () =>
       hinted('recovering your own account would lock you out', 'remove a lost device with /devices remove'),
@@ -214,7 +219,7 @@ export const REFUSAL_TEXTS = {
       `${room ? `#${room}` : 'this conversation'} has ${max} pinned messages, the most allowed; unpin one first`,
     'room-list-full': (room: string, max: number, list: List) =>
       `#${room} has ${max} ${LISTS[list]}, the most allowed; remove one first`,
-    'too-many-account-requests': () => 'too many people are waiting for their accounts; ask an admin',
+    'too-many-account-requests': () => 'too many people are waiting for their accounts to be confirmed; ask an admin',
     'too-many-auto-joins': (max: number) =>
       hinted(`new people start in ${max} rooms, the most allowed`, '/autojoin off in one first'),
     'too-many-claims': (max: number, ...budget: Budget) =>
@@ -235,10 +240,10 @@ export const REFUSAL_TEXTS = {
         '/unlock one first',
       ),
     'too-many-letters': (max: number) =>
-      `you have had ${max} codes and invitations mailed in a day; try again tomorrow`,
-    'too-many-letters-in-all': () => 'the chat has mailed too many codes and invitations in a day; try again tomorrow',
-    'too-many-tests': (max: number) => `you have sent ${max} tests in an hour; try again later`,
-    'too-many-subscriptions': (max: number) => `the chat has ${max} push subscriptions, the most allowed`,
+      `you have reached the daily limit of ${max} e-mails with codes or invitations; try again tomorrow`,
+      'too-many-letters-in-all': () => 'the chat has mailed too many codes and invitations in a day; try again tomorrow',
+      'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
+    'too-many-subscriptions': (max: number) => `the chat has ${max} contact methods for notifications, the most allowed`,
   },
   locked: { locked: (nick: string, lock: string) => `${nick} holds ${lock}` },
   'log-rolled-back': {
@@ -256,7 +261,7 @@ export const REFUSAL_TEXTS = {
       `only moderators of #${room} (${listed(moderators)}) may ${ACTIONS[action]}`,
     'no-invitations': (nick: string) =>
       hinted(
-        'you have no invitations',
+        'you have no invitations left',
         `an admin can invite this person, or give you one with /people invitations ${nick} 1`,
       ),
     'role-cannot-invite': (role: Role) =>
@@ -302,7 +307,7 @@ export const REFUSAL_TEXTS = {
     'no-such-device': () => hinted('you have no such device', '/devices lists them'),
     'nothing-to-take-over': (bot: string, role: Role) =>
       hinted(
-        `${bot} has no ${role === 'webhook' ? 'URL' : 'token'} left to take over`,
+        `${bot} has no working ${role === 'webhook' ? 'URL' : 'token'}, so you cannot take it over`,
         `/${role} renew ${bot} gives it a new one`,
       ),
   },
@@ -311,8 +316,8 @@ export const REFUSAL_TEXTS = {
   },
   'no-such-group': { 'no-such-group': (name: string) => hinted(`there is no group @${name}`, '/groups lists them') },
   'no-such-message': {
-    'not-an-alert': (index: number) => `message ${index} is no open alert`,
-    'not-urgent': (index: number) => `message ${index} is no urgent message that can be acknowledged`,
+    'not-an-alert': (index: number) => `message ${index} is not an open alert`,
+    'not-urgent': (index: number) => `message ${index} is not an urgent message that can be acknowledged`,
     'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
     'not-kept-for-later': () => 'you have not saved that message for later',
     'message-number-needed': () => 'give the number of the message, which is 1 or higher',
@@ -332,20 +337,20 @@ export const REFUSAL_TEXTS = {
     'recipient-sends-alerts': (nick: string) =>
       `${nick} only sends health notices to admins, and cannot receive messages`,
     'recipient-is-webhook': (nick: string) => `${nick} is a webhook, and cannot receive messages`,
-    'unknown-to-guest': (nick: string) => `none of your rooms has ${nick}; guests can write only to the people there`,
+    'unknown-to-guest': (nick: string) => `${nick} is in none of your rooms; guests can write only to the people there`,
   },
   'no-such-person': {
     'no-such-bot': (who: PersonRef) =>
       hinted(`there is no bot or webhook ${named(who)}`, '/bot and /webhook list them'),
     'no-such-person': (who: PersonRef) => nobodyIs(who, '; check the spelling'),
-    'nobody-waits': () => hinted('no account is waiting with this number', '/people waiting lists them'),
+    'nobody-waits': () => hinted('no account is waiting for confirmation under this number', '/people waiting lists them'),
     'not-a-person': (nick: string, role: Role) =>
       hinted(`${nick} is a ${role}, not a person`, `/${role} renew gives it a new token`),
     'not-muted': (nick: string) => `${nick} is not silenced`,
     'not-your-bot': (who: PersonRef, role?: Role) =>
       hinted(`you have no ${role ?? 'bot or webhook'} ${named(who)}`, '/bot and /webhook list yours'),
     'not-your-invitee': (who: PersonRef) => `you have not invited ${named(who)}`,
-    'only-anonymous': (nick: string) => `${nick} is only an anonymous user; invite them instead`,
+    'only-anonymous': (nick: string) => `${nick} is only an anonymous user, with no permanent account; invite them instead`,
     'other-not-in-room': (who: PersonRef, room: string) =>
       hinted(`${named(who)} is not in ${room}`, '/names lists who is'),
     'person-gone': (nick: string) => `${nick} is no longer in this chat`,
@@ -360,20 +365,20 @@ export const REFUSAL_TEXTS = {
   },
   'not-allowed': {
     'beyond-chat-retention': (limit: string) => `this chat keeps no message longer than ${limit}; choose that or less`,
-    'group-gets-alerts': (name: string, nick: string) => `the alerts of ${nick} call @${name}; change that first`,
+    'group-gets-alerts': (name: string, nick: string) => `the alerts of ${nick} page @${name}; change that first`,
     'group-is-fallback': (name: string, of: string) => `@${name} is the fallback of @${of}; change that first`,
     'not-a-manager': (nick: string) => `${nick} cannot manage a group; only members and bots can`,
-    'not-for-groups': (nick: string) => `${nick} cannot be in a group; bots and anonymous users cannot`,
+    'not-for-groups': (nick: string) => `${nick} cannot be in a group, because bots and anonymous users cannot`,
     'only-members-send-urgent': () =>
       'guests and anonymous users cannot send urgent messages; post it as an ordinary one',
     'only-people-acknowledge': () => 'bots and anonymous users cannot acknowledge the urgent messages of others',
     'only-people-resolve': () => 'bots and anonymous users cannot resolve the alerts of others',
-    'alerts-need-room': () => 'alerts go to a room, and not to a direct conversation',
+    'alerts-need-room': () => 'alerts can go only to a room, not to a direct message',
     'anonymous-alert': () => 'anonymous users cannot report alerts',
-    'cards-for-bots': () => 'only bots and webhooks can post cards; post a text',
-    'alert-not-edited': () => 'the message of an alert follows its reports, and cannot be edited',
+    'cards-for-bots': () => 'only bots and webhooks can post cards; post plain text instead',
+    'alert-not-edited': () => 'the message of an alert is updated by its monitor, and cannot be edited',
     'webhook-has-alerts': (nick: string) =>
-      `${nick} has open alerts, and a heartbeat would hide its further ones; add another webhook for the heartbeat`,
+      `${nick} has open alerts, and would stop posting alerts if it expected a heartbeat; add another webhook for the heartbeat`,
     'own-fallback': () => 'a group cannot be its own fallback; choose another group',
     'allowance-for-members': (nick: string) => `only members are given invitations, and ${nick} has another role`,
     'anonymous-key': () => 'an anonymous user cannot use idempotency keys',
@@ -386,28 +391,28 @@ export const REFUSAL_TEXTS = {
       hinted('a bot cannot join by itself', `${owner} can /invite ${bot} in #${room}`),
     'bot-settings': () => 'only people have settings, not bots',
     'browser-has-other-identity': (nick: string) =>
-      `this browser belongs to ${nick}, who has another account at the provider`,
+      `this browser belongs to ${nick}, who has another account at the identity provider`,
     'browser-not-linked': (nick: string) =>
-      `this browser belongs to ${nick}; link that account under Devices in the web app`,
+      `this browser belongs to ${nick}; link that account to single sign-on under Devices in the web app`,
     'cannot-add': (nick: string, room: string) => `you cannot add ${nick} to #${room}; ask an admin`,
     'chat-scope': () =>
-      hinted('this token or password can only chat', 'use a device, or one that was made with --full'),
+      hinted('this token or password can only chat, not manage', 'use a device, or one that was made with --full'),
     'competing-requests': () => 'two of these requests are for the same account; confirm only one',
-    'muting-alarms': () => 'your direct messages with yourself always notify you, because security alarms arrive there',
-    'email-in-other-domain': () => 'you cannot join this chat: your e-mail address is in another domain; ask an admin',
+    'muting-alarms': () => 'your direct messages with yourself always notify you, because security notices arrive there',
+    'email-in-other-domain': () => 'you cannot join this chat: your e-mail address is not in an allowed domain; ask an admin',
     'email-not-linked': (nick: string) =>
       `your address belongs to ${nick}; sign in as before and link the account under Devices in the web app, or ask an admin`,
-    'email-taken': (nick: string) => `that address belongs to ${nick}; delete it there first`,
+    'email-taken': (nick: string) => `that address belongs to ${nick}; remove it from that account first`,
     'email-unverified': () =>
       'you cannot join this chat: the provider has not verified your e-mail address; ask an admin',
     'guest-as-moderator': (nick: string) => `${nick} is a guest, and cannot be a moderator`,
     'guest-owns-bot': (role: Role, bot: string) =>
       hinted(`a guest cannot own the ${role} ${bot}`, `remove it, or give it a new token with /${role} renew ${bot}`),
-    'has-admin': () => 'this chat has an admin',
+    'has-admin': () => 'this chat has an admin already',
     'identity-taken': (holder: string, nick: string) =>
       `that account at the provider belongs to ${holder}, not to ${nick}`,
     'ignoring-self': () => 'you cannot ignore yourself',
-    'issuer-changed': () => 'the identity provider has changed, and an admin must accept that first',
+    'issuer-changed': () => 'the identity provider has changed, and an admin must accept that before anybody can sign in with it',
     'not-bot-owner': (owner: string, bot: string) => `only its owner, ${owner}, can let ${bot} into a room`,
     'not-for-guests': () => 'guests cannot do that; ask a member',
     'not-for-server-key': () =>
@@ -427,18 +432,18 @@ export const REFUSAL_TEXTS = {
     'owner-not-in-room': (owner: string, bot: string, room: string) =>
       `${owner} owns ${bot} and could read #${room} through it; they have to join the room first`,
     'recovered-and-suspended': (nick: string) =>
-      `the account of ${nick} was recovered; as it is also suspended, ask an admin to unlink it from single sign-on, and then to recover it again`,
+      `the account of ${nick} was recovered, but is also suspended; ask an admin to unlink it from single sign-on, and then to recover it again`,
     'recovered-not-linked': (nick: string) =>
-      `the account of ${nick} was recovered, or its single sign-on was removed; get in another way, then sign in again under Devices in the web app`,
-    'reserved-key': () => 'this key is reserved; clear the data of this site, and sign in again',
-    'sign-in-replayed': () => 'this answer of the identity provider was already used',
+      `the account of ${nick} was recovered, or its single sign-on was removed; sign in another way, then sign in again under Devices in the web app`,
+    'reserved-key': () => "this browser's key is reserved; clear the data of this site, and sign in again",
+    'sign-in-replayed': () => 'this answer of the identity provider was already used; sign in again',
     'sign-in-with-revoked-key': () => 'this device was removed; sign in again',
     'single-sign-on-required': () =>
       "members get into this chat only by single sign-on; open the chat's address in a browser, and sign in there",
     'unknown-provider': () =>
       'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
     'unknown-push-key': () => 'no gateway of this chat sends push notifications with this key',
-    'unused-issuer': () => 'no account was linked at that issuer',
+    'unused-issuer': () => 'no account was linked at that issuer; check the URL of the former identity provider',
     'webhook-has-room': (nick: string) => `${nick} is a webhook, and has only one room`,
     'webhook-only-posts': () => 'a webhook can only post messages, and only in its own room',
   },
@@ -455,7 +460,7 @@ export const REFUSAL_TEXTS = {
   'not-invited': {
     'no-account': () => hinted('this device has no account in this chat yet', 'run synod chat on it first'),
     'not-invited': () =>
-      hinted('only people who were invited get in', 'ask an admin for a link, and run synod chat LINK'),
+      hinted('only people who were invited can join this chat', 'ask an admin for a link, and run synod chat LINK'),
   },
   'other-lease': {
     'other-lease': (lock: string, leaseMs: number) =>
@@ -475,7 +480,7 @@ export const REFUSAL_TEXTS = {
     'removal-needs-reason': (device: string) =>
       hinted(
         'other credentials were made with this one, so say whether it was stolen',
-        `/devices stolen ${device} ends them too, and /devices unused ${device} does not`,
+        `/devices stolen ${device} revokes them too, and /devices unused ${device} does not`,
       ),
   },
   removed: {
@@ -539,7 +544,9 @@ export const REFUSAL_TEXTS = {
   },
 };
 
-/** Shows one name fewer than a refusal keeps, because the last one only tells that there are more. */
+/**
+ * Joins the names in a refusal. If it kept the maximum number, the last becomes `…`, because there may have been more.
+ */
 function listed(names: Names): string {
   return names.map((name, at) => (at < MAX_NAMES - 1 ? name : '…')).join(', ');
 }

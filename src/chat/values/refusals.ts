@@ -13,11 +13,14 @@ type RefusalCode = keyof Catalogue;
 type Reason = { [Code in RefusalCode]: keyof Catalogue[Code] }[RefusalCode];
 type ArgumentsOf<One extends Reason, Texts = Catalogue[RefusalCode]> =
   Texts extends Record<One, (...args: infer Arguments) => unknown> ? Arguments : never;
-/** A string is a name or an identifier. It is never a part of a sentence, or of a message that could be erased. */
+/**
+ * An argument of a refusal. A string must be a name or an identifier: never wording, which may differ between versions,
+ * and never a message's text, which may have to be erased.
+ */
 type Argument = string | number | boolean | readonly string[];
 
 export interface Refusal {
-  /** What clients see and act on. It follows from the reason. */
+  /** The public error code, which clients see and act on. Several reasons can share one code. */
   readonly code: RefusalCode;
   readonly reason: Reason;
   readonly args: readonly Argument[];
@@ -39,7 +42,10 @@ function bounded(value: Argument): Argument {
   return typeof value === 'string' ? excerpt(value) : value;
 }
 
-/** A refusal as clients get it. The words must not reach the replicated state. `hint` mentions a command to type. */
+/**
+ * Puts a refusal into words for a client. The words must not reach the replicated state. `hint` suggests a command to
+ * type.
+ */
 export function wordsOf({ code, reason, args, note }: Refusal) {
   const texts = REFUSAL_TEXTS[code] as Record<Reason, (...args: Argument[]) => string | readonly string[]>;
   const [text = '', hint] = [texts[reason](...args)].flat();
@@ -57,7 +63,7 @@ export function withoutNote({ code, reason, args }: Refusal): Refusal {
 }
 
 const Excerpt = textTo(128);
-/** An argument with the result of `typeof`. */
+/** A refusal's argument as it is stored, tagged with the result of `typeof`. */
 const Tagged = union(
   typed('string', { value: Excerpt }),
   typed('number', { value: count }),

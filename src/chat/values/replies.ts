@@ -11,10 +11,13 @@ export const REPLY_FIELDS = {
 };
 export type ReplyFields = ValuesOf<typeof REPLY_FIELDS>;
 
-/** The details of a reply, which its tombstone keeps. `root` is the first message of the thread, if that is not the `target`. */
+/**
+ * The thread fields of a reply, which are kept even after it is deleted. `root` is the first message of the thread, and
+ * is set only if that differs from `target`.
+ */
 export const REPLY_DETAILS = { root: optional(countFrom(1)), threadOnly: optional(flag) };
 
-/** The index of the first message of a reply's thread; undefined if the message is no reply. */
+/** Returns the index of the first message of a reply's thread; undefined if the message is not a reply. */
 export function rootOf(message: Pick<ReplyFields, 'target'> & { readonly root?: number }): number | undefined {
   return message.root ?? message.target;
 }
@@ -31,7 +34,7 @@ export const THREAD_SUMMARY = {
   count,
   /** The people who replied last, the latest first. */
   nicks: listOf(text),
-  /** The same people, with their numbers and the nicks that they had when they replied. */
+  /** The people in `nicks`, with their numeric IDs and the nicks that they had when they replied. */
   repliers: listOf(nested({ nick: text, author: optional(count) })),
   /** The time and the index of the last reply. */
   lastTime: count,
@@ -39,7 +42,9 @@ export const THREAD_SUMMARY = {
 };
 export type ThreadSummary = ValuesOf<typeof THREAD_SUMMARY>;
 
-/** Counting stops here, so that one endless thread cannot make its room slow to read. */
+/**
+ * A thread's replies are counted only up to this number, so that one endless thread cannot make its room slow to read.
+ */
 export const MAX_COUNTED_REPLIES = 10_000;
 const MAX_SUMMARY_NICKS = 5;
 

@@ -1,4 +1,4 @@
-/** How clients and servers word retention. */
+/** The texts with which clients and servers describe retention limits, and messages that no longer exist. */
 
 import { counted } from '../../lib/format';
 import { NO_SESSION } from './ids';

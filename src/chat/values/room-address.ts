@@ -14,7 +14,10 @@ export interface RoomRef {
 /** The room that a command or query is about: its name or its ID. */
 export type WhichRoom = Of<typeof nameOrId>;
 
-/** The numbers of the people whom a direct message is meant for, with 0 for each unknown one. It is refused if it would reach others. */
+/**
+ * The numeric IDs of the people whom a direct message is meant for; 0 where the client does not know one. The message
+ * is refused if it would reach anybody else, as when a username has changed hands.
+ */
 export const Recipients = optional(listOf(count, MAX_IN_CONVERSATION));
 export type Recipients = Of<typeof Recipients>;
 

@@ -37,7 +37,7 @@ const FILTER = /["“”„][^"“”„]*["“”„]?|(?<!\S)(from|in|before|a
  */
 export function parseQuery(typed: string, given: ParsedQuery): ParsedQuery | string {
   if (typed.length > MAX_QUERY_UNITS || !typed.isWellFormed())
-    return `a search has at most ${MAX_QUERY_UNITS} characters of valid Unicode`;
+    return `a search must be valid Unicode, and can have at most ${MAX_QUERY_UNITS} characters`;
   let query = given;
   const problems: string[] = [];
   const text = typed.replace(FILTER, (all, name: string | undefined, value: string) => {

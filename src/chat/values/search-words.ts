@@ -38,7 +38,10 @@ export function wordsOf(text: string): readonly string[] {
   return wordsWithOffsets(text).map(({ word }) => word);
 }
 
-/** The words of a text, each between single spaces. Most texts need not be split for this, which speeds up indexing. */
+/**
+ * Returns the normalized words of a text as one string, each between single spaces. ASCII texts take a fast path, which
+ * speeds up indexing.
+ */
 export function spacedWordsOf(text: string): string {
   if (!NOT_ASCII.test(text)) {
     const spaced = ` ${text} `.toLowerCase().replace(/[^a-z\d]{2,}|[^a-z\d ]/g, ' ');

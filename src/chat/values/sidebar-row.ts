@@ -11,9 +11,15 @@ export const MAX_COUNTED = 999;
 const UnreadSet = record({
   /** The indexes of the unread messages that the room shows, as a `RangeSet`. */
   ranges: listOf(count),
-  /** Counting stopped at this index. `ranges` has all messages from the marker up to it, because they may be unread. */
+  /**
+   * The index at which counting stopped. Messages between the read marker and this index were not examined; `ranges`
+   * includes them all, because they may be unread.
+   */
   uncounted: count,
-  /** The indexes of the inbox's messages that reading the room clears. An edit can add one before the marker. */
+  /**
+   * The indexes of this room's messages in the person's inbox, which reading the room clears. An edit can add a mention
+   * that lies before the read marker.
+   */
   mentions: listOf(count),
   /** How many replies are unread in followed threads, and how many of them address the person. Only servers change these. */
   replies: count,
@@ -44,7 +50,10 @@ export const SIDEBAR_FIELDS = {
 export const SidebarRow = record({ ...SIDEBAR_FIELDS, unreadSet: UnreadSet });
 export type SidebarRow = Of<typeof SidebarRow>;
 
-/** A room's counts, including its followed threads. `capped`: more may be unread. In a conversation, all count as mentions. */
+/**
+ * Counts a room's unread messages and mentions, including those in followed threads. `capped` means that more may be
+ * unread. In a direct conversation, every unread message counts as a mention.
+ */
 export function countUnread(room: string, { ranges, uncounted, mentions, replies, replyMentions }: UnreadSet) {
   const counted = sizeOf(withRange(ranges, 0, uncounted, false));
   const capped = counted < sizeOf(ranges);
@@ -52,7 +61,7 @@ export function countUnread(room: string, { ranges, uncounted, mentions, replies
   return { unread, replies, capped, mentions: mentions.length + (isConversation(room) ? unread : replyMentions) };
 }
 
-/** A row as programs get it. */
+/** Converts a sidebar row for API clients, which get plain counts instead of the set of unread messages. */
 export function withCounts({ unreadSet, ...row }: SidebarRow) {
   const { ranges, mentions, replyMentions } = unreadSet;
   const otherMentions = mentions.filter((index) => !has(ranges, index)).length;
@@ -60,7 +69,9 @@ export function withCounts({ unreadSet, ...row }: SidebarRow) {
   return { ...row, ...countUnread(row.room, unreadSet), firstUnread, replyMentions, otherMentions };
 }
 
-/** Whether a posted message after the reader's marker is unread in its room. Servers and clients both count with this. */
+/**
+ * Whether a message after the reader's read marker counts as unread in its room. Servers and clients share this rule.
+ */
 export function canBeUnread(
   message: { readonly deleted?: boolean; readonly threadOnly?: boolean },
   reader: { readonly isAuthor: boolean; readonly ignoresAuthor: boolean },

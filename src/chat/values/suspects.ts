@@ -1,8 +1,11 @@
-/** What each status of `recovery-effect` means for an account. */
+/**
+ * The texts for the statuses in the query `recovery-effect`, which previews what recovering a stolen account will do to
+ * other accounts that the thief may have created or promoted.
+ */
 export const SUSPECT_STATUSES = {
   affected: 'will be suspended',
   suspended: 'is suspended',
   recovered: 'is signed out, as the thief may have recovered that account; recover it too',
-  stays: 'stays in until all servers run 0.6.0',
-  unknown: 'stays in; see in the audit room who made them an admin',
+  stays: 'keeps access until all servers run 0.6.0',
+  unknown: 'keeps access; check in the audit room who made them an admin',
 };

@@ -75,7 +75,7 @@ const TAB = 0x09;
 const LINE_BREAK = 0x0a;
 const SPACE = 0x20;
 const TILDE = 0x7e;
-// Constants for checking four bytes at once.
+// These constants let `isPrintable` check four bytes at once.
 const HIGHEST = 0x80808080;
 const SPACES = 0x20202020;
 const ONES = 0x01010101;
@@ -139,7 +139,7 @@ export class Texts {
     return DECODER.decode(this.bytes.subarray(this.startOf(index), this.ends[index]));
   }
 
-  /** All texts. Faster than `at` for each. */
+  /** Decodes all texts, which is faster than calling `at` for each. */
   toStrings(): readonly string[] {
     const { bytes, ends } = this;
     const whole = DECODER.decode(bytes);
@@ -204,9 +204,9 @@ export function textsTo(max: number): Schema<Texts> {
     read: (row, at, name) => {
       const [lengths, bytes] = [row[at], row[at + 1]];
       if (!Array.isArray(lengths) || lengths.length === 0 || lengths.length > max) {
-        throw new SchemaError(`${name}: not a list of 1 to ${max} texts`);
+        throw new SchemaError(`${name}: expected a list of 1 to ${max} texts`);
       }
-      if (!(bytes instanceof Uint8Array)) throw new SchemaError(`${name}: not bytes`);
+      if (!(bytes instanceof Uint8Array)) throw new SchemaError(`${name}: expected the texts as a byte array`);
       const ends: number[] = [];
       let end = 0;
       for (const length of lengths) {
@@ -215,8 +215,8 @@ export function textsTo(max: number): Schema<Texts> {
         end += length;
         ends.push(end);
       }
-      if (end !== bytes.length) throw new SchemaError(`${name}: ${bytes.length} bytes, not ${end}`);
-      if (!areUtf8(bytes, ends)) throw new SchemaError(`${name}: a text that is not UTF-8`);
+      if (end !== bytes.length) throw new SchemaError(`${name}: the texts have ${bytes.length} bytes, expected ${end}`);
+      if (!areUtf8(bytes, ends)) throw new SchemaError(`${name}: a text is not UTF-8`);
       return new Texts(bytes, ends);
     },
   };

@@ -6,7 +6,10 @@ import { type Term, termsOf } from './search-words';
 const ENDINGS = ['', 'e', 'y', 's', 'es', 'ies', 'ed', 'ied', 'ing', 'ying'];
 const PLAIN_WORD = /^[a-z]{3,}$/;
 
-/** Like `termsOf`, with the forms of each unquoted word that stands alone. The parts of a host name or an identifier get none. */
+/**
+ * Parses search input like `termsOf`, and adds the inflections of each unquoted single word. The parts of a host name
+ * or an identifier are not inflected.
+ */
 export function inflectedTermsOf(typed: string): readonly Term[] {
   return termsOf(typed).map((term) => {
     const [word = '', ...others] = term.words;
@@ -23,6 +26,6 @@ function formsOf(word: string): readonly string[] {
   const spellings = bases.flatMap((base) => [base, base + base.slice(-1), base.replace(/(.)\1$/, '$1')]);
   const candidates = new Set(spellings.flatMap((base) => ENDINGS.map((ending) => base + ending)));
   const wanted = stem(word);
-  // Those that begin with the word already match as a prefix.
+  // Leave out forms that begin with the word itself, because the prefix search finds them anyway.
   return [...candidates].filter((one) => !one.startsWith(word) && stem(one) === wanted);
 }
