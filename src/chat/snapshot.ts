@@ -164,8 +164,8 @@ export class SnapshotReader {
   private readonly strings = new Map<string, string>();
 
   /**
-    * @param keepsItems if false, the items are only checked, and the lists of the image stay empty
-    * @param checksReferences if false, each item is checked only against its schema, and not against other items
+   * @param keepsItems if false, the items are only checked, and the lists of the image stay empty
+   * @param checksReferences if false, each item is checked only against its schema, and not against other items
    */
   constructor(
     private readonly keepsItems: boolean,
@@ -276,7 +276,8 @@ class Consistency {
   }
 
   end(): void {
-    for (const [room, nick] of this.awaited) throw new SchemaError(`the snapshot says that ${nick} is in ${room}, which does not exist`);
+    for (const [room, nick] of this.awaited)
+      throw new SchemaError(`the snapshot says that ${nick} is in ${room}, which does not exist`);
   }
 
   messagesOf(room: string): number {

@@ -53,7 +53,10 @@ const PersonFields = record({
   state: PersonState,
   /** When this temporary account is deleted unless its user is online, on the monotonic clock; 0 for a permanent account. */
   until: count,
-  /** The status, which IRC shows as an away message; '' for none. It ends at `awayUntil`, in the log's wall-clock time. */
+  /**
+   * The person's status text, which IRC shows as an away message; '' for none. It ends at `awayUntil`, in the log's
+   * wall-clock time.
+   */
   away: text,
   awayUntil: optional(count),
   /** Who muted the person in the whole chat, and why. */

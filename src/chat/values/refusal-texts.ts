@@ -241,9 +241,10 @@ export const REFUSAL_TEXTS = {
       ),
     'too-many-letters': (max: number) =>
       `you have reached the daily limit of ${max} e-mails with codes or invitations; try again tomorrow`,
-      'too-many-letters-in-all': () => 'the chat has mailed too many codes and invitations in a day; try again tomorrow',
-      'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
-    'too-many-subscriptions': (max: number) => `the chat has ${max} contact methods for notifications, the most allowed`,
+    'too-many-letters-in-all': () => 'the chat has mailed too many codes and invitations in a day; try again tomorrow',
+    'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
+    'too-many-subscriptions': (max: number) =>
+      `the chat has ${max} contact methods for notifications, the most allowed`,
   },
   locked: { locked: (nick: string, lock: string) => `${nick} holds ${lock}` },
   'log-rolled-back': {
@@ -343,14 +344,16 @@ export const REFUSAL_TEXTS = {
     'no-such-bot': (who: PersonRef) =>
       hinted(`there is no bot or webhook ${named(who)}`, '/bot and /webhook list them'),
     'no-such-person': (who: PersonRef) => nobodyIs(who, '; check the spelling'),
-    'nobody-waits': () => hinted('no account is waiting for confirmation under this number', '/people waiting lists them'),
+    'nobody-waits': () =>
+      hinted('no account is waiting for confirmation under this number', '/people waiting lists them'),
     'not-a-person': (nick: string, role: Role) =>
       hinted(`${nick} is a ${role}, not a person`, `/${role} renew gives it a new token`),
     'not-muted': (nick: string) => `${nick} is not silenced`,
     'not-your-bot': (who: PersonRef, role?: Role) =>
       hinted(`you have no ${role ?? 'bot or webhook'} ${named(who)}`, '/bot and /webhook list yours'),
     'not-your-invitee': (who: PersonRef) => `you have not invited ${named(who)}`,
-    'only-anonymous': (nick: string) => `${nick} is only an anonymous user, with no permanent account; invite them instead`,
+    'only-anonymous': (nick: string) =>
+      `${nick} is only an anonymous user, with no permanent account; invite them instead`,
     'other-not-in-room': (who: PersonRef, room: string) =>
       hinted(`${named(who)} is not in ${room}`, '/names lists who is'),
     'person-gone': (nick: string) => `${nick} is no longer in this chat`,
@@ -398,8 +401,10 @@ export const REFUSAL_TEXTS = {
     'chat-scope': () =>
       hinted('this token or password can only chat, not manage', 'use a device, or one that was made with --full'),
     'competing-requests': () => 'two of these requests are for the same account; confirm only one',
-    'muting-alarms': () => 'your direct messages with yourself always notify you, because security notices arrive there',
-    'email-in-other-domain': () => 'you cannot join this chat: your e-mail address is not in an allowed domain; ask an admin',
+    'muting-alarms': () =>
+      'your direct messages with yourself always notify you, because security notices arrive there',
+    'email-in-other-domain': () =>
+      'you cannot join this chat: your e-mail address is not in an allowed domain; ask an admin',
     'email-not-linked': (nick: string) =>
       `your address belongs to ${nick}; sign in as before and link the account under Devices in the web app, or ask an admin`,
     'email-taken': (nick: string) => `that address belongs to ${nick}; remove it from that account first`,
@@ -412,7 +417,8 @@ export const REFUSAL_TEXTS = {
     'identity-taken': (holder: string, nick: string) =>
       `that account at the provider belongs to ${holder}, not to ${nick}`,
     'ignoring-self': () => 'you cannot ignore yourself',
-    'issuer-changed': () => 'the identity provider has changed, and an admin must accept that before anybody can sign in with it',
+    'issuer-changed': () =>
+      'the identity provider has changed, and an admin must accept that before anybody can sign in with it',
     'not-bot-owner': (owner: string, bot: string) => `only its owner, ${owner}, can let ${bot} into a room`,
     'not-for-guests': () => 'guests cannot do that; ask a member',
     'not-for-server-key': () =>

@@ -41,15 +41,16 @@ const NAMED_ROOMS = 8;
 const BOT_NAMES_FACTOR = 4;
 
 /**
- * Creates a bot or webhook. `code`: see `tokenHashOf`. `room`: its first room, optional for a bot. With `renew`, replaces the
- * token of an existing one. An owner may reuse the name of a bot or webhook that was removed.
+ * Declares the command that creates a bot or webhook. `code` is the token's public key or hash (`tokenHashOf`), and
+ * `room` is the first room, which is optional for a bot. With `renew`, the command replaces the token of an existing
+ * one. An owner may reuse the name of a bot or webhook that was removed.
  */
 function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   const fields = { nick: nameOrId, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
   return command(type, fields, (request, { nick: who, room: name, renew, code }): Result => {
     const { application, state, person: owner, actor, author } = request;
     const [known, nick] = [findPerson(state, who), typeof who === 'string' ? who : ''];
-    // An import cannot tell a webhook from a bot, so what it left without an owner may continue as either.
+    // An import cannot tell webhooks from bots, so an imported account without an owner may be revived as either.
     const fits = known?.role === role || (known?.state === 'removed' && known.inviter === '');
     const existing = fits && mayManageBot(state, actor, known) ? known : undefined;
     const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
@@ -95,7 +96,10 @@ function giveToken(
   if (!hadToken) forgetHiddenPast(state, bot);
 }
 
-/** A revoked token stays revoked. The bot of a suspended owner needs a new one too, because that owner could read with it. */
+/**
+ * Makes an admin the owner of a bot, which keeps its token. It is refused if the token was revoked, or if the present
+ * owner is suspended, because they could still read with it. Such a bot needs a new token.
+ */
 const takeOver = adminCommand('take-over-bot', { nick: nameOrId }, ({ state, person }, { nick }): AdminResult => {
   const found = findBot(state, nick);
   if (!('key' in found)) return found;
@@ -118,7 +122,10 @@ const setBudget = adminCommand(
   },
 ).publish("give a bot or webhook a person's limits; with own: false it shares its owner's; for admins");
 
-/** Enforces a member's limits of bots and of their names. A bot with its own budget uses only a name. */
+/**
+ * Refuses a new bot if the member has too many bots, or has used too many bot names. A bot with its own budget counts
+ * only towards the limit on names.
+ */
 function refuseOneMore(state: ChatState, actor: Actor, isNewName: boolean): Refusal | undefined {
   if (state.actsAsAdmin(actor)) return undefined;
   const key = actor.person;

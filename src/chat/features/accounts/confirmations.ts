@@ -1,6 +1,8 @@
 /**
- * The accounts that wait for an admin: those that came by a stolen device's links (chat/features/credentials/revocation.ts), and imported ones that
- * somebody with a join link has asked for. A name proves nothing, so the admin asks that person for the request's number.
+ * Accounts that wait for an admin's confirmation. There are two kinds: accounts that were suspended because a stolen
+ * device invited them (chat/features/credentials/revocation.ts), and imported accounts that somebody with a join link
+ * has claimed. Anybody can type a name, so the admin verifies a claim by asking the real person for the request's
+ * number.
  */
 
 import { pushTo } from '../../../lib/multimap';
@@ -28,7 +30,10 @@ import { LINK_MS } from './invitations';
 
 const MAX_REQUESTS = 500;
 
-/** `key` and `name` are those of the device that asks. `link`: the hash of its join link. `until` is on the monotonic clock. */
+/**
+ * Requests to claim an imported account. `key` and `name` identify the requesting device, and `link` is the hash of its
+ * join link. The request expires at `until`, on the monotonic clock.
+ */
 const AccountRequests = table('accountRequests', {
   row: record({
     id: count,
@@ -43,7 +48,10 @@ const AccountRequests = table('accountRequests', {
   expiresAt: ({ until }) => until,
 });
 
-/** A request lapses when its link is revoked, its account is claimed, or its device gets another account. */
+/**
+ * The requests for imported accounts that are still valid. A request lapses when its join link is revoked, its account
+ * is claimed, or its device gets another account.
+ */
 function openRequests(state: ChatState) {
   const requests = state.table(AccountRequests).rows();
   return requests.filter(({ key, person, link }) => {
@@ -52,7 +60,7 @@ function openRequests(state: ChatState) {
   });
 }
 
-/** The unclaimed imported account that these names probably mean. */
+/** Finds the unclaimed imported account that probably belongs to a newcomer with this nick and full name. */
 function importedAs(state: ChatState, nick: string, fullName: string): Person | undefined {
   const [profiles, words] = [state.table(Profiles), nick.split(/[-._]/)];
   const byNick = [nick, ...['', '-', '.', '_'].map((gap) => words.join(gap))].map((one) => state.personNamed(one));
@@ -65,7 +73,10 @@ function importedAs(state: ChatState, nick: string, fullName: string): Person | 
   return candidates.find((one) => one?.state === 'invited' && one.until === 0);
 }
 
-/** If an imported account waits under the newcomer's name, asks the admins for it. @returns why the session is not opened then */
+/**
+ * If an unclaimed imported account matches the newcomer's name, asks the admins to confirm that it is theirs.
+ * @returns the refusal that tells the newcomer to wait; undefined if no account matches
+ */
 export function requestAccount(
   application: Application,
   link: Credential,
@@ -123,13 +134,20 @@ const confirm = adminCommand(
   },
 ).publish('let in the accounts with these IDs from waiting-accounts; on: false declines them; for admins');
 
-/** Whether the sender came in through these people. If two of a thief's accounts could vouch for each other, they would no longer descend from the stolen device. */
+/**
+ * Whether the sender's credential descends from a credential of these people. Such a sender may not vouch for them, or
+ * two of a thief's accounts could confirm each other and erase their link to the stolen device.
+ */
 function descendsFrom({ state, credential }: Request, people: readonly PersonKey[]): boolean {
   const roots = state.isEnabled(VERSION_0_6) ? people.flatMap((key) => state.everHeldBy(key)) : [];
   return followTheft(state, roots, { kept: new Set(), since: 0, grantsSince: 0 }).includes(credential);
 }
 
-/** @param mayVouch whether the admin vouches for the account from now on, so that its inviter cannot suspend it again */
+/**
+ * Lifts the suspension of a person's credentials.
+ * @param mayVouch whether the admin becomes their new parent, so that a theft report by the original inviter cannot
+ * suspend them again
+ */
 function reinstate({ state, credential }: Request, holder: PersonKey, rows: readonly Credential[], mayVouch: boolean) {
   const table = state.table(Credentials);
   for (const { id } of rows) table.merge({ id, isUnconfirmed: false });

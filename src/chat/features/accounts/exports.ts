@@ -1,4 +1,7 @@
-/** Grants to read all messages and files of one person, so that they get a copy (ADR 91). server/clients/exports.ts serves them. */
+/**
+ * An export grant is a temporary permission to read all messages and files of one person, so that they can be given a
+ * copy of their data (ADR 91). server/clients/exports.ts serves the data.
+ */
 
 import { count, listOf, nameOrId, record } from '../../../lib/schema';
 import { command, feature, type Result } from '../../rules/feature';
@@ -14,22 +17,22 @@ import { raiseActionAlarm } from '../credentials/sign-in';
 import { refuseNonMember } from './people';
 
 const GRANT_MS = 4 * HOUR_MS;
-/** How many exports one account may start within that time. */
+/** How many exports one account may start within `GRANT_MS`. */
 export const MAX_EXPORTS = { member: 5, admin: 50 } as const;
 
-/** Each account has at most one grant, which its next export replaces. */
+/** The export grants. Each account has at most one, which its next export replaces. */
 export const ExportGrants = table('exportGrants', {
   row: record({
     holder: PersonKey,
     /** The only credential of the holder that may use the grant. */
     device: PersonKey,
-    /** The number of the person who is exported. */
+    /** The numeric ID of the person whose data may be exported. */
     person: count,
     /** The position of the command, which identifies the grant. Only earlier messages and files may be read. */
     position: count,
     /** When the grant expires, on the log's monotonic clock. */
     until: count,
-    /** When the holder has started their latest exports, on the same clock. */
+    /** When the holder started their recent exports, on the log's monotonic clock, for the rate limit. */
     sentAt: listOf(count, MAX_EXPORTS.admin),
   }),
   key: ({ holder }) => holder,

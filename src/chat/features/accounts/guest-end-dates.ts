@@ -6,7 +6,7 @@ import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { PersonKey } from '../../values/ids';
 
-/** `until`: milliseconds since the epoch. A guest without an end date has no row. */
+/** Each guest's end date, in milliseconds since the epoch. A guest without an end date has no row. */
 export const GuestEndDates = table('guestEndDates', {
   row: record({ key: PersonKey, until: count }),
   key: ({ key }) => key,

@@ -1,6 +1,7 @@
 /**
- * Guests: invited people who see only the rooms that they were added to, and the people there. This file has how somebody becomes
- * a guest, and their end date. visibility.ts has what they see, and each feature's `access` what they may do.
+ * Guests are invited people who see only the rooms that they were added to, and the people there. This file has the
+ * commands that make somebody a guest, and removes guests at their end date. visibility.ts decides what they see, and
+ * each feature's `access` lists what they may do.
  */
 
 import { toDate } from '../../../lib/format';
@@ -40,9 +41,11 @@ const inviteGuest = command(
     const refusal =
       refuseEndDate(application, until) ??
       (endDate && until > endDate ? requireAdmin(state, actor, 'extend-guests') : undefined) ??
-      // A public room needs no moderator, because the sender could as well invite a member, who reads all of them.
+      // Any member may invite a guest to a public room, because they could as well invite a member, who can read all
+      // public rooms.
       (room.options.includes('invite-only') ? refuseGuestIn(state, actor, room) : undefined) ??
-      // A member could otherwise invite themselves, and so keep access after the identity provider has disabled them.
+      // If single sign-on is required, only admins invite guests. A member could otherwise invite themselves, and keep
+      // access after the identity provider has disabled them.
       (signInRules(state).isRequired ? requireAdmin(state, actor, 'invite-guests') : undefined) ??
       (known?.state === 'invited' && !isIn ? refuseAdding(state, actor, known, room) : undefined) ??
       inviteAs(request, 'guest', nick, code, ` as a guest of #${room.name}${formatEndDate(until)}`);

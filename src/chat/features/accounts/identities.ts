@@ -1,4 +1,8 @@
-/** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
+/**
+ * The commands of single sign-on (ADR 56). Servers never talk to the identity provider. A gateway does, and then tells
+ * them which device has signed in as whom (`vouch`), and what its periodic checks of each account have found. Admins
+ * can set e-mail addresses and unlink accounts.
+ */
 
 import { sha256 } from '#crypto';
 import { firstOf } from '../../../lib/first-of';
@@ -49,7 +53,7 @@ import { announceOwnerGone, changeRole, lockOut, refuseLastAdmin } from './peopl
 
 /** Somebody for whom the provider gave no refresh token is asked to sign in again after this many days. */
 const UNCHECKED_DAYS = 4;
-/** How many admins get a direct message about a suspect provider. */
+/** How many admins are notified when the identity provider seems to be faulty, because it refuses most people. */
 const MAX_TOLD_ADMINS = 32;
 const AUTHOR = 'single-sign-on';
 
@@ -61,7 +65,10 @@ export function applySignInRules(application: Application, rules: SignInRules): 
 
 // ---- Signing in ---------------------------------------------------------------------------------------------------
 
-/** The browser with the device `key` has signed in at the provider as `id`. */
+/**
+ * A gateway reports that the browser with the device key `key` has signed in at the identity provider as the identity
+ * `id`.
+ */
 const vouch = gatewayCommand(
   'vouch',
   {
@@ -70,7 +77,10 @@ const vouch = gatewayCommand(
     attempt: RandomId,
     key: PersonKey,
     device: Name,
-    /** To link the account that has `key`: the code hash of its `invite`. Knowing a public key must not be enough for a gateway. */
+    /**
+     * To link an existing account, the hash of a code that its device has registered with `invite`. This proves the
+     * owner's consent, since a gateway could know the public `key` without it.
+     */
     consent: textTo(32),
     /** A verified address in lower case, or ''. */
     email: EmailAddress,
@@ -105,7 +115,8 @@ const vouch = gatewayCommand(
       dueAt: now + (token === '' ? UNCHECKED_DAYS * DAY_MS : signInRules(state).checkIntervalMs),
     });
     state.table(IdentityProvider).merge({ workedAt: now });
-    // If subjects ever change, only the address prevents a second account, or the return of somebody who was removed.
+    // Record the e-mail address. If the provider's subject IDs ever change, only the address prevents a duplicate
+    // account, or the return of somebody who was removed.
     const addresses = state.table(EmailAddresses);
     if (EMAIL_ADDRESS.test(email) && !addresses.has(person.key) && !addresses.first('id', email)) {
       addresses.put({ person: person.key, id: email });
@@ -150,7 +161,7 @@ function signInDevice(
   else addDevice(application, person, link, vouched.key, vouched.device);
 }
 
-/** The account that a sign-in leads to; undefined for a new one. */
+/** Finds the account that a sign-in belongs to. Returns undefined if a new account should be created, or a refusal. */
 function accountFor({ state }: Application, vouched: Vouched): Person | Refusal | undefined {
   const { issuer, id, attempt, key, consent, email } = vouched;
   const [known, owner] = [holderOfId(state, Identities, id), state.people.get(state.personOf(key))];
@@ -167,7 +178,8 @@ function accountFor({ state }: Application, vouched: Vouched): Person | Refusal 
   }
   if (!vouched.mayJoin) return refuse(email === '' ? 'email-unverified' : 'email-in-other-domain');
   if (owner) {
-    // An identity that a device has linked may be a thief's, and can be replaced once it is revoked. The original one cannot.
+    // An identity that was linked later, from a device, may be a thief's, so another can replace it once it is revoked.
+    // The identity with which the account was created cannot be replaced.
     const isOriginal = state.revokedOf(owner.key).some(isOriginalSignOn);
     if (
       hasProvider(state, owner) ||
@@ -187,7 +199,10 @@ function accountFor({ state }: Application, vouched: Vouched): Person | Refusal 
 
 const hashOf = (email: string) => sha256(new TextEncoder().encode(email));
 
-/** Leaves only a hash of the address. Without that, an erased guest who was never linked could join as a new member. */
+/**
+ * Replaces an erased person's e-mail address by its hash. If nothing were kept, an erased guest could use single
+ * sign-on to join as a new member.
+ */
 function eraseAddress(state: ChatState, { key: person }: Person): void {
   const [addresses, email] = [state.table(EmailAddresses), emailOf(state, person)];
   if (email === '') return;
@@ -199,7 +214,8 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
   if (issuer === '' || issuer !== signInRules(state).issuer) return refuse('unknown-provider');
   if (undecidedIssuers(state).length > 0) return refuse('issuer-changed');
   const owner = state.people.get(state.personOf(key));
-  // The servers have no proof of the key, so a gateway must not register one that carries rights of its own.
+  // The gateway cannot prove to the servers that the browser owns this key, so refuse keys that carry rights of their
+  // own.
   if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key)) return refuse('reserved-key');
   const device = state.credentialWithKey(key);
   if (owner && (device?.kind !== 'device' || device.isRevoked)) return refuse('sign-in-with-revoked-key');
@@ -208,7 +224,10 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
   return isUsed ? refuse('sign-in-replayed') : undefined;
 }
 
-/** Asked before a code is redeemed, because a provider that gets a code twice may revoke the person's refresh token. */
+/**
+ * A gateway sends this query before it redeems an authorization code. It detects a replay early, because a provider
+ * that gets the same code twice may revoke the person's refresh token.
+ */
 const mayVouch = query('may-vouch', {
   summary: 'fails if the servers would refuse this attempt of a device to sign in',
   args: { key: text, attempt: text, issuer: text },
@@ -221,7 +240,10 @@ const mayVouch = query('may-vouch', {
   format: () => [],
 });
 
-/** Changes a role when the person enters or leaves the group, and not otherwise, so that a role given by hand lasts. */
+/**
+ * Promotes or demotes a person who has entered or left the provider's group for admins. It acts only on a change of
+ * membership, so that a role that was set by hand lasts.
+ */
 function followAdminGroup(application: Application, person: Person, inAdminGroup: boolean): void {
   const { state } = application;
   const identities = state.table(Identities);
@@ -250,7 +272,8 @@ const claimChecks = gatewayCommand(
   ({ state, monotonicTime: now }, { issuer, batch }): Result => {
     const due = checkedIdentities(state).filter((row) => row.dueAt <= now && issuer === signInRules(state).issuer);
     for (const row of firstOf(due, CHECK_BATCH, (a, b) => a.dueAt - b.dueAt)) {
-      // A gateway that never reported may have died just after the provider replaced the token.
+      // If an earlier lease ran out without a report, that gateway may have died just after the provider replaced the
+      // token.
       const standing = row.batch === '' ? row.standing : { ...row.standing, mayBeStale: true };
       state.table(Identities).put({ ...row, batch, standing, dueAt: now + CHECK_LEASE_MS });
     }
@@ -268,7 +291,10 @@ const claimedChecks = query('claimed-checks', {
   format: () => [],
 });
 
-/** `token`: the renewed token, or ''. A report is ignored if another batch has claimed the check, or the person has signed in since. */
+/**
+ * A gateway reports the result of checking one person. `token` is the renewed refresh token, or ''. The report is
+ * ignored if another batch has claimed the check, or the person has signed in since.
+ */
 const reportCheck = gatewayCommand(
   'report-check',
   {
@@ -306,7 +332,10 @@ const reportCheck = gatewayCommand(
   },
 );
 
-/** Locks each credential of a person and their bots, so that the person's next sign-in does not let a thief back in. */
+/**
+ * Suspends a person whom the identity provider refuses. Each credential of theirs and of their bots is locked
+ * separately, so that the person's next sign-in does not also let a thief back in.
+ */
 function suspend(application: Application, person: Person): void {
   const { state } = application;
   stopChecks(state, person);
@@ -332,7 +361,9 @@ function suspectProvider(application: Application): void {
 
 // ---- For admins ---------------------------------------------------------------------------------------------------
 
-/** The audit room omits the address, so that it can be erased. */
+/**
+ * Sets or clears a person's e-mail address. The audit room's record omits the address, so that it can be erased later.
+ */
 const setEmail = adminCommand('set-email', { who: nameOrId, email: text }, ({ state }, { who, email }): AdminResult => {
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
   if (!person || isBot(person) || person.role === 'anonymous') return refuse('no-such-person', who);
@@ -345,7 +376,10 @@ const setEmail = adminCommand('set-email', { who: nameOrId, email: text }, ({ st
   return `${email === '' ? 'deleted' : 'set'} the e-mail address of ${person.nick}`;
 }).publish('set the address by which single sign-on claims an unused account, or clear it; for admins');
 
-/** A suspended person's devices are revoked, so that unlinking does not let them back in. */
+/**
+ * Unlinks an account from single sign-on. If the person is suspended, their devices are revoked, so that unlinking does
+ * not let them back in.
+ */
 const unlink = adminCommand('unlink-identity', { who: nameOrId }, (request, { who }): AdminResult => {
   const { application, state, author } = request;
   const person = findPerson(state, who);
@@ -364,7 +398,10 @@ const unlink = adminCommand('unlink-identity', { who: nameOrId }, (request, { wh
 
 const SignOnStatus = oneOf(['not linked', 'linked', 'must sign in again', 'suspended']);
 
-/** `issuer`: the one that the servers accept, or ''. `until`: the end of the grace period, or 0. */
+/**
+ * In each row, `issuer` is the identity provider that the servers accept, or ''. `until` is the deadline for signing in
+ * again, or 0.
+ */
 const signOn = query('sign-on', {
   summary: 'your single sign-on status; admins may name somebody else, or `*` for all who need attention',
   args: { nick: optional(nameOrId) },

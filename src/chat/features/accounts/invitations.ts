@@ -61,7 +61,7 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   const person = known
     ? state.editPerson(key)
     : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role, until });
-  // Otherwise a member could invite themselves again and again.
+  // Somebody whom a member invites gets no invitations of their own, or a member could create accounts without limit.
   if (!known && !state.actsAsAdmin(actor)) person.allowance = 0;
   // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
@@ -129,7 +129,10 @@ const openLinks = query('invitations', {
     listed('open invitations', rows, ({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
 });
 
-/** A new link for an existing account, such as an imported one, hands over all that the account has. */
+/**
+ * Previews what an invitation link would give access to. A link for an existing account, such as an imported one, hands
+ * over that account's role and private rooms.
+ */
 const effect = query('invitation-effect', {
   summary: 'the role and the private rooms that a link would give, if it were made for this username and these rooms',
   args: { nick: optional(text), rooms: optional(listOf(text, JOIN_LINKS.maxRooms)), guest: optional(flag) },

@@ -1,6 +1,6 @@
 /**
- * The commands about e-mail (ADR 82). A letter is a mail with a secret code, which confirms an address or is an invitation. Only the
- * code's hash enters the log:
+ * The commands about e-mail (ADR 82). A transactional mail carries a secret code, which either confirms an address or is an
+ * invitation. Only the code's hash enters the log:
  *
  *   set-mailbox or invite-by-mail ──▶ the gateway derives the code ──▶ mail-code (its hash) ──▶ SMTP ──▶ mailed
  */
@@ -45,7 +45,10 @@ const TELL_AGAIN_MS = 12 * HOUR_MS;
 
 // ---- For people ---------------------------------------------------------------------------------------------------
 
-/** A letter goes to an address that nobody has confirmed, so the limits keep the chat from being used for spam. */
+/**
+ * Refuses a transactional mail that is invalid or over the daily limits. Such mail goes to unconfirmed addresses, so
+ * the limits keep the chat from being used for spam.
+ */
 function refuseLetter({ state, person, actor }: Request, address: string): Result {
   const [letters, isAdmin] = [state.table(Letters), state.actsAsAdmin(actor)];
   if (!MAIL_ADDRESS.test(address)) return refuse('bad-email');
@@ -123,7 +126,7 @@ const inviteByMail = command(
 
 // ---- For gateways -------------------------------------------------------------------------------------------------
 
-/** Gateways of 0.5.0 ask this before they start to send mail. */
+/** Kept for gateways of 0.5.0, which send this query before they start to send mail. */
 const enabledVersion = query('enabled-version', {
   summary: 'the protocol version that the log has enabled',
   row: { version: count },
@@ -132,7 +135,10 @@ const enabledVersion = query('enabled-version', {
   format: () => [],
 });
 
-/** Reports on the gateway's mail server. The gateway takes over from a sender that has none, or has a failing one while its own works. */
+/**
+ * A gateway reports that it has a mail server, and whether that works. It takes over the sending of notifications if
+ * the present sender has no mail server, or has a failing one while its own works.
+ */
 const sendMail = gatewayCommand('send-mail', { problem: Problem }, (application, { problem }, session): Result => {
   const { state, monotonicTime: now } = application;
   const [service, mailer] = [state.table(MailService), presentMailer(state)];
@@ -145,7 +151,7 @@ const sendMail = gatewayCommand('send-mail', { problem: Problem }, (application,
   tellAdmins(application, `Health notice: no mail is sent: \`${problem}\`. What to do: run synod doctor.`);
 });
 
-/** Records the hash of a letter's code, before the gateway sends the letter. */
+/** Records the hash of the code in a transactional mail, before the gateway sends the mail. */
 const mailCode = gatewayCommand(
   'mail-code',
   { id: count, hash: textTo(32) },
@@ -159,7 +165,11 @@ const mailCode = gatewayCommand(
   },
 );
 
-/** `id`: a mailbox's or a letter's. `ended`: the positions of the notifications that the mail was about. `time`: a call's step. */
+/**
+ * A gateway reports the result of sending a mail. `id` identifies the contact method or the transactional mail. `ended`
+ * has the positions of the notifications that the mail covered. For a page, `time` identifies the step of the
+ * escalation.
+ */
 const mailed = gatewayCommand(
   'mailed',
   { id: count, result: MailResult, problem: Problem, ended: listOf(count, MAX_NOTIFICATIONS), time: optional(count) },

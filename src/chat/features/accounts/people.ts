@@ -65,7 +65,10 @@ const MAX_NOTIFIED_ROOMS = 768;
 const MAX_LISTED_ERASURES = 256;
 const ERASURE = { person: count, position: count };
 
-/** The latest erasures of people. Nothing records all the rooms in which a person wrote, so clients subscribe to this list. */
+/**
+ * The people who were erased most recently. Clients subscribe to this list, because no record says in which rooms a
+ * person wrote, so not all of those rooms can get an event.
+ */
 export const ErasedPeople = singleRow('erasures', record({ latest: listOf(record(ERASURE), MAX_LISTED_ERASURES) }), {
   latest: [],
 });
@@ -86,7 +89,7 @@ const setRole = adminCommand(
   },
 ).publish('make somebody an admin or a member; for admins');
 
-/** @returns the text for the audit room */
+/** Makes a person an admin or a member. @returns the text for the audit room */
 export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
   const { state } = application;
   // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
@@ -107,7 +110,7 @@ const RECOVERY = { nick: nameOrId, code: text };
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
 const recover = adminCommand('recover', RECOVERY, (request, given) => recoverNamed(request, given));
 
-/** Like `recover`. `since`: when the theft began, in milliseconds since the epoch. */
+/** Like `recover`, for a stolen device. `since` is when the theft began, in milliseconds since the epoch. */
 const recoverSince = {
   ...adminCommand('recover-since', { ...RECOVERY, since: count }, (request, given) => recoverNamed(request, given)),
   since: VERSION_0_6,
@@ -119,7 +122,8 @@ function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<
   const found = findPerson(state, nick);
   if (!found) return refuse('no-such-person', nick);
   if (found.key === person.key) return refuse('recovering-self');
-  // A time in the future would spare the thief. One minute is allowed, because the admin's clock may be ahead.
+  // A theft that began in the future would match none of the thief's credentials. Allow one minute, as the admin's
+  // clock may be ahead.
   if (since !== undefined && since > state.time + MINUTE_MS) return refuse('future-theft');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   if (refusal) return refusal;
@@ -131,7 +135,10 @@ function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<
 
 const REMOVAL = { who: nameOrId, text: reason };
 
-/** The account of an anonymous user, or of an invitee who never joined, is deleted. */
+/**
+ * Removes a person from the chat. Their account is kept, except that of an anonymous user or of an invitee who never
+ * joined.
+ */
 const removePerson = adminCommand('remove-person', REMOVAL, (request, { who, text }) =>
   removeNamed(request, who, text, removeWithLinks),
 ).publish('remove somebody from the chat, and end the open join links; their messages and username stay; for admins');
@@ -147,7 +154,10 @@ function removeNamed(request: Request, who: string | number, text: string, perfo
   return refuseLastAdmin(state, found) ?? perform(request, state.editPerson(found.key), text);
 }
 
-/** Whoever was in the team may have been given any join link, and could return with it under another name. */
+/**
+ * Removes a person, and revokes all open join links. A former member may know any of them, and could return under
+ * another name.
+ */
 function removeWithLinks(request: Request, person: EditablePerson, text: string): string {
   const wasInTeam = person.state === 'active' && !refuseNonMember(person);
   if (wasInTeam) endJoinLinks(request.application, request.author, person, 'all');
@@ -168,7 +178,11 @@ export function remove(request: Request, person: EditablePerson, text: string): 
   return `removed ${person.nick}`;
 }
 
-/** Locks a person out, and takes them out of their rooms. @param why what those rooms are told @param refusal what the person is told */
+/**
+ * Revokes a person's credentials, and removes them from their rooms.
+ * @param why the reason shown in those rooms
+ * @param refusal the reason sent to the person's clients
+ */
 export function expel(application: Application, person: EditablePerson, why: string, refusal: Refusal): void {
   const { state } = application;
   if (person.until > 0) return forget(application, person, why, refusal);
@@ -188,8 +202,8 @@ export function expel(application: Application, person: EditablePerson, why: str
 }
 
 /**
- * Posts notices that a person's bots stop working. Call it before their tokens are revoked. @param what happened to the owner,
- * such as "was removed"
+ * Posts notices that a person's bots have stopped working. Call it before their tokens are revoked.
+ * @param what what happened to the owner, such as "was removed"
  */
 export function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
@@ -280,11 +294,15 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   exemptFromChecks(state, key);
   changeRole(application, author, person, 'admin');
   application.audit(author, `${done} as an admin`);
-  // This comes last, so that the new admin is told who is suspended.
+  // Suspend the accounts that a thief may hold only now, so that the notice about them also reaches the new admin.
   if (found && state.isEnabled(VERSION_0_6)) suspendSuspects(application, person, {});
 }
 
-/** @param by the credential of the admin who does it; undefined if a server's key was used @returns the text for the audit room */
+/**
+ * Revokes all of a person's credentials, and issues a one-time code for a new device.
+ * @param by the credential of the admin who does it; undefined if a server's key was used
+ * @returns the text for the audit room
+ */
 function recoverPerson(
   application: Application,
   person: EditablePerson,
@@ -299,7 +317,7 @@ function recoverPerson(
   resetPagingSettings(application, person);
   lockOut(application, person, refuse('account-recovered', nick, by ? author.nick : ''));
   endPagesOf(application, [person, ...ownedBy(state, key)]);
-  // A thief may have used up the allowance.
+  // A thief may have used up the number of credentials that the person may add, so raise that limit.
   renewDeviceAllowance(state, person);
   recoverLink(application, author, person);
   issue(application, by, { kind: 'invitation', owner: key, hash: code, expiry: state.expiryIn(LINK_MS) });
@@ -326,8 +344,9 @@ function recoverPerson(
 }
 
 /**
- * Ends an identity that a thief may have linked, with the admin's role that the provider gave for it. Its suspension ends too, unless the
- * link is older than a theft: then its owner has probably left, and must not get back in by saying that they have lost a device.
+ * During a recovery, unlinks a single sign-on identity that a thief may have linked, and takes back an admin role that
+ * came from it. That also lifts a suspension by the provider. A suspended link that is too old to be a thief's is kept:
+ * its owner has probably left the organization, and must not get back in by claiming to have lost a device.
  */
 function recoverLink(application: Application, author: Author, person: Person): void {
   const { state } = application;
@@ -341,7 +360,10 @@ function recoverLink(application: Application, author: Author, person: Person): 
     application.audit(author, changeRole(application, author, person, 'member'));
 }
 
-/** Ends the person's sessions, and revokes their devices, their mailbox, the links that they created, and the tokens of their bots. */
+/**
+ * Ends the person's sessions, and revokes their devices, their e-mail contact method, the links that they created, and
+ * the tokens of their bots.
+ */
 export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
   const { state } = application;
   for (const row of state.credentialsOf(person.key))
@@ -380,7 +402,7 @@ function refusePromotion(state: ChatState, { key, nick, state: now }: Person): R
   return refuse('inviter-has-link', nick, state.nickOf(codeBy));
 }
 
-// ---- Who is who ---------------------------------------------------------------------------------------------------
+// ---- Listing accounts ---------------------------------------------------------------------------------------------
 
 /**
  * One account in a listing. `inviter` is a nick, `lastUse` is when any of its devices was last used, and `linkUntil` is when

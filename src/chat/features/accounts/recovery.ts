@@ -1,4 +1,8 @@
-/** What a recovery ends besides the person's own credentials: the accounts that a thief let in, and the thief's settings (ADR 96). */
+/**
+ * When an admin recovers an account whose device was lost, a thief may already have used it. Besides revoking the
+ * owner's credentials, a recovery therefore suspends the accounts that the thief may have let in or promoted, and
+ * resets the settings with which a thief could silence pages (ADR 96).
+ */
 
 import { counted } from '../../../lib/format';
 import { count, listOf, nameOrId, oneOf, optional, text } from '../../../lib/schema';
@@ -33,13 +37,19 @@ import { Settings } from '../settings/settings';
 
 const AUTHOR = withoutCommand(NOTICE_SENDER_NICK);
 
-/** `by`: the credential of the admin who recovers. `since`: when the theft began, in milliseconds since the epoch. */
+/**
+ * `by` is the credential of the admin who recovers the account. `since` is when the theft began, in milliseconds since
+ * the epoch.
+ */
 export interface Recovery {
   readonly by?: Credential | undefined;
   readonly since?: number | undefined;
 }
 
-/** The credentials that descend from the victim's, and the other admins whose promotion is too old to have been recorded. */
+/**
+ * Finds what a thief may control: the credentials that descend from the victim's, and the admins for whom no record
+ * says who promoted them.
+ */
 function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Recovery, now = state.time) {
   const since = chosen ?? now - THEFT_MS;
   const roots = state.everHeldBy(victim.key);
@@ -49,13 +59,14 @@ function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Rec
     kept.add(row.id);
     row = state.table(Credentials).get(String(row.parent));
   }
-  // A member has only a few invitees, so by default all of them count. A thief may have demoted the victim, so a recent
-  // demotion counts as being an admin.
+  // A member has only a few invitees, so unless a time was given, all of them are suspects, however old. A thief may
+  // have demoted the victim, so a recently demoted victim is treated as an admin.
   const isEnabled = state.isEnabled(VERSION_0_6);
   const wasAdmin = victim.role === 'admin' || grantsOf(state, victim.key, since).some((one) => one.kind === 'demotion');
   const invitees = wasAdmin || chosen !== undefined ? [] : withDescendants(state, victim, roots);
   const traced = traceTheft(state, roots, { kept, since, grantsSince: since });
-  // A recovery with a server's key has made the victim's new link by now. Any other recovery ends the victim's link anyway.
+  // Spare the victim's own link. A recovery with a server's key has just created it, and any other recovery replaces it
+  // anyway.
   const link = state.codeOf(victim.key);
   const tree = [...new Set([...traced, ...invitees])].filter((row) => row !== link).sort(byId);
   const holders = new Set([by?.owner, victim.key, ...tree.map((row) => holderOf(state, row))]);
@@ -72,7 +83,8 @@ export function suspendSuspects(application: Application, victim: Person, recove
   const { tree, ended, unknown, since, wasAdmin } = suspectsOf(state, victim, recovery);
   if (!state.isEnabled(VERSION_0_6)) return suspendInvitees(application, victim, ended, since);
   application.work.chargeScan(recovery.by?.owner ?? victim.key, tree.length);
-  // The victim's bots end with the recovery, unless an admin has taken them over. That admin must not be a suspect.
+  // The recovery revokes the victim's own bots, but not those that an admin has taken over. Revoke those too if that
+  // admin is a suspect.
   const suspects = new Set(tree.map((row) => holderOf(state, row)).filter((key) => key !== victim.key));
   for (const row of tree.filter((one) => !one.isRevoked && holderOf(state, one) === victim.key)) {
     const bot = state.people.get(row.owner) as Person;
@@ -102,7 +114,10 @@ export function suspendSuspects(application: Application, victim: Person, recove
   );
 }
 
-/** Resets the settings with which a thief can keep pages from a person. Call it before their mailbox is deleted. */
+/**
+ * Resets the settings with which a thief could keep pages from reaching a person. Call it before their e-mail address
+ * is deleted.
+ */
 export function resetPagingSettings(application: Application, person: EditablePerson): void {
   const { state } = application;
   if (person.state === 'invited' || !state.isEnabled(VERSION_0_6)) return;

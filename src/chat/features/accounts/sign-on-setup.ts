@@ -1,4 +1,7 @@
-/** For those who set up single sign-on (ADR 56): what a changed issuer means, and what `synod doctor` reports. */
+/**
+ * Supports the admins who set up single sign-on (ADR 56): the command that accepts a changed issuer, and the facts that
+ * `synod doctor` reports.
+ */
 import { count, listOf, text, textTo } from '../../../lib/schema';
 import { feature, gatewayCommand, query } from '../../rules/feature';
 import { Identities, IdentityProvider, issuerOfLinks, signInRules, undecidedIssuers } from '../../rules/identity-state';
@@ -19,7 +22,7 @@ const acceptIssuer = adminCommand('accept-issuer', { sameAs: ISSUER }, ({ state 
   const [{ issuer }, links] = [signInRules(state), state.table(Identities).rows()];
   if (sameAs !== '' && !links.some((link) => link.issuer === sameAs)) return refuse('unused-issuer');
   if (sameAs !== '' && issuer === '') return refuse('unknown-provider');
-  // A provider that has moved may refuse its old tokens, which must not suspend anybody.
+  // Mark the provider as suspect: after a move it may refuse its old refresh tokens, and that must not suspend anybody.
   state.table(IdentityProvider).merge({ acceptedIssuer: issuer, sameAs, suspectedAt: state.monotonicTime });
   return `accepted the issuer ${issuer}, with ${sameAs === '' ? 'new accounts' : `the accounts of ${sameAs}`}`;
 }).publish('say which former issuer had the same accounts as the present one, or none; for admins');

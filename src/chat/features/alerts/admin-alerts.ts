@@ -11,14 +11,15 @@ import { shorten } from '../../values/text';
 import { applyReport } from './reports';
 
 /**
- * @param text a message for each admin whose card does not change. They may have resolved it by hand or have too many, or the
- * alert began before they became an admin, or before the upgrade from 0.4.0
+ * Shows an alert of the servers to every admin.
+ * @param text a plain message for each admin whose card does not change. That happens if they resolved it by hand or
+ * have too many cards, or if the alert began before they became an admin or before the upgrade from 0.4.0
  */
 export function alertAdmins(application: Application, sent: AlertReport, text: string): void {
   const { state } = application;
   const card = sent.card && { ...sent.card, text: shorten(sent.card.text ?? '', maxCardBytes(state.limits)) };
   const keys = sent.alerts.map(({ key }) => key);
-  // The card of a former admin must end too, or it would fire for ever.
+  // Include former admins who still have an open card for this alert, or their card would never be resolved.
   const known = state.table(Alerts).find('author', 0);
   const open = known.flatMap((one) => (one.state === 'firing' && keys.includes(one.key) ? one.room : []));
   for (const room of new Set([...adminConversations(state), ...open.sort()])) {

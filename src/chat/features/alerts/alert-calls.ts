@@ -1,4 +1,8 @@
-/** Makes alert cards urgent messages (ADR 81), in such a way that a storm does not wake people for each alert (ADR 84). */
+/**
+ * Decides when an alert's card pages people, as an urgent message does (ADR 81). So that a storm of alerts does not
+ * wake people once for each, a page is held back while other alerts of the same sender are paging the same people, or
+ * while the sender is over the hourly limit (ADR 84).
+ */
 
 import type { Application } from '../../rules/application';
 import type { Now } from '../../rules/feature';
@@ -14,10 +18,10 @@ import { HOUR_MS } from '../../values/limits';
 import type { Callees } from '../../values/urgency';
 import { announce, beginCalls, callsAll, endCalls, hasAllowance } from '../notifications/urgent';
 
-/** How many urgent messages of one sender call the same people at a time. */
+/** How many urgent messages of one sender may be paging the same people at a time. */
 const MAX_CALLING = 3;
 
-/** The group that an alert of this author and severity calls. */
+/** Returns the group that an alert of this author and severity pages, if any. */
 export function groupToCall(state: ChatState, author: number, severity: Severity): UserGroup | undefined {
   const rule = state.table(AlertGroups).get(String(author));
   return rule && isAtLeast(severity, rule.severity) ? groupNumbered(state, rule.group) : undefined;
@@ -31,18 +35,19 @@ export function hasJustCalled({ calledAt }: AlertCard, monotonicTime: number): b
   return calledAt !== undefined && monotonicTime < calledAt + HOUR_MS;
 }
 
-/** Why a card cannot call now; undefined if it can. @param now the log's monotonic clock */
+/** Returns why a card's page must be held back; undefined if it may page now. @param now the log's monotonic clock */
 export function whyHeld(state: ChatState, card: AlertCard, callees: Callees, now: number) {
   const { author } = card;
   if (callees.people.length + callees.groups.length === 0) return undefined;
   const own = state.table(UrgentMessages).find('author', author);
   if (own.filter((row) => row.state === 'waiting' && callsAll(row, callees)).length >= MAX_CALLING) return 'held';
-  // A flapping alert must leave calls for the others.
+  // A card that has paged within the last hour may use only half of the hourly limit, so that a flapping alert cannot
+  // starve the others.
   const share = hasJustCalled(card, now) ? 0.5 : 1;
   return hasAllowance(state, (state.personNumbered(author) as Person).key, now, share) ? undefined : 'over-allowance';
 }
 
-/** @returns whether the card calls */
+/** Pages a card's recipients, or holds the page back for later. @returns whether an escalation has begun */
 export function callOrHold(application: Application, card: AlertCard, callees: Callees): boolean {
   const { state, monotonicTime } = application;
   const why = whyHeld(state, card, callees, monotonicTime);
@@ -63,7 +68,10 @@ export function onCardResolved(application: Application, card: AlertCard): void 
   endCalls(application, card);
 }
 
-/** The held cards that can call now, because others were resolved or went unanswered, or the allowance is back. The oldest first. */
+/**
+ * The cards whose held pages may now be sent, oldest first: other alerts have stopped paging, or the sender is under
+ * the hourly limit again.
+ */
 export function dueCalls(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
   const cards = state.table(AlertCards).find('held', 1);
   const due = cards.filter(

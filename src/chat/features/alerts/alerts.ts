@@ -70,7 +70,10 @@ function refuseReport({ limits }: ChatState, { alerts, card, cardKey }: AlertRep
   return refusal ?? (card && refuseCards([card], limits));
 }
 
-/** Alerts beyond every share need a summary card in their room. Only alerts in very many rooms can use those up too. */
+/**
+ * Refuses a report for a room in which the sender has no summary card, if there is no space left for one. Alerts that
+ * exceed the limits must be counted on such a card. Only alerts in very many rooms get this far.
+ */
 function refuseOneMoreRoom(state: ChatState, { number }: Person, room: string): Result {
   const cards = state.table(AlertCards);
   if (cards.has(alertKey(number, room, SUMMARY))) return undefined;
@@ -113,7 +116,7 @@ const setGroup = command(
       `let the alerts of ${bot.nick} call ${group ? `@${group.name} from ${severity} on` : 'nobody'}`,
     );
   },
-).publish('let the alerts of a bot or webhook call a group, from this severity on; without a group they call nobody');
+).publish('let the alerts of a bot or webhook page a group, from this severity on; without a group they page nobody');
 
 const setHeartbeat = command(
   'set-heartbeat',
@@ -137,7 +140,8 @@ function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, second
   if (seconds < MIN_HEARTBEAT_SECONDS) return refuse('heartbeat-too-short', MIN_HEARTBEAT_SECONDS);
   const heartbeats = state.table(Heartbeats);
   if (heartbeats.has(key)) return undefined;
-  // A monitor's alerts would be taken for heartbeats from now on, and nobody would see them.
+  // Refuse a webhook that has open alerts: its monitor's reports would count as heartbeats from now on, and nobody
+  // would see them.
   const cards = state.table(AlertCards).find('author', number);
   if (cards.some((one) => one.cardKey !== HEARTBEAT_KEY && one.resolvedAt === undefined))
     return refuse('webhook-has-alerts', nick);
@@ -146,14 +150,20 @@ function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, second
   return isFull ? refuse('too-many-heartbeats') : undefined;
 }
 
-/** A webhook's request without a body. If the webhook expects heartbeats, `takeHeartbeat` has taken it before it gets here. */
+/**
+ * A webhook's request without a body. It is refused as empty, unless the webhook expects heartbeats; then
+ * `takeHeartbeat` handles it instead.
+ */
 const heartbeat = command('heartbeat', {}, (): Result => refuse('empty-text', 'message'));
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
 const titleOf = ({ content }: AlertCard) => clipped(content.title ?? content.text ?? '', MAX_ALERT_LABEL_UNITS);
 
-/** Nobody repeats the alerts of the servers or of a heartbeat, and they end by themselves. */
+/**
+ * Whether a card's monitor has stopped repeating its alerts. The alerts of the servers and of heartbeats are never
+ * stale: they are not repeated, and resolve by themselves.
+ */
 function isStale({ author, cardKey }: AlertCard, silentMs: number): boolean {
   return silentMs > STALE_MS && author > 0 && cardKey !== HEARTBEAT_KEY;
 }
@@ -244,7 +254,7 @@ const cardList = query('alert-cards', {
 
 const settings = query('alert-settings', {
   summary:
-    'whom the alerts of your bot or webhook call, the interval of its heartbeat or 0, and the time of the last one or 0',
+    'whom the alerts of your bot or webhook page, the interval of its heartbeat or 0, and the time of the last one or 0',
   args: { nick: nameOrId },
   row: { group: optional(text), severity: Severity, seconds: count, lastAt: count, overdue: flag },
   answer: (context, { nick }) => {
@@ -265,7 +275,7 @@ const settings = query('alert-settings', {
   },
   format: (rows, _, dateOf) =>
     rows.flatMap(({ group, severity, seconds, lastAt, overdue }) => [
-      group ? `its alerts call @${group} from ${severity} on` : 'its alerts call nobody',
+      group ? `its alerts page @${group} from ${severity} on` : 'its alerts page nobody',
       ...(seconds > 0 ? [`it expects a request within every ${formatDuration(1000 * seconds)}`] : []),
       ...(seconds > 0
         ? [`last request: ${lastAt ? dateOf(lastAt, true) : 'none yet'}${overdue ? '; overdue' : ''}`]

@@ -1,6 +1,7 @@
 /**
- * Writes an alert card to its room: first as a message, and then each change as an edit and a reply (ADR 84). Every client
- * understands those, and the history never drops a message's latest edit.
+ * Writes an alert's card to its room (ADR 84). The card is posted as a message, and each change becomes an edit of that
+ * message and a reply in its thread. No new kind of event is needed: every client understands these, and the history
+ * never drops a message's latest edit.
  */
 
 import { type Application, type Author, roomOfKey } from '../../rules/application';
@@ -24,14 +25,17 @@ import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { isLongerThan, shorten, utf8Length } from '../../values/text';
 
-/** A card that fires again after this long says so in the room too, because people have stopped looking at it. */
+/**
+ * If a card fires again after being resolved for this long, the reply is shown in the room as well as in the thread,
+ * because people have stopped watching the card.
+ */
 const FORGOTTEN_MS = 5 * MINUTE_MS;
 const FULL_NOTE = 'More alerts came than can be remembered. Look at the monitor, and then resolve this card by hand.';
 export const SUMMARY_CONTENT = {
   title: 'Further alerts',
   text: 'These have no cards of their own, as that would be too many.',
 };
-/** What a card says after retention has deleted its text, until its monitor repeats that. */
+/** The content of a card whose text has passed the retention limit, until its monitor reports the alert again. */
 export const EXPIRED_CONTENT = {
   title: 'An alert whose card has expired',
   text: 'The retention limit has deleted its description. Look at the monitor for details.',
@@ -99,7 +103,11 @@ function botDetail(state: ChatState, author: number): true | undefined {
   return !person || isBot(person) || undefined;
 }
 
-/** Posts the message of a new card, which must be the room's next one. @param end a last line for its text @returns the text */
+/**
+ * Posts the message of a new card, whose `index` must be the room's next one.
+ * @param end a last line to append to the text
+ * @returns the message's text
+ */
 export function postCard(application: Application, draft: AlertCard, author: Author, end: string): string {
   const { state } = application;
   const { card, content, status } = takeChanges(application, draft);
@@ -116,7 +124,11 @@ export function postCard(application: Application, draft: AlertCard, author: Aut
   return text;
 }
 
-/** Shows the changes of a card. Its earlier texts stay in the history until the message is deleted. @param by as in `takeChanges` */
+/**
+ * Publishes a card's changes as an edit and a reply. Its earlier texts stay in the history until the message is
+ * deleted.
+ * @param by the nick of the person who resolves the card by hand
+ */
 export function updateCard(application: Application, before: AlertCard, by?: string): void {
   const { state, monotonicTime } = application;
   const { card, content, status, news } = takeChanges(application, before, by);

@@ -18,30 +18,42 @@ import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
 import { openIncidents } from './incidents';
 
-/** A health notice that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
+/**
+ * A health notice is forgotten this long after it was resolved. If its checks fail again sooner, that counts as a
+ * repetition.
+ */
 export const FORGET_MS = 12 * 3_600_000;
 export const MAX_ANNOUNCED = 64;
 
 const Label = textTo(1024);
-/** The failing checks that the admins know of; empty once they were told that it is over. */
+/** The failing checks that the admins were told about; empty once they were told that the problem is over. */
 const Announced = listOf(record({ name: Label, isProblem: flag }), MAX_ANNOUNCED);
 
-/** `key`: a host, or a subject such as the disks. `changedAt`: the time of the last message (`text`), on the log's monotonic clock. */
+/**
+ * `key` names a host, or a subject such as the disks. `text` is the last message to the admins, and `changedAt` its
+ * time on the log's monotonic clock.
+ */
 const HealthNotice = record({ key: Label, announced: Announced, incidents: count, changedAt: count, text });
 export type HealthNotice = Of<typeof HealthNotice>;
 
-/** An entry is ignored unless `after` is the health notice's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
+/**
+ * The fields of a log entry that changes a health notice. It is ignored unless `after` equals the notice's `changedAt`
+ * (0 for a new notice), so a duplicate does nothing.
+ */
 const CHANGE = { key: Label, after: count, announced: Announced, text };
 /** Sends `text` to all admins. Only rounds from before `VERSION_0_5` have this entry. */
 export const Announce = typed('announce', CHANGE);
 export const AnnounceAlerts = typed('announce-alerts', { ...CHANGE, ...ALERT_REPORT });
 export type AnnounceAlerts = Of<typeof AnnounceAlerts>;
 
-/** A backup has all rounds below `round`. With 0 there is none, and the entry starts the grace period for the first. */
+/**
+ * Records that a backup has all rounds below `round`. Round 0 means that there is no backup yet, and starts the grace
+ * period for the first.
+ */
 export const BackedUp = typed('backed-up', { round: count });
 export type BackedUp = Of<typeof BackedUp>;
 
-/** `at`: when the backup ended, on the log's monotonic clock. `time`: the same since the epoch. */
+/** When the last backup ended: `at` is on the log's monotonic clock, and `time` is in milliseconds since the epoch. */
 export const LastBackup = singleRow('lastBackup', record({ round: count, at: count, time: count }), {
   round: 0,
   at: 0,
@@ -50,7 +62,10 @@ export const LastBackup = singleRow('lastBackup', record({ round: count, at: cou
 
 export const ReportBackup = typed('backup-report', REPORT_FIELDS);
 
-/** `at`, `succeededAt`: on the log's monotonic clock; 0 for never. Only the holder of a server's key can add rows. */
+/**
+ * The latest report about each backup. `at` and `succeededAt` are on the log's monotonic clock; 0 means never. Only the
+ * holder of a server's key can add rows.
+ */
 const BackupReports = table('backupReports', {
   row: record({ ...REPORT_FIELDS, at: count, succeededAt: count }),
   key: ({ subject }) => subject,
@@ -58,7 +73,10 @@ const BackupReports = table('backupReports', {
   since: VERSION_0_5,
 });
 
-/** Members can cause no rows: only servers add them, one for each host or subject. */
+/**
+ * The health notices, one for each host or subject. The bound is 0 rows, because it counts only rows that members can
+ * cause.
+ */
 export const HealthNotices = table('alerts', {
   row: HealthNotice,
   key: ({ key }) => key,
@@ -78,7 +96,7 @@ export function applyBackupReport(state: ChatState, { subject, problem, isOnData
   reports.put({ subject, problem, isOnDataDisk, at, succeededAt });
 }
 
-/** @param now the log's monotonic clock */
+/** Returns each backup's latest report, with the age of its last success. @param now the log's monotonic clock */
 export function backupHealthOf(state: ChatState, now: number): readonly BackupHealth[] {
   const reports = state.table(BackupReports).rows();
   return reports.map(({ subject, problem, isOnDataDisk, succeededAt }) => {

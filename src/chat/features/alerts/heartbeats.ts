@@ -1,8 +1,8 @@
 /**
  * Heartbeats: a webhook expects a request at an interval, and an alert fires if none comes (ADR 85).
  *
- * A request cannot arrive while the chat is down, and the log does not record outages. So a sweep looks at each waiting heartbeat
- * about twice a minute, and a longer gap between two looks was an outage.
+ * A request cannot arrive while the chat is down, which must not fire the alert, and the log does not record outages. So a
+ * sweep checks each waiting heartbeat about twice a minute, and a longer gap between two checks is taken for an outage.
  */
 
 import { formatDuration } from '../../../lib/format';
@@ -23,7 +23,10 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { applyReport } from './reports';
 
 export const MAX_HEARTBEATS = { ofOne: 100, ofAll: 2000 } as const;
-/** A leader checks every ten seconds whether a sweep is due, so two looks are at most 35 s apart while it works. */
+/**
+ * The interval between checks of a heartbeat. A leader tests every 10 s whether a sweep is due, so checks are at most
+ * 35 s apart while the cluster works.
+ */
 const LOOK_MS = 25_000;
 const OUTAGE_MS = 45_000;
 /** The key of the alert that a heartbeat fires. */
@@ -36,7 +39,7 @@ const Heartbeat = record({
   lastAt: count,
   /** When the next request is overdue, on the log's monotonic clock. */
   dueAt: count,
-  /** The log's two clocks at the last look. Both are 0 while the heartbeat is paused. */
+  /** The log's two clocks when a sweep last checked this heartbeat. Both are 0 while the heartbeat is paused. */
   lookedAt: record({ time: count, monotonicTime: count }),
   /** Whether an outage has restarted the interval since the last request. */
   isRestarted: flag,
@@ -69,12 +72,15 @@ export function hasRunningHeartbeat(state: ChatState, key: PersonKey): boolean {
   return (state.table(Heartbeats).get(key)?.lookedAt.time ?? 0) > 0;
 }
 
-/** Sets the time of the last look to 0. Once the webhook has access again, the next look takes that for an outage, and restarts the interval. */
+/**
+ * Pauses a heartbeat by setting the time of its last check to 0. Once the webhook has access again, the next check
+ * takes that gap for an outage, and restarts the interval.
+ */
 export function pauseHeartbeat(state: ChatState, key: PersonKey): void {
   state.table(Heartbeats).merge({ key, lookedAt: { time: 0, monotonicTime: 0 }, isRestarted: false });
 }
 
-/** A command as a heartbeat sees it. */
+/** The fields of a command that decide whether it counts as a heartbeat. */
 type Sent = { readonly type: string; readonly alerts?: readonly { readonly state: string }[] };
 
 /** Whether a command is the post of a webhook that expects heartbeats, so that `takeHeartbeat` applies it. */
@@ -84,20 +90,24 @@ export function isHeartbeat(state: ChatState, sender: PersonKey, { type }: Sent)
   return ['messages', 'say', 'share', 'post-cards', 'alert', 'heartbeat'].includes(type);
 }
 
-/** Posts nothing. Refuses while the heartbeat's alert could not be posted, so that the sender does not rely on it. */
+/**
+ * Counts a webhook's post as a heartbeat, and posts nothing. It is refused while the webhook could not post the
+ * heartbeat's alert, so that the sender does not rely on a broken check.
+ */
 export function takeHeartbeat(application: Application, sender: PersonKey, { alerts }: Sent): Refusal | undefined {
   const { state, time } = application;
   const webhook = state.people.get(sender) as Person;
   const room = roomOf(state, webhook, '');
   const refusal = room ? refuseInRoom(state, room, asPerson(sender)) : refuse('not-in-room', '');
-  // Alertmanager resolves its watchdog when Prometheus has died, which is the opposite of a sign of life.
+  // A report with only resolved alerts is not a heartbeat: Alertmanager resolves its watchdog alert when Prometheus has
+  // died.
   const isAlive = !alerts || alerts.some((one) => one.state === 'firing');
   const { seconds } = state.table(Heartbeats).get(sender) as Heartbeat;
   if (isAlive && !refusal) expectHeartbeat(application, webhook, seconds, time);
   return refusal;
 }
 
-/** @returns false if the webhook cannot post now */
+/** Fires or resolves the alert about a missing heartbeat. @returns false if the webhook cannot post now */
 function report(application: Application, { key, seconds }: Heartbeat, alertState: 'firing' | 'resolved'): boolean {
   const { state } = application;
   const webhook = state.people.get(key) as Person;
@@ -112,7 +122,10 @@ function report(application: Application, { key, seconds }: Heartbeat, alertStat
   return true;
 }
 
-/** An overdue heartbeat fires again if its alert is gone, as after its card was deleted or has expired. */
+/**
+ * Whether sweeps must check this heartbeat. An overdue one is checked only if its alert is gone, as after its card was
+ * deleted or has expired, so that it fires again.
+ */
 function isWaiting(state: ChatState, { key, isOverdue }: Heartbeat): boolean {
   const { number, rooms } = state.people.get(key) as Person;
   if (isLockedOut(state, number)) return false;
@@ -131,8 +144,10 @@ export function isLookDue(state: ChatState, { monotonicTime: now }: Now): boolea
 }
 
 /**
- * The first outage after a request restarts the interval, because it may have swallowed the next one. Further outages only add
- * their length, or a restless cluster would never raise the alert. The monotonic clock stands still while no server runs.
+ * Updates a heartbeat after a check, and postpones its deadline if the cluster was down. The first outage after a
+ * request restarts the interval, because the next request may have been lost in it. Further outages only add their
+ * length, or a cluster that keeps failing would never fire the alert. Both clocks are compared, because the monotonic
+ * one stands still while no server runs.
  */
 function afterLook(row: Heartbeat, { time, monotonicTime }: Now): Heartbeat {
   const passedMs = monotonicTime - row.lookedAt.monotonicTime;
@@ -142,7 +157,10 @@ function afterLook(row: Heartbeat, { time, monotonicTime }: Now): Heartbeat {
   return { ...looked, dueAt, isRestarted: true };
 }
 
-/** An alert that exceeds the round's budget is left to the next sweep, which follows at once. */
+/**
+ * Checks all waiting heartbeats, and fires alerts for the overdue ones. What exceeds the round's work budget is left to
+ * the next sweep, which follows at once.
+ */
 export function lookAtHeartbeats(application: Application): void {
   const { state, monotonicTime, work } = application;
   const heartbeats = state.table(Heartbeats);

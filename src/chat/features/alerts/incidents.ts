@@ -1,6 +1,6 @@
 /**
- * Incidents: what has happened to the servers' disks (ADR 72). Servers report them through the log, so that each is told once, and
- * outlives the server that saw it.
+ * Disk events: losses of data, reverted disks and repairs on the servers (ADR 72). Servers report them through the log,
+ * so that the admins are told of each only once, and the record outlives the server that saw it.
  */
 
 import { count, flag, record, text, typed } from '../../../lib/schema';
@@ -15,13 +15,16 @@ import { shorten } from '../../values/text';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { alertAdmins } from './admin-alerts';
 
-/** For how long a repair is a warning, unless an admin acknowledges it sooner. */
+/** How long a repair is shown as a warning, unless an admin acknowledges it sooner. */
 export const REPAIR_SHOWN_MS = 24 * 3_600_000;
 const MAX_INCIDENTS = 64;
 
 export const ReportIncident = typed('incident', INCIDENT_FIELDS);
 
-/** `at`: when it was reported, on the log's monotonic clock. Members can cause no rows but one open revert. */
+/**
+ * The reported disk events. `at` is the time of the report, on the log's monotonic clock. Members cannot add rows,
+ * except for one unacknowledged revert.
+ */
 export const Incidents = table('incidents', {
   row: record({ ...INCIDENT_FIELDS, at: count, isAcknowledged: flag }),
   key: ({ id }) => id,
@@ -29,20 +32,27 @@ export const Incidents = table('incidents', {
   since: VERSION_0_5,
 });
 
-/** An incident tells every admin, so it must fit the round's budget. Its server proposes it until the table has it. */
+/**
+ * Records a disk event, and notifies every admin. It is skipped if the round's work budget is spent; its server
+ * proposes it again until the table has it.
+ */
 export function applyIncident(application: Application, { id, kind, text }: Incident): void {
   const { state, work, monotonicTime: at } = application;
   const incidents = state.table(Incidents);
   if (incidents.has(id) || work.isSpent) return;
   const all = incidents.rows();
-  // An acknowledged loss is kept as long as possible, because it would be reported again.
+  // If the table is full, drop a repair first. An acknowledged loss is kept longer, because its server would report it
+  // again.
   const oldest = all.find((one) => one.kind === 'repair') ?? all.find((one) => one.isAcknowledged) ?? all[0];
   if (oldest && all.length >= MAX_INCIDENTS) incidents.delete(oldest.id);
   incidents.put({ id, kind, text: shorten(text, state.limits.textBytes), at, isAcknowledged: false });
   tellOf(application, { id, kind, text }, 'firing');
 }
 
-/** A loss or revert is an alert until it is acknowledged. A repair is over when it is reported, so it is only a message. */
+/**
+ * Notifies the admins of a disk event. A loss or revert is an alert until it is acknowledged. A repair is already over,
+ * so it is only a message.
+ */
 function tellOf(application: Application, { id, kind, text }: Incident, state: 'firing' | 'resolved'): void {
   const card = {
     title: kind === 'loss' ? 'Data were lost' : 'A disk was reverted',
@@ -54,7 +64,7 @@ function tellOf(application: Application, { id, kind, text }: Incident, state: '
   else if (state === 'firing') tellAdmins(application, message);
 }
 
-/** @param now the log's monotonic clock */
+/** The unacknowledged disk events, without repairs that are too old to show. @param now the log's monotonic clock */
 export function openIncidents(state: ChatState, now: number): readonly Incident[] {
   return state
     .table(Incidents)
@@ -76,7 +86,10 @@ const acknowledge = adminCommand('acknowledge-incidents', {}, ({ application }):
   return 'acknowledged the incidents of the disks';
 }).publish('take the losses, reverts and repairs of disks off the health notices; for admins');
 
-/** `shown`: the incident as the query `health` lists it. One that its sender has not seen stays open. */
+/**
+ * Acknowledges one disk event. `shown` is its text in the query `health`, so an event that the admin has not seen stays
+ * open.
+ */
 const acknowledgeOne = {
   ...adminCommand('acknowledge-incident', { shown: text }, ({ application }, { shown }): AdminResult => {
     acknowledgeIncidents(application, (incident) => formatIncident(incident) === shown);

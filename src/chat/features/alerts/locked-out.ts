@@ -1,4 +1,7 @@
-/** Ends the pages of accounts that have lost their access, and tells people of it, because an alert may be real (ADR 98). */
+/**
+ * Stops the pages and heartbeats of accounts that have lost their access, so that a removed person or a thief cannot
+ * keep waking people. The owner or the admins are notified, because the alerts may be real (ADR 98).
+ */
 
 import { counted } from '../../../lib/format';
 import type { Application } from '../../rules/application';
@@ -17,7 +20,10 @@ import { Heartbeats, hasRunningHeartbeat, pauseHeartbeat } from './heartbeats';
 
 const REPLY = 'This message pages nobody any more, because its sender has lost access.';
 
-/** What exceeds the round's budget is left to a sweep, which follows at once. */
+/**
+ * Stops the pages and pauses the heartbeats of these accounts. What exceeds the round's work budget is left to a sweep,
+ * which follows at once.
+ */
 export function endPagesOf(application: Application, accounts: readonly Person[]): void {
   const { state } = application;
   for (const account of state.isEnabled(VERSION_0_6) ? accounts : []) {
@@ -56,14 +62,14 @@ function stopPaging(application: Application, { number }: Person): number {
     if ('called' in row) giveUp(application, row, REPLY, card ? row.called : []);
     else application.addEvent(state.editRoom(row.room), withoutCommand(NOTICE_SENDER_NICK), reply);
     if (!card) continue;
-    // Without `calledAt`, the next alert on this card pages at once if the account returns.
+    // Clear `calledAt`, so that the next alert on this card pages at once if the account regains access.
     cards.put({ ...card, held: undefined, calledAt: undefined });
     stopped += 1;
   }
   return stopped;
 }
 
-/** Tells the admins instead if the owner cannot read the notice. */
+/** Notifies a bot's owner that it has lost access, or the admins if there is no owner who can read the notice. */
 function tellOwner(application: Application, account: Person, consequence: string): void {
   const { state } = application;
   const owner = isBot(account) ? state.people.get(account.inviter) : undefined;

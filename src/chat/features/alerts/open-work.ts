@@ -1,4 +1,8 @@
-/** Alerts that fire and urgent messages that nobody has acknowledged go on in a new message when retention deletes theirs (ADR 90). */
+/**
+ * Retention must not silently delete something that still needs attention. When it deletes the message of a firing
+ * alert, or an urgent message that nobody has acknowledged, this file posts a new message in which that continues (ADR
+ * 90).
+ */
 
 import { counted } from '../../../lib/format';
 import type { Application } from '../../rules/application';
@@ -18,10 +22,16 @@ import { moveCall } from '../notifications/urgent';
 import { EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
 import { HEARTBEAT_KEY } from './heartbeats';
 
-/** Under a shorter retention, what nobody repeats is not posted again and again: that would be work without end or payer. */
+/**
+ * With a retention limit shorter than this, expired cards and unanswered messages are not posted again and again. That
+ * would be endless work that counts against nobody's budget.
+ */
 const MIN_REPOST_MS = HOUR_MS;
 
-/** Deletes a room's history up to `floor`, and posts a new message for each thing in it that is still open, or a note that it has ended. */
+/**
+ * Deletes a room's history up to `floor`. Open alerts and unacknowledged urgent messages in it are posted again, or
+ * else counted in a note about what was deleted.
+ */
 export function expireHistory(application: Application, room: string, floor: Mark): void {
   const { state } = application;
   const expiring = <Row extends MessageId>(rows: readonly Row[]) =>
@@ -31,7 +41,7 @@ export function expireHistory(application: Application, room: string, floor: Mar
   const isFromMonitor = ({ cardKey, isExpired }: AlertCard) => cardKey !== SUMMARY && !isExpired;
   const open = expiring(state.table(AlertCards).ofRoom(room)).filter(({ resolvedAt }) => resolvedAt === undefined);
   const hasSender = ({ author }: AlertCard | UrgentMessage) => !isLockedOut(state, author);
-  // Nobody could resolve a card in an archived room.
+  // Cards are not posted again in an archived room, where nobody could resolve them.
   const cards = found.options.includes('archived')
     ? []
     : open.filter(hasSender).filter((card) => mayRepeat || isFromMonitor(card));
@@ -48,7 +58,7 @@ export function expireHistory(application: Application, room: string, floor: Mar
   for (const [at, card] of cards.entries()) {
     const call = callsByIndex.get(card.index);
     callsByIndex.delete(card.index);
-    // An overdue heartbeat fires again by itself.
+    // A heartbeat's card need not be posted again: if the heartbeat is still overdue, it fires a new alert.
     if (card.cardKey === HEARTBEAT_KEY) continue;
     repostCard(application, card, firing[at] ?? []);
     if (call) moveCall(application, call);
@@ -62,7 +72,8 @@ export function expireHistory(application: Application, room: string, floor: Mar
 function repostCard(application: Application, card: AlertCard, alerts: readonly Alert[]): void {
   const { state } = application;
   const index = (state.roomsByKey.get(card.room) as Room).messages + 1;
-  // An index lists rows in another order after a restart, and all servers must insert them in the same one.
+  // Sort the alerts: an index lists rows in another order after a restart, and all servers must insert them in the same
+  // one.
   for (const alert of alerts.toSorted((a, b) => (a.key < b.key ? -1 : 1)))
     state.table(Alerts).put({ ...alert, index, label: '' });
   const author = withoutCommand(state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK, card.author);

@@ -34,17 +34,24 @@ import { highestSeverity, postCard, SUMMARY_CONTENT, updateCard } from './card-m
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
 const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
 /**
- * How late a "firing" may arrive after the end of its outage. After that it means that the end was wrong: Alertmanager resolves the
- * alerts of a Prometheus that it has lost, and fires them with their old `startsAt` when that returns.
+ * How long after an alert was resolved a "firing" report for the same outage is ignored as late. After that, it means
+ * that the alert was resolved by mistake: Alertmanager resolves the alerts of a Prometheus that it cannot reach, and
+ * fires them with their old `startsAt` when it returns.
  */
 const LATE_MS = 10 * MINUTE_MS;
 /** A summary card shows its changes at most this often. */
 export const SUMMARY_MS = 30_000;
 
-/** `begin` and `end` change the alert's state, and `worsen` raises its severity. Its card shows these three. */
+/**
+ * The effect of a reported event on an alert. `begin` and `end` change its state, and `worsen` raises its severity;
+ * these three update its card.
+ */
 type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
 
-/** What an event means for the alert with its key. Without `startsAt` on both sides, the order of arrival decides. */
+/**
+ * Decides how a reported event changes the stored alert with its key. Events are ordered by `startsAt` if both have
+ * one, and otherwise by arrival.
+ */
 function changeBy(event: AlertEvent, known: Alert | undefined, monotonicTime: number): Change {
   const { state, startsAt, severity } = event;
   const newer = startsAt === undefined || known?.startsAt === undefined ? undefined : startsAt - known.startsAt;
@@ -52,7 +59,8 @@ function changeBy(event: AlertEvent, known: Alert | undefined, monotonicTime: nu
   const isFiring = known?.state === 'firing';
   if (state === 'acknowledged') return isFiring ? 'acknowledge' : 'ignore';
   if (state === 'resolved') {
-    // An outage of which only the end arrives is shown too. Without `startsAt` it is a script that reports each success.
+    // Show an outage even if only its "resolved" event arrives. Without `startsAt`, though, such an event comes from a
+    // script that reports each success, and is ignored.
     if (isFiring || newer || (!known && startsAt !== undefined)) return 'end';
     return known?.state === 'closed' ? 'confirm-end' : 'ignore';
   }
@@ -66,13 +74,13 @@ function labelOf(text: string): string {
   return clipped(text, MAX_ALERT_LABEL_UNITS).replace(/\s/g, ' ');
 }
 
-/** How much of a table an author uses together with those who share their budget. */
+/** Returns how much of a table's quota an author uses, together with the accounts that share their budget. */
 export function usedBy(state: ChatState, declaration: TableDeclaration, author: number): number {
   const person = state.personNumbered(author);
   return person ? usedByBudget(state, declaration, person.key) : state.table(declaration).usedBy(author);
 }
 
-/** Whether a card is open, or was resolved so recently that its alerts would only be flapping. */
+/** Whether a card is open, or was resolved so recently that an alert which fires again should reuse it. */
 function isLive(card: AlertCard | undefined, monotonicTime: number): card is AlertCard {
   return card !== undefined && monotonicTime < (card.resolvedAt ?? monotonicTime) + FLAPPING_MS;
 }
@@ -81,7 +89,7 @@ function isLive(card: AlertCard | undefined, monotonicTime: number): card is Ale
 interface Touched {
   card: AlertCard;
   readonly isNew: boolean;
-  /** How many of its alerts fired before, and still belong to the same outage. */
+  /** How many of the card's alerts were firing before the report, and still belong to the same outage. */
   continuing: number;
   /** The alerts that have begun or worsened. */
   readonly raised: AlertEvent[];
@@ -101,7 +109,8 @@ export function applyReport(
 ): void {
   const reader = new ReportReader(application, author, room, report);
   for (const event of report.alerts) reader.take(event);
-  // This leaves the further reports of a storm to later rounds, so that none of them stalls a server.
+  // Charge for the rows, so that in a storm of alerts further reports wait for later rounds, and do not stall the
+  // servers.
   application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
   // A new card has reserved the room's next message index, so it is posted before the replies to other cards can take that.
   const touched = [...reader.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
@@ -134,7 +143,8 @@ class ReportReader {
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
     const [alerts, known] = [state.table(Alerts), this.known(event)];
     const change = changeBy(event, known, monotonicTime);
-    // While one of its addresses is dead, Alertmanager repeats an end to the others. Once forgotten, that would be a new outage.
+    // Renew the record of a resolved alert whenever its end is repeated, as Alertmanager does while one of its webhook
+    // addresses is down. If the record expired, the next repetition would look like a new outage.
     if (
       change === 'ignore' &&
       event.state === 'resolved' &&
@@ -186,7 +196,10 @@ class ReportReader {
     if (content && cardKey !== SUMMARY) touched.card = { ...touched.card, content, isExpired: false };
   }
 
-  /** A repetition shows nothing, unless it brings back the text that retention has taken from its card. */
+  /**
+   * Counts a repeated report of a firing alert. The card is updated only if retention had removed its text, which the
+   * report restores.
+   */
   private repeat(known: Alert, event: AlertEvent): void {
     const { card: content } = this.report;
     const [card] = this.state.table(AlertCards).ofMessage(known);
@@ -229,7 +242,10 @@ class ReportReader {
     return free();
   }
 
-  /** Without a row, a repetition looks like a new alert. So the summary card only says that there are more, and calls once an hour. */
+  /**
+   * Handles an alert for which the table has no space. Its repetitions would look like new alerts, so the summary card
+   * only says that there are more alerts, and pages at most once an hour.
+   */
   private countWithoutRow(event: AlertEvent): void {
     const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
     const wouldCall = this.report.urgent || groupToCall(this.state, summary.author, event.severity);
@@ -246,7 +262,10 @@ class ReportReader {
     return isLive(card, this.application.monotonicTime) ? card : undefined;
   }
 
-  /** The card of the report's key or of its known alerts, or else a new one, or else the summary card. */
+  /**
+   * Chooses the card for the report's new alerts: an open card with the report's key or with one of its alerts, else a
+   * new card, else the summary card.
+   */
   private cardForNewAlerts(): AlertCard {
     const { card: content, alerts, cardKey = alerts[0]?.key ?? SUMMARY } = this.report;
     const ofKnown = () =>
@@ -266,7 +285,7 @@ class ReportReader {
     return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
   }
 
-  /** A card without a message yet. It counts as resolved until `postCard` has seen its alerts. */
+  /** Creates a card that has no message yet. It counts as resolved until `postCard` has read its alerts. */
   private newCard(cardKey: string): AlertCard {
     const { state, author, room, report } = this;
     const now = this.application.monotonicTime;
@@ -289,7 +308,7 @@ class ReportReader {
   }
 }
 
-/** Shows what a report has changed on a card, and begins or ends the card's calls. */
+/** Publishes what a report has changed on a card, and starts or stops the card's paging. */
 function publish(
   application: Application,
   author: Author,
@@ -300,7 +319,7 @@ function publish(
   const { state, monotonicTime } = application;
   const { isNew } = touched;
   const cards = state.table(AlertCards);
-  // Resolving another card may have let this one call since it was read.
+  // Read the paging state again: resolving another card in this report may have released this card's held page.
   const { held, calledAt } = (!isNew && cards.get(AlertCards.key(touched.card))) || touched.card;
   const card = { ...touched.card, held, calledAt };
   const isFiring = card.isFull || state.table(Alerts).count('firing', messageKey(card)) > 0;
@@ -316,7 +335,10 @@ function publish(
   if (!isFiring) onCardResolved(application, shown);
 }
 
-/** Whom a card calls now. Alerts that join an outage of which people were told within the hour call nobody. */
+/**
+ * Returns whom a card should page now, if anybody. New alerts page nobody if they join an ongoing outage that has paged
+ * within the last hour.
+ */
 function calleesOf(
   { state, monotonicTime }: Application,
   { card, continuing, raised }: Touched,
@@ -333,7 +355,10 @@ function calleesOf(
   return { people: named.filter((one) => !isGroup(one)), groups: named.filter(isGroup) };
 }
 
-/** A card that calls its author's group also mentions it, so that clients without urgent messages notify its members. */
+/**
+ * Posts a new card. If it pages a group, the message also mentions that group, so that clients which do not support
+ * urgent messages still notify its members.
+ */
 function postNewCard(
   application: Application,
   author: Author,
@@ -356,7 +381,7 @@ function postNewCard(
   application.notify(asPerson(sender.key), { seq: 0, part: 0, keyword: [], ...resolution, mentions });
 }
 
-/** Resolves all alerts of a card on a person's word. */
+/** Resolves all alerts of a card because a person said so, without waiting for the monitor. */
 export function resolveByHand(application: Application, card: AlertCard, { key, nick }: Person): void {
   const { state, time, monotonicTime, work } = application;
   const alerts = state.table(Alerts);

@@ -1,6 +1,7 @@
 /**
- * The identities that a device has linked to an existing account. Unlike the one with which an account began, such an identity may
- * be a thief's, and so may the address that came with it (ADR 67).
+ * Tracks single sign-on identities that were linked to an existing account from one of its devices. Unlike the identity
+ * with which an account was created, such an identity may be a thief's, and so may the e-mail address that came with it
+ * (ADR 67).
  */
 
 import { count, flag, record } from '../../../lib/schema';
@@ -12,7 +13,10 @@ import { table } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 
-/** `since`: when the identity was linked, in milliseconds since the epoch. `gaveAddress`: whether the person's address came with it. */
+/**
+ * `since` is when the identity was linked, in milliseconds since the epoch. `gaveAddress` is whether the person's
+ * e-mail address came from it.
+ */
 export const DeviceLinks = table('deviceLinks', {
   row: record({ person: PersonKey, since: count, gaveAddress: flag }),
   key: ({ person }) => person,
@@ -21,23 +25,29 @@ export const DeviceLinks = table('deviceLinks', {
   since: VERSION_0_5,
 });
 
-/** How a person's identity was linked; undefined if they have none, or their account began with it. */
+/**
+ * Returns how a device linked the person's single sign-on identity; undefined if they have none, or their account was
+ * created with it.
+ */
 export function deviceLinkOf(state: ChatState, person: PersonKey) {
   if (!state.isEnabled(VERSION_0_5) || !state.table(Identities).has(person)) return undefined;
-  // Neither 0.4.0 nor an import records this, so assume that the address came with the identity.
+  // Links from 0.4.0 or from an import have no row here. For those, assume that the address came with the identity.
   const links = state.everHeldBy(person).filter(({ kind }) => kind === 'single sign-on');
   const assumed =
     links[0] && !links.some(isOriginalSignOn) ? { person, since: links[0].since, gaveAddress: true } : undefined;
   return state.table(DeviceLinks).get(person) ?? assumed;
 }
 
-/** Records where the present address of a person with such an identity came from. */
+/** Records whether a person's e-mail address came from an identity that a device has linked, or from elsewhere. */
 export function recordAddressSource(state: ChatState, person: PersonKey, source: 'identity' | 'elsewhere'): void {
   const link = deviceLinkOf(state, person);
   if (link) state.table(DeviceLinks).put({ ...link, gaveAddress: source === 'identity' });
 }
 
-/** Deletes the address that came with such an identity. The hash of an erased address stays, as it keeps its owner out. */
+/**
+ * Deletes the person's e-mail address if it came from an identity that a device has linked. The hash of an erased
+ * person's address stays, because it keeps them from joining again.
+ */
 export function dropLinkedAddress(state: ChatState, person: PersonKey): void {
   if (deviceLinkOf(state, person)?.gaveAddress && emailOf(state, person) !== '')
     state.table(EmailAddresses).delete(person);
@@ -45,8 +55,9 @@ export function dropLinkedAddress(state: ChatState, person: PersonKey): void {
 }
 
 /**
- * Ends all that such an identity decides about its account. Its row stays, so that a person who has linked their own identity gets no
- * second account by signing in before they link it again.
+ * Takes away a device-linked identity's influence on its account: the e-mail address, the periodic checks and the admin
+ * group. Its row stays, so that if it was the owner's own identity, signing in before linking it again does not create
+ * a second account.
  */
 export function endDeviceLink(state: ChatState, person: PersonKey): void {
   dropLinkedAddress(state, person);
@@ -55,7 +66,7 @@ export function endDeviceLink(state: ChatState, person: PersonKey): void {
     .merge({ person, ...UNCHECKED, inAdminGroup: false, standing: confirmedAt(state.monotonicTime) });
 }
 
-/** Whether the person's row in `Identities` is one that `endDeviceLink` has left. */
+/** Whether the person's single sign-on identity was disabled by `endDeviceLink`, so that only its row remains. */
 export function isLinkEnded(state: ChatState, person: PersonKey): boolean {
   const row = state.table(Identities).get(person);
   const isUnchecked = row?.dueAt === 0 && !row.standing.isSuspended && state.people.get(person)?.state === 'active';

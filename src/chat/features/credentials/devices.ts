@@ -55,7 +55,10 @@ function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultN
 
 // ---- Removing -----------------------------------------------------------------------------------------------------
 
-/** `device`: `*` for all other devices. `since`, in milliseconds since the epoch, and `keep` spare some of what was made with it. */
+/**
+ * Selects credentials to remove. `device` is an ID, name or key, or `*` for all other devices. Of the credentials that
+ * were created with it, those older than `since` (milliseconds since the epoch) and those listed in `keep` are spared.
+ */
 const SELECTION = { device: text, since: optional(count), keep: optional(listOf(count, MAX_CREDENTIAL_IDS)) };
 
 function findOne(rows: readonly Credential[], wanted: string): Credential | undefined {
@@ -68,8 +71,10 @@ function findOne(rows: readonly Credential[], wanted: string): Credential | unde
 }
 
 /**
- * The removed credentials from which `row` descends, if they were in use during the theft. A thief can replace the stolen device with
- * one of a similar name, which its owner then reports. @param trusted IDs at which to stop @param since when the theft began, or 0
+ * Returns the revoked ancestors of a credential that were in use during the theft. A thief can replace the stolen
+ * device by a new one with a similar name, so the one that the owner reports may not be the first that the thief held.
+ * @param trusted the IDs of ancestors at which to stop
+ * @param since when the theft began; 0 if unknown
  */
 function removedMakersOf(
   state: ChatState,
@@ -77,7 +82,8 @@ function removedMakersOf(
   trusted: ReadonlySet<unknown>,
   since: number,
 ): readonly Credential[] {
-  // A confirmation gives a credential a newer parent, which did not make it.
+  // Stop at a parent that is newer than its child. An admin's confirmation assigned that parent, which did not create
+  // the credential.
   const untrustedParentOf = ({ id, parent }: Credential) =>
     parent >= id || trusted.has(parent) ? undefined : state.table(Credentials).get(String(parent));
   const makers: Credential[] = [];
@@ -87,7 +93,10 @@ function removedMakersOf(
   return makers.filter(({ isRevoked, lastUse }) => isRevoked && lastUse >= began && state.isEnabled(VERSION_0_5));
 }
 
-/** The selected credentials, and in `tree` also what was made with them. Revoked ones count, because a thief may have signed out. */
+/**
+ * Returns the selected credentials as `roots`, and with everything that was created with them as `tree`. Revoked ones
+ * count, because a thief may have signed out.
+ */
 function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: ValuesOf<typeof SELECTION>) {
   const { device: wanted, since = 0, keep = [] } = selection;
   const { person, device } = actor;
@@ -138,14 +147,20 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
 );
 
-/** A thief may have demoted the victim, whose report then suspends no admin. */
+/**
+ * Asks the admins to recover the account of a recently demoted admin who reports a theft. The thief may have done the
+ * demotion, and a member's report cannot suspend the admins whom the thief made.
+ */
 function askForRecovery({ application, state, person: { key, nick } }: Request, since = 0): void {
   const wasAdmin = grantsOf(state, key, since || state.time - THEFT_MS).some(({ kind }) => kind === 'demotion');
   const text = `${nick} has lost a device, and was an admin until recently. /people recover ${nick} shows the accounts that the device let in or promoted.`;
   if (wasAdmin && !state.isAdmin(key)) tellAdmins(application, text);
 }
 
-/** A thief who signs out leaves no device for its owner to notice, so the other devices are told of the ways in that remain. */
+/**
+ * Sends a security notice if a device that signs out leaves working links, bots or accounts behind. A thief who signs
+ * out would otherwise leave no device for the owner to notice.
+ */
 function reportLeftovers(request: Request, device: string): void {
   const { application, state, person, credential } = request;
   // The command's `since` and `keep` are ignored, because the thief chooses them.
@@ -164,8 +179,9 @@ function reportLeftovers(request: Request, device: string): void {
 }
 
 /**
- * Ends an identity that was linked with a stolen credential. Somebody who is about to leave must not escape the provider's checks that
- * way, so an older link, a required one and an admin's are left to the admins.
+ * Unlinks a single sign-on identity that was linked with a stolen credential. An employee who is about to leave must
+ * not escape the provider's checks by reporting a theft, so the link is left for the admins to judge if it is old, if
+ * single sign-on is required, or if it makes the person an admin.
  */
 function disownIdentity({ application, state, person }: Request, stolen: readonly Credential[]): void {
   const link = deviceLinkOf(state, person.key);
@@ -184,8 +200,9 @@ function disownIdentity({ application, state, person }: Request, stolen: readonl
 }
 
 /**
- * An e-mail address outlasts the credential that has set it, and so could keep a thief reading. A recent one is deleted, unless the person
- * says that nothing was stolen. Otherwise they are asked to check it.
+ * Handles an e-mail address that one of the removed credentials has set, since a thief could keep receiving messages
+ * there. A recently set address is deleted, unless the person says that nothing was stolen. Otherwise the person is
+ * asked to check it.
  */
 function disownMailbox(
   { application, state, person }: Request,
@@ -202,19 +219,25 @@ function disownMailbox(
   tell(application, person.key, text);
 }
 
-/** How a credential is listed for the person who made it. */
+/** The label of a credential in the lists of the person who created it. */
 function nameFor(state: ChatState, person: PersonKey, row: Credential): string {
   const holder = holderOf(state, row);
   return holder === person ? labelOf(state, row).replaceAll('`', '"') : `account of ${state.nickOf(holder)}`;
 }
 
-/** What a person has made includes their invitees and join links, which a credential that only chats has no need to know. */
+/**
+ * Whether the sender's credential has only the scope `chat`. It may not list what the person has created, which
+ * includes invitees and join links.
+ */
 function onlyChats({ state, actor }: QueryContext): boolean {
   return state.credentialWithKey(actor.device)?.scope === 'chat';
 }
-const NEEDS_FULL_SCOPE = 'a token or password that only chats cannot list what you have made';
+const NEEDS_FULL_SCOPE = 'a token or password that only chats cannot list what you have made; use a device';
 
-/** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
+/**
+ * Previews what reporting a credential as stolen would revoke. Another person is listed once, with the ID of the
+ * credential by which they joined; keeping that ID spares all their credentials.
+ */
 const madeWithDevice = query('made-with', {
   summary: 'what ends if you remove a credential as stolen; `keep` spares some IDs, and `since` what is older',
   args: SELECTION,
@@ -292,7 +315,10 @@ const ownDevices = query('devices', {
     }),
 });
 
-/** Invitations, bots and webhooks raise no alarm, so this list is where their owner sees one that a thief has made. */
+/**
+ * Lists what was recently created with the person's credentials. Invitations, bots and webhooks cause no security
+ * notice, so this is where the owner sees those that a thief has made.
+ */
 const additions = query('additions', {
   summary:
     'the latest credentials, links, bots and accounts that were made with your credentials, newest first; ended ones come last',

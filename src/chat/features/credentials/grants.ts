@@ -1,4 +1,8 @@
-/** Records which credential gave an existing account its rights, and follows a theft through those records (ADR 96). */
+/**
+ * A grant records which credential changed an existing account's rights, by promoting, demoting, restoring or
+ * confirming it. After a theft, this file follows the grants and the credentials' parents to find every account that
+ * the thief may control (ADR 96).
+ */
 
 import { count, type Of, oneOf, record } from '../../../lib/schema';
 import { workingBotsOf } from '../../rules/bot-owners';
@@ -14,7 +18,7 @@ export const MAX_GRANTS = 256;
 
 /** An `admission` restores or confirms an account. `unknown` marks somebody who was an admin when the records began. */
 const GrantKind = oneOf(['promotion', 'demotion', 'admission', 'unknown']);
-/** `by` is a credential's ID, and `number` orders a person's grants. */
+/** `by` is the ID of the credential that made the change, and `number` orders one person's grants. */
 const Grant = record({ person: PersonKey, number: count, kind: GrantKind, by: count, time: count });
 type Grant = Of<typeof Grant>;
 
@@ -37,13 +41,17 @@ export function recordGrant(state: ChatState, person: PersonKey, kind: Grant['ki
   const { time } = state;
   const earlier = grantsOf(state, person);
   const evicted = earlier.slice(0, 1 - MAX_GRANTS);
-  // If all of a person's grants are recent, no more are recorded. Otherwise a thief could push out the one that reveals them.
+  // If the person's list is full of recent grants, record no more. Otherwise a thief could push out the grant that
+  // reveals them.
   if (!state.isEnabled(VERSION_0_6) || evicted.some((one) => one.time >= time - THEFT_MS)) return;
   state.table(Grants).deleteAll(evicted);
   state.table(Grants).put({ person, number: (earlier.at(-1)?.number ?? 0) + 1, kind, by, time });
 }
 
-/** Marks the present admins, because nothing has recorded who promoted them. */
+/**
+ * Gives each current admin a grant of the kind `unknown` at the upgrade, because older versions did not record who
+ * promoted them.
+ */
 export function markEarlierAdmins(state: ChatState): void {
   for (const admin of [...state.admins].sort()) recordGrant(state, admin, 'unknown');
 }
@@ -56,22 +64,29 @@ interface TheftScope {
   readonly grantsSince: number;
 }
 
-/** The roots, all that was made with them, and all credentials of the people to whom any of these gave rights. Oldest first. */
+/**
+ * Finds all credentials that a thief of `roots` may hold, oldest first: the roots, everything created with them, and
+ * all credentials of the people to whom any of these gave rights.
+ */
 export function traceTheft(state: ChatState, roots: readonly Credential[], scope: TheftScope): readonly Credential[] {
   const suspects = new Set(followTheft(state, roots, scope).map(({ id }) => id));
-  // A thief gains nothing by demoting and promoting an admin, and could otherwise have all honest admins suspended.
+  // Ignore a promotion that only undoes the thief's own demotion. It gains the thief nothing, and counting it would let
+  // them have all honest admins suspended.
   const undoesOwnDemotion = (grant: Grant) => {
     const previous = state.table(Grants).get(Grants.key({ ...grant, number: grant.number - 1 }));
     const isRecent = previous?.kind === 'demotion' && previous.time >= scope.grantsSince;
     return grant.kind === 'promotion' && isRecent && suspects.has(previous.by);
   };
-  // The webhooks of somebody who was only promoted stay: they read nothing, and may carry alerts.
+  // Spare the webhooks of somebody whom the thief only promoted: they can read nothing, and may carry alerts.
   const descendants = new Set(followTheft(state, roots, scope, () => true));
   const isSpared = (row: Credential) => state.people.get(row.owner)?.role === 'webhook' && !descendants.has(row);
   return followTheft(state, roots, scope, undoesOwnDemotion).filter((row) => !isSpared(row));
 }
 
-/** Like `traceTheft`, but by default every grant counts. */
+/**
+ * Follows parents and grants from `roots`, like `traceTheft`, but makes no exceptions besides the grants for which
+ * `isHarmless` is true.
+ */
 export function followTheft(
   state: ChatState,
   roots: readonly Credential[],
@@ -94,7 +109,10 @@ export function followTheft(
   return [...found].sort(byId);
 }
 
-/** The credentials with which a person can read, or let somebody in. */
+/**
+ * The credentials with which a person can read the chat or admit somebody: their own, their bots' tokens, and their
+ * links.
+ */
 function waysInto(state: ChatState, person: PersonKey): readonly Credential[] {
   const bots = workingBotsOf(state, person).filter(({ role }) => role === 'bot');
   const tokens = bots.flatMap(({ key }) => state.credentialsOf(key)).filter(({ creator }) => creator === person);

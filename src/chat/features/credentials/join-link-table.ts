@@ -1,4 +1,7 @@
-/** What join links have besides their row in `Credentials`. The commands are in chat/features/accounts/join-links.ts, and newcomers use a link in open-session.ts. */
+/**
+ * The table with the details of join links that their rows in `Credentials` do not hold. The commands are in
+ * chat/features/accounts/join-links.ts, and newcomers use a link in open-session.ts.
+ */
 
 import { count, flag, listOf, type Of, record, text, textLike } from '../../../lib/schema';
 import type { Credential } from '../../state/credentials';
@@ -11,14 +14,17 @@ const JoinLink = record({
   number: count,
   code: textLike(CODE_HASH, 'the hash of a code'),
   maxUses: count,
-  /** The rooms to start in, by key. */
+  /** The keys of the rooms that people who use the link start in. */
   rooms: listOf(record({ room: text, wasPrivate: flag }), JOIN_LINKS.maxRooms),
-  /** The numbers of the people who came by the link. */
+  /** The numeric IDs of the people who joined with the link. */
   joined: listOf(count, JOIN_LINKS.maxUses),
 });
 export type JoinLink = Of<typeof JoinLink>;
 
-/** Links that have ended stay until their place is needed, so that admins still see who came by them. */
+/**
+ * The join links. One that no longer works stays until the table is full, so that admins can still see who joined with
+ * it.
+ */
 export const JoinLinks = table('joinLinks', {
   row: JoinLink,
   key: ({ code }) => code,

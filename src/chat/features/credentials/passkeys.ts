@@ -13,7 +13,10 @@ import { hasProvider, issue, refuseDevice, refuseNewKey } from './sign-in';
 
 export const MAX_PASSKEYS = 16;
 
-/** Whether a credential lets its owner manage their account. Browsers bind a passkey to the host name where it was created. */
+/**
+ * Whether the owner can use this credential now to sign in and manage their account. A passkey counts only for the
+ * chat's present host name, because browsers bind it to the name where it was created.
+ */
 export function isWayIn(state: ChatState, person: Person, row: Credential): boolean {
   if (!state.isUsable(row) || row.scope === 'chat') return false;
   if (row.kind === 'single sign-on') return hasProvider(state, person);
@@ -27,7 +30,7 @@ export function isLastWayIn(state: ChatState, person: Person, { id }: Credential
   return !state.credentialsOf(person.key).some((row) => row.id !== id && isWayIn(state, person, row));
 }
 
-/** `id`: the hash of the WebAuthn credential ID. */
+/** Registers a passkey for the sender. `id` is the hash of its WebAuthn credential ID. */
 const addPasskey = command(
   'add-passkey',
   { name: Name, id: textLike(CODE_HASH, 'the hash of a credential ID'), ...PASSKEY },

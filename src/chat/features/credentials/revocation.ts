@@ -1,4 +1,4 @@
-/** Ends credentials, and finds what a thief could have made with one (ADR 67). */
+/** Revokes credentials, and finds and suspends what a thief could have created with a stolen one (ADR 67). */
 
 import { pushTo } from '../../../lib/multimap';
 import { needsNoAllowance } from '../../rules/allowances';
@@ -16,10 +16,13 @@ import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
 import { JoinLinks } from './join-link-table';
 
-/** A notice about more suspended accounts gives only their number, because its end could be cut off. */
+/**
+ * A notice names at most this many suspended accounts. Beyond that it gives only their number, because a long text
+ * could be cut off.
+ */
 const MAX_NAMED_ACCOUNTS = 20;
 
-/** Revokes a credential for good. @param refusal what its sessions are told */
+/** Revokes a credential permanently, and ends its sessions. @param refusal the reason sent to those sessions */
 export function revoke(application: Application, row: Credential, refusal?: Refusal): void {
   const { state } = application;
   if (isOneTimeCode(row)) return cancelLink(application, state.editPerson(row.owner));
@@ -32,7 +35,10 @@ export function cancelLinksOf(application: Application, creator: PersonKey): voi
   for (const link of application.state.linksOf(creator)) revoke(application, link);
 }
 
-/** Revokes the open join links that somebody who loses rights may know. @param which `used`: only the one by which they came */
+/**
+ * Revokes the open join links that a person who loses rights may know.
+ * @param which `all` links, or only the one that the person `used` to join
+ */
 export function endJoinLinks(
   application: Application,
   by: Author,
@@ -54,7 +60,8 @@ export function holderOf(state: ChatState, row: Credential): PersonKey {
 }
 
 /**
- * The roots and all that was made with them, oldest first. Revoked rows are included, or a thief could hide behind one.
+ * Returns `roots` and all credentials that were created with them, oldest first. Revoked ones are included, or a thief
+ * could hide their descendants by revoking one.
  * @param isKept leaves out a descendant together with its own descendants
  */
 export function withDescendants(
@@ -71,8 +78,9 @@ export function withDescendants(
 }
 
 /**
- * Which credentials a report by `victim` may lock. A member cannot lock admins, nor more than their latest invitees, or a former
- * admin could lock out the whole team. A thief cannot have invited more people than that.
+ * Returns a test for the credentials that a theft report by `victim` may suspend. A member's report cannot suspend
+ * admins, or more than their latest `MAX_INVITATIONS` invitees, or a former admin could lock out the whole team. A
+ * thief of a member's device cannot have invited more people than that.
  */
 function lockableBy(state: ChatState, victim: Person): (row: Credential) => boolean {
   if (needsNoAllowance(state, victim)) return () => true;
@@ -86,7 +94,10 @@ function lockableBy(state: ChatState, victim: Person): (row: Credential) => bool
   };
 }
 
-/** The other people who hold any of `rows` that is not revoked. `first` is their oldest one besides links, and stands for the account. */
+/**
+ * Groups the unrevoked credentials in `all` by the person who holds them, leaving out the victim. `first` is a person's
+ * oldest one that is not a link; its ID identifies the account in lists.
+ */
 export function accountsIn(state: ChatState, victim: Person, all: readonly Credential[]) {
   const byHolder = new Map<PersonKey, Credential[]>();
   for (const row of all) if (!row.isRevoked) pushTo(byHolder, holderOf(state, row), row);
@@ -97,8 +108,9 @@ export function accountsIn(state: ChatState, victim: Person, all: readonly Crede
 }
 
 /**
- * The people whose latest recovery was made with one of `rows`. The thief may have used its link, and nothing tells such a device from
- * the real owner's. @param since milliseconds since the epoch
+ * Returns the people whose latest account recovery was made with one of `rows`. The thief may have used the recovery
+ * link, and such a device cannot be told from the real owner's.
+ * @param since when the theft began, in milliseconds since the epoch
  */
 export function recoveredWith(
   state: ChatState,
@@ -120,7 +132,7 @@ export function recoveredWith(
 }
 
 /**
- * Locks those of `rows` that other people hold, because a thief of the victim's credential may be any of them.
+ * Suspends those of `rows` that people other than the victim hold, because the thief may be behind any of these accounts.
  * @param since when the theft began, in milliseconds since the epoch
  */
 export function suspendInvitees(
@@ -141,7 +153,7 @@ export function suspendInvitees(
   const bots = [...others, ...revoked].map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
   for (const row of revoked) revoke(application, row);
   for (const row of others) {
-    // Push subscriptions stay, so that a confirmation restores them.
+    // Only end the sessions, and keep the contact methods, so that they work again once an admin confirms the account.
     if (isEnabled) application.endSessionsOf(row, refuse('account-unconfirmed'));
     else application.disconnect(row, refuse('account-unconfirmed'));
     if (isLink(row)) revoke(application, row);

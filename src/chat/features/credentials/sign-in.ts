@@ -1,4 +1,7 @@
-/** Makes credentials within their limits. Signing in is one case of that: it adds a device (ADR 55). */
+/**
+ * Creates credentials, enforces the limits on their number, and sends security notices about them. Signing in is one
+ * such case, because it adds a device (ADR 55).
+ */
 
 import { type Action, Alarms, isUnreadOn } from '../../rules/alarms';
 import { leaksToInviter } from '../../rules/allowances';
@@ -28,10 +31,16 @@ import { markerOf, setMarker } from '../notifications/read-markers';
 import { JoinLinks, roomsOfLink } from './join-link-table';
 import { revoke } from './revocation';
 
-/** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
+/**
+ * How many offline devices with the same name are kept when a new one signs in. A browser that is cleared every day
+ * leaves one behind each time.
+ */
 export const MAX_NAMESAKES = 16;
 
-/** Makes a credential with `source`, and raises an alarm if it is a new way into an account that is in use. */
+/**
+ * Creates a credential that `source` has authorized, and sends a security notice if it gives access to an account that
+ * is already in use.
+ */
 export function issue(application: Application, source: Credential | undefined, fields: NewCredential): Credential {
   const { state } = application;
   const isJoining =
@@ -51,13 +60,19 @@ function formatAddition(state: ChatState, added: Credential, source: Credential)
   return `New ${what}, added with your ${how}. If that was not you, check Devices in your settings (/devices).`;
 }
 
-/** Whoever sets the e-mail address can read messages, and whoever removes it can silence calls. */
+/**
+ * Sends a security notice about a changed e-mail address. Whoever sets the address can read messages, and whoever
+ * removes it can silence pages.
+ */
 export function raiseMailAlarm(application: Application, maker: Credential, how: 'set' | 'removed'): void {
   const text = `The e-mail address for your notifications was ${how} with your ${labelOf(application.state, maker)}. If that was not you, check Notifications and Devices in your settings (/mail, /devices).`;
   raiseActionAlarm(application, maker, 'mail', text);
 }
 
-/** Warns a person's other credentials of what `maker` has done. The alarm replaces an earlier one of its kind. */
+/**
+ * Sends a security notice to a person's other credentials about what `maker` has done. It replaces an earlier notice of
+ * the same kind.
+ */
 export function raiseActionAlarm(application: Application, maker: Credential, kind: Action['kind'], text: string) {
   const [{ state }, { id, owner }] = [application, maker];
   const alarms = state.table(Alarms);
@@ -65,7 +80,10 @@ export function raiseActionAlarm(application: Application, maker: Credential, ki
   raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, { kind, credential: id });
 }
 
-/** Posts a notice that is unread only on the older credentials besides `maker`. If there are none, only an export or a sign-out is announced. */
+/**
+ * Posts a security notice, which is unread only on the older credentials other than `maker`. If there are none, the
+ * notice is skipped, unless it is about an export or a sign-out.
+ */
 function raiseAlarm(
   application: Application,
   maker: Credential,
@@ -83,14 +101,17 @@ function raiseAlarm(
   alarms.put({ id, owner, index, seenBy: [], action });
   const all = alarms.find('owner', owner);
   application.work.chargeScan(owner, all.length);
-  // An alarm is over once each credential that had it has read it or ended.
+  // Drop the notices that are no longer unread on any remaining credential.
   alarms.deleteAll(all.filter((alarm) => ![maker, ...others].some((row) => isUnreadOn(state, row, alarm))));
-  // 0.4.0 allowed muting this conversation.
+  // Unmute the conversation that has the notices. Version 0.4.0 allowed muting it.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);
 }
 
-/** Such as "invitation for bob". A name is formatted as code, so that a thief cannot put a link or a mention into a notice. */
+/**
+ * Describes a credential for a notice, as in "invitation for bob". Its name is formatted as code, so that a thief
+ * cannot put a link or a mention into the notice.
+ */
 export function labelOf(state: ChatState, { kind, name, owner }: Credential): string {
   const account = state.people.get(owner) as Person;
   if (isBot(account)) return `token of the ${account.role} ${account.nick}`;
@@ -111,7 +132,10 @@ export function refuseDevice(
   return refuseNewKey(state, person, promised);
 }
 
-/** Revoked rows are never dropped, so their number is bounded where one is added. Revoking is then always possible. */
+/**
+ * Refuses a new credential if the person has had too many in total. Revoked rows are never deleted, so the limit is
+ * enforced when adding; revoking is then always possible.
+ */
 export function refuseNewKey(state: ChatState, { key, keyLimit }: Person, promised = 0): Refusal | undefined {
   const table = state.table(Credentials);
   if (table.count('current', key) + table.count('revoked', key) + promised < keyLimit) return undefined;
@@ -125,7 +149,10 @@ export function renewDeviceAllowance(state: ChatState, person: EditablePerson): 
   );
 }
 
-/** Adds a device that `source` has let in. With their first one, a member joins the auto-join rooms and those of their join link. */
+/**
+ * Adds a device that `source` has authorized. With their first device, a member joins the auto-join rooms and those of
+ * their join link.
+ */
 export function addDevice(
   application: Application,
   person: EditablePerson,
@@ -157,7 +184,10 @@ export function addDevice(
   }
 }
 
-/** Takes an invitee out of the private rooms that their inviter has lost since the invitation. */
+/**
+ * Removes a joining invitee from the private rooms that their inviter can no longer read, since the inviter could be
+ * using the link.
+ */
 function withdrawLostRooms(application: Application, person: EditablePerson): void {
   const { state } = application;
   const inviter = state.people.get(person.inviter);
@@ -172,14 +202,17 @@ function withdrawLostRooms(application: Application, person: EditablePerson): vo
   }
 }
 
-/** A sign-in evicts another device if necessary, because the person may have no other way in. */
+/**
+ * Revokes an old device if the account has too many. A sign-in is not refused instead, because the person may have no
+ * other means of access.
+ */
 function makeRoomForDevice(application: Application, person: PersonKey, name: string): void {
   const { state } = application;
   const online = new Set(state.sessionsOf(person).flatMap((one) => (one.online ? [one.device] : [])));
   const all = state.credentialsOf(person).toSorted((a, b) => a.lastUse - b.lastUse);
   const devices = all.filter(({ kind }) => kind === 'device');
   const idle = devices.filter(({ key }) => !online.has(key));
-  // One with the same name is probably the same browser before it was cleared, so it goes first.
+  // Prefer an offline device with the same name, which is probably the same browser before it was cleared.
   const namesakes = idle.filter((one) => one.name === name || one.name.replace(/ \d+$/, '') === name);
   const isFull = all.length + (state.codeOf(person) ? 1 : 0) >= MAX_DEVICES;
   const stale = namesakes[0] ?? idle[0] ?? devices[0];
@@ -193,8 +226,9 @@ export function hasProvider(state: ChatState, { key }: Person): boolean {
 }
 
 /**
- * Posts a notice that counts as read, because the person has most likely caused it.
- * @param knownTo the keys of the devices that did @returns the notice
+ * Posts a notice to a person and marks it as read, because they most likely caused it themselves.
+ * @param knownTo the keys of the devices that caused it
+ * @returns the notice's room and index
  */
 export function tellQuietly(
   application: Application,

@@ -16,10 +16,13 @@ import { refuse } from '../../values/refusals';
 import { CODE_MS } from './devices';
 import { refuseDevice } from './sign-in';
 
-/** `hash`: that of the terminal's secret. `device`: its name. */
+/** A terminal that wants to sign in: `hash` is the hash of its secret, and `device` is its name. */
 const TERMINAL = { hash: textLike(CODE_HASH, 'the hash of a code'), device: textTo(MAX_TERMINAL_NAME) };
 
-/** The sign-ins that await approval. Each takes the place of its member's one-time code, and expires or is cancelled like one. */
+/**
+ * The terminal sign-ins that await approval. Each replaces its member's one-time code, and expires or is cancelled like
+ * one.
+ */
 export const Terminals = table('terminals', {
   row: record({ person: PersonKey, code: textTo(12), announced: optional(record(TERMINAL)), until: count }),
   key: ({ person }) => person,

@@ -93,7 +93,7 @@ const removeChatIcon = adminCommand('remove-chat-icon', {}, ({ state }): AdminRe
   return "removed the chat's icon";
 }).publish("remove the chat's icon; for admins");
 
-/** Needs no session. */
+/** Anybody may send this query without a session, because the sign-in page shows the name and icon. */
 const branding = query('branding', {
   summary: "the chat's name and icon",
   row: BRANDING,

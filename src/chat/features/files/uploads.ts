@@ -89,7 +89,10 @@ export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'pr
   return Math.max(MIN_FILE_BYTES, bytes + previewBytes);
 }
 
-/** A deleted file can no longer be downloaded, and the next erasure removes its chunks from disk. */
+/**
+ * The uploaded files. Once a row is deleted, its file can no longer be downloaded, and the next erasure removes the
+ * chunks from disk.
+ */
 export const Files = table('files', {
   row: StoredFile,
   key: ({ id }) => id,
@@ -256,7 +259,10 @@ function fileDestination(
   return (room && refuseResponse(state, room, actor)) ?? key;
 }
 
-/** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */
+/**
+ * Refuses an upload that is empty, too large, or over a quota. A file counts in full from its `upload` command on,
+ * before any of its bytes have arrived.
+ */
 function refuseSize({ state, person }: Request, size: Pick<StoredFile, 'bytes' | 'previewBytes'>): Result {
   const { limits } = state;
   const files = state.table(Files);

@@ -46,7 +46,10 @@ const edit = roomCommand(
   (request, { index, text }, room): Result => applyEdit(request, room, index, text),
 );
 
-/** Replaces the content of one of the sender's messages. @param cards those whose text is `text`; without them the message has none */
+/**
+ * Replaces the content of one of the sender's messages.
+ * @param cards the new cards, from which `text` was derived; if omitted, the message becomes plain text
+ */
 export function applyEdit(request: Request, room: Room, index: number, text: string, cards?: readonly Card[]): Result {
   const { application, state, person, actor } = request;
   const found = checkedMessage(request, room, index);
@@ -74,7 +77,10 @@ export function applyEdit(request: Request, room: Room, index: number, text: str
   });
 }
 
-/** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
+/**
+ * Refuses an edit if too many are waiting for the next erasure. This bounds the memory for their texts, and the number
+ * of segment files that the erasure must rewrite.
+ */
 function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {
   const { unerased, people } = state;
   const edits = state.table(ReplacedTexts);
@@ -114,7 +120,10 @@ function hasCapacityToDelete({ state, person }: Request): boolean {
   );
 }
 
-/** Only members get a room's events. This tells other readers when their copies of its messages may be outdated. */
+/**
+ * Only a room's members get its events. Other readers use this query to learn that their copies of its messages may be
+ * outdated.
+ */
 const revisions = query('revisions', {
   summary:
     'for the rooms with these IDs that you may read, without conversations: the position of the last edit or deletion and of the latest event, and the last expired index',
@@ -162,7 +171,8 @@ export const messageChanges = feature({
     event('edit', {
       details: { ...MENTION_DETAILS, ...CARD_DETAILS },
       format: ({ nick, target, text }) => `${nick} edited message ${target}: ${text}`,
-      // An alert's change of state is no correction, and leaves the message in the inboxes.
+      // An edit that only changes an alert's state does not mark the message as edited, and does not change whom it
+      // notifies.
       onTarget: (_: Edited, { text, mentions, groups, everyone, notifies, cards, alert }): Edited => ({
         ...{ text, mentions, groups, cards, alert },
         ...(!alert && { edited: true, everyone, notifies }),

@@ -38,7 +38,9 @@ import { refuseUrgent } from '../notifications/urgent';
 /** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
 export const MESSAGE_KINDS = ['message', 'action', 'notice'] as const;
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
-/** What a client posts. `urgent` becomes a `message`, which calls those whom it mentions (ADR 81). */
+/**
+ * The kinds that a client can post. `urgent` is stored as a `message`, and pages the people whom it mentions (ADR 81).
+ */
 const PostKind = oneOf([...MESSAGE_KINDS, 'urgent']);
 export type PostKind = Of<typeof PostKind>;
 
@@ -99,8 +101,8 @@ const conversations = query('conversations', {
 export const messages = feature({
   commands: [Messages, sendTags],
   events: [
-    // `urgent`: the message has called people. Its `urgency` events say what became of that.
-    // `alertChange`: the servers wrote this reply, to say how the alert in its `target` has changed.
+    // `urgent` is set if the message has paged people. Its `urgency` events record what happened next.
+    // `alertChange` is set if the servers wrote this reply, to say how the alert in its `target` has changed.
     messageKind('message', 'posted', {
       ...DETAILS,
       ...CARD_DETAILS,
@@ -109,7 +111,7 @@ export const messages = feature({
       urgent: optional(flag),
     }),
     messageKind('action', 'posted', DETAILS),
-    // `knownTo`: in a notice about credentials, the keys of the devices that caused it. It is not news on them.
+    // In a security notice, `knownTo` has the keys of the devices that caused it. Those devices do not notify of it.
     messageKind('notice', 'posted', { ...DETAILS, knownTo: optional(listOf(PersonKey, 2)) }),
     // A placeholder in the history for a message lost to disk corruption, so that its index is not reused. Never in the log.
     messageKind('lost', 'written', {}),

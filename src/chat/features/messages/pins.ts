@@ -24,7 +24,10 @@ export const MAX_PINS_OF_ONE = 1000;
 /** The maximum number of pins in the cluster. */
 const MAX_PINS = 100_000;
 
-/** `room`: the room's key. `author` and `by`: the numbers of the people who wrote and pinned the message; 0 for no account. */
+/**
+ * The pinned messages. `room` is the room's key. `author` and `by` are the numeric IDs of the people who wrote and
+ * pinned the message; 0 if they have no account.
+ */
 export const Pins = table('pins', {
   row: record({ room: text, index: countFrom(1), author: count, by: count }),
   key: messageKey,
@@ -47,7 +50,10 @@ const pin = roomCommand('pin', { index: count }, (request, { index }, room): Res
   return request.emit(room, { kind: 'pin', target: index });
 }).publish('pin a message in its room; pinning it again has no effect');
 
-/** The event is emitted even without a pin: erasing a person erases their `unpin` events, which can leave a message marked as pinned. */
+/**
+ * Unpins a message. The event is emitted even if the table has no such pin, because erasing a person erases their
+ * `unpin` events, which can leave a message shown as pinned.
+ */
 const unpin = roomCommand('unpin', { index: count }, (request, { index }, room): Result => {
   const target = refusePinner(request, room) ?? messageIn(request, room, index);
   if (typeof target !== 'number') return target;

@@ -97,12 +97,12 @@ function without(all: readonly Reaction[], emoji: string, who: Who): readonly Re
   });
 }
 
-/** Falls back to the nick, because imported authors may have no numeric account ID. */
+/** Compares two people by numeric ID, or by nick if they have none, as imported authors may not. */
 function isSamePerson(one: Who, other: Who): boolean {
   return (one.author ?? one.nick) === (other.author ?? other.nick);
 }
 
-/** Ignores the variation selector U+FE0F, which only some keyboards add. */
+/** Compares two emoji, ignoring the variation selector U+FE0F, which only some keyboards add. */
 function isSameEmoji(one: string, other: string): boolean {
   return one.replaceAll('\ufe0f', '') === other.replaceAll('\ufe0f', '');
 }

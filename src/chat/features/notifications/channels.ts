@@ -1,4 +1,7 @@
-/** The channels by which a person is notified: their own test of them, and what admins should know about failing ones (ADR 82). */
+/**
+ * Helps people find out whether notifications reach them: a person can send a test to all their contact methods
+ * (devices and e-mail), and admins can list the contact methods that are failing (ADR 82).
+ */
 
 import { counted } from '../../../lib/format';
 import { flag, listOf, optional, text } from '../../../lib/schema';
@@ -29,10 +32,13 @@ import {
 import { isMailbox, Pushes, presentSender, pushCall, type Subscription } from './push';
 import { channelProblem, hasOpenClient, obstacleTo } from './unreachable';
 
-/** How many people's failing channels are listed for admins. */
+/** How many failing contact methods are listed for admins. */
 const MAX_LISTED = 50;
 
-/** A mailbox is not named by its address, because the name goes into a notice, which outlives the address. */
+/**
+ * The label of a contact method. E-mail is labelled only "e-mail", because the label goes into a notice that remains
+ * after the address is deleted.
+ */
 function nameOf(state: ChatState, subscription: Subscription): string {
   return isMailbox(subscription) ? 'e-mail' : (state.credentialWithKey(subscription.device)?.name ?? '');
 }
@@ -44,7 +50,7 @@ const test = command('test-notifications', {}, ({ application, state, person: { 
   if (subscriptions.length === 0) return refuse('no-channel');
   if (presentSender(state) === '') return refuse('no-push-sender');
   if (recent.length >= TESTS_PER_HOUR) return refuse('too-many-tests', TESTS_PER_HOUR);
-  // With `knownTo`, neither this device's window nor the usual rules notify of the notice.
+  // Setting `knownTo` keeps this device's window and the usual rules from also notifying of the test's message.
   tell(application, person, 'This is a test of your notifications.', NOTICE_SENDER_NICK, { knownTo: [actor.device] });
   const { room, index, position } = application.runs.at(-1) as EventRun;
   const results = subscriptions.map(
@@ -55,7 +61,7 @@ const test = command('test-notifications', {}, ({ application, state, person: { 
   pushCall(state, person, { room, index, position, time: application.time }, untried?.number);
   if (untried) recordTest(application, person, untried.number, NO_MAILER);
 }).publish(
-  'send a test to each device that gets your pushes, and to your mailbox; notification-channels has the results',
+  'send a test to each device that gets your pushes, and to your e-mail address; notification-channels has the results',
 );
 
 const deliveryOf = ({ to, status, problem }: Delivery) => ({ to: to || '(erased address)', status, problem });
@@ -93,7 +99,10 @@ const own = query('notification-channels', {
     ]),
 });
 
-/** @param isConfigured whether the asker knows that the gateways should have a mail server */
+/**
+ * Lists what keeps notifications from arriving, each with advice.
+ * @param isConfigured whether the configuration has a mail server, if the caller knows that
+ */
 function problemsOf({ state, time = state.time }: QueryContext, isConfigured = false) {
   const found = (text: string, advice: string, isProblem = false) => ({ text, advice, isProblem });
   const [{ refusal }, subscribers] = [state.table(MailService).of(), state.table(Pushes).rows()];
@@ -123,7 +132,7 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
     ...unreachable,
     ...failing.slice(0, MAX_LISTED),
     ...(failing.length > MAX_LISTED
-      ? [found(counted(failing.length - MAX_LISTED, 'more failing channel'), 'read the log of the gateway')]
+      ? [found(counted(failing.length - MAX_LISTED, 'more failing contact method'), 'read the log of the gateway')]
       : []),
   ];
 }
@@ -131,7 +140,7 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
 const PROBLEM = { text, advice: text, isProblem: flag };
 
 const problems = query('channel-problems', {
-  summary: 'a failing mail server, the groups in which nobody can be reached, and failing channels; for admins',
+  summary: 'a failing mail server, the groups in which nobody can be reached, and failing contact methods; for admins',
   row: PROBLEM,
   answer: (context) => {
     const { state, actor } = context;

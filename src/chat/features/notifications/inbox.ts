@@ -25,11 +25,11 @@ export const MAX_CHANNEL_MENTIONS = 128;
 const MAX_READ = 50;
 /** An inbox is trimmed in steps of this many messages, so that adding one is cheap on average. */
 const TRIM_STEP = 32;
-/** A message with more recipients has several rows, so that removing one recipient stays cheap. */
+/** A message with more recipients than this is split into several rows, so that removing one recipient stays cheap. */
 const RECIPIENTS_PER_ROW = 32;
 /** The recipient that stands for all members of the room. */
 export const WHOLE_ROOM = 0;
-/** How many messages of one author wait for outsiders to join their rooms, and for how long. */
+/** How many messages of one author are remembered because they mention people outside the room, and for how long. */
 const MAX_OUTSIDE_MENTIONS = 16;
 const OUTSIDE_MENTION_MS = 7 * DAY_MS;
 
@@ -42,14 +42,20 @@ const Item = record({
   author: count,
   isOfBot: flag,
   hasMentions: flag,
-  /** The root of the message's thread; 0 if it is no reply. */
+  /** The index of the first message of the thread; 0 if the message is not a reply. */
   root: count,
   threadOnly: flag,
   /** The numbers of the people in whose inboxes the message is. */
   to: listOf(count, RECIPIENTS_PER_ROW),
-  /** Those of them whom an edit has added. Their marker may be past the message, so it is unread until they read the room again. */
+  /**
+   * The recipients whom an edit has added. Their read marker may already be past the message, so it stays unread until
+   * they read the room again.
+   */
   late: listOf(count, RECIPIENTS_PER_ROW),
-  /** For a reply that stays in its thread: those whom it names or answers. The other recipients only follow the thread. */
+  /**
+   * For a reply that stays in its thread: the recipients whom it mentions or answers. The others only follow the
+   * thread.
+   */
   addressed: listOf(count, RECIPIENTS_PER_ROW),
 });
 type Item = Of<typeof Item>;
@@ -78,7 +84,10 @@ export const Settled = table('settled', {
   deleteOn: { personRemoved: ['person'], personForgotten: ['person'] },
 });
 
-/** Recent messages that name people outside their room. Whoever of them joins gets the message in their inbox. */
+/**
+ * Recent messages that mention people who are not in the room. If one of those people joins, the message is added to
+ * their inbox.
+ */
 const OutsideMentions = table('outsideMentions', {
   row: record({ item: Item, expiresAt: count }),
   key: ({ item }) => messageKey(item),
@@ -93,7 +102,7 @@ const OutsideMentions = table('outsideMentions', {
   deleteOn: { personForgotten: ['author'], personErased: ['author'] },
 });
 
-/** Records which outsiders a message names now. */
+/** Records which people outside its room a message mentions, replacing any earlier record for it. */
 export function setOutsiders(state: ChatState, message: Omit<Item, 'part' | 'late' | 'addressed'>): void {
   const mentions = state.table(OutsideMentions);
   mentions.delete(messageKey(message));
@@ -113,7 +122,7 @@ function deliverOutsideMentions(state: ChatState, { key, number }: Person, room:
     const to = [number];
     addRecipients(state, { ...item, to, addressed: to }, Math.max(-1, ...parts) + 1);
     state.table(OutsideMentions).put({ item: { ...item, to: item.to.filter((one) => one !== number) }, expiresAt });
-    // The room or the thread then opens at the mention.
+    // Mark the mention as unread, so that the room or the thread opens there.
     if (item.threadOnly) markReplyUnread(state, number, item, item.index);
     else setMarker(state, key, room, Math.min(item.index - 1, markerOf(state, key, room) ?? item.index));
   }
@@ -133,7 +142,8 @@ function addRecipients(state: ChatState, item: Omit<Item, 'part'>, firstPart: nu
     const [late, addressed] = [to.filter((one) => allLate.has(one)), to.filter((one) => allAddressed.has(one))];
     inbox.put({ ...item, part: firstPart + part, to, late, addressed });
   }
-  // The recipients of one row tend to drop it together, so it is written once for all of them.
+  // Trim the recipients' inboxes. People who share a row tend to drop it together, so collect them and write each row
+  // once.
   const dropped = new Map<Item, number[]>();
   for (const person of item.to.filter((one) => inbox.count('recipient', one || item.room) % TRIM_STEP === 0))
     for (const row of rowsToTrim(state, person, item.room)) pushTo(dropped, row, person);
@@ -148,7 +158,7 @@ function removeRecipients(state: ChatState, item: Item, removed: readonly number
   else state.table(Inbox).delete(Inbox.key(item));
 }
 
-/** The rows that list a person, in one room or in all. */
+/** The inbox rows that have this person as a recipient, in one room or in all. */
 function ownItems(state: ChatState, { number }: Person, room?: string): Item[] {
   const items = state.table(Inbox).find('recipient', number);
   return room === undefined ? items : items.filter((item) => item.room === room);
@@ -171,7 +181,7 @@ function inboxOf(state: ChatState, person: Person, room?: string): readonly Item
   return found.filter(({ author }) => !ignored.includes(author));
 }
 
-/** The old read messages of an inbox, and also unread ones if it is full. */
+/** Chooses what to drop from an inbox: its old read messages, and also unread ones if it is full. */
 function rowsToTrim(state: ChatState, recipient: number, room: string): readonly Item[] {
   const person = state.personNumbered(recipient);
   const items = state.table(Inbox).find('recipient', recipient || room);
@@ -184,8 +194,8 @@ function rowsToTrim(state: ChatState, recipient: number, room: string): readonly
 }
 
 /**
- * Chooses `count` messages: first plain replies, which their threads still count, then those of bots, then the rest. Of each kind,
- * whoever sent the most loses first.
+ * Chooses `count` unread messages to evict from an inbox: first replies without mentions, which their threads still
+ * count as unread, then messages of bots, then the rest. Within each kind, it evicts from whoever sent the most.
  */
 function chooseToEvict(oldestFirst: readonly Item[], count: number): readonly Item[] {
   const items = oldestFirst.toSorted((a, b) => Number(a.hasMentions) - Number(b.hasMentions));
@@ -198,7 +208,10 @@ function chooseToEvict(oldestFirst: readonly Item[], count: number): readonly It
   return chosen;
 }
 
-/** Reading a room does not read the replies that stay in a thread which the person follows. */
+/**
+ * Whether a person has read an inbox item. A reply that stays in a followed thread is read with that thread, and not
+ * with the room.
+ */
 function isRead(state: ChatState, { key, number }: Person, item: Item): boolean {
   const own = personalKey(number, item);
   if (item.late.includes(number) || state.table(MarkedReplies).has(own)) return false;
@@ -248,19 +261,25 @@ export function settle(application: Application, person: Person, { room, index }
     settled.deleteAll(settled.find('person', number).slice(0, TRIM_STEP));
 }
 
-/** Like `settle`. A direct message is listed with its conversation, so that is read up to the message. */
+/**
+ * Records that the sender has dealt with a message, like `settle`. The inbox lists direct messages by conversation, so
+ * for one of those, the conversation is marked as read up to it.
+ */
 export function settleChecked({ application, state, person }: Request, message: CheckedMessage): undefined {
   settle(application, person, message);
   if (isConversation(message.room) && !message.threadRoot) advanceMarker(state, person.key, message);
   application.onAttentionChanged(person.key, message.room);
 }
 
-/** Settles what a reply answers: its parent, its thread's root, and the replies there that address its author. */
+/**
+ * When a person replies, marks as dealt with what they are answering: the parent message, the thread's root, and the
+ * replies in the thread that address them.
+ */
 export function settleAnswered(application: Application, person: Person, parent: MessageId, root: number): void {
   const inThread = ownItems(application.state, person, parent.room).filter(
     (item) => item.root === root && item.addressed.includes(person.number) && !isRead(application.state, person, item),
   );
-  // The index's order can differ between servers, and the order of settling decides which rows are evicted.
+  // Sort first: the index's order can differ between servers, and the order of settling decides which rows are evicted.
   inThread.sort((a, b) => a.index - b.index);
   for (const index of [parent.index, root, ...inThread.map((item) => item.index)])
     settle(application, person, { ...parent, index });

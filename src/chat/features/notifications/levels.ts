@@ -54,7 +54,10 @@ const levels = query('levels', {
 /** How many people are listed for an ambiguous name. */
 const MAX_SUGGESTED_PEOPLE = 5;
 
-/** Each of `nicks` is the text after an `@`. A row that is `unknown` or `ambiguous` has the name as it was `typed`. */
+/**
+ * Tells a sender which mentions may go unseen. Each of `nicks` is the text after an `@`. In a row that is `unknown` or
+ * `ambiguous`, `typed` is the name as it was typed.
+ */
 const absent = query('absent', {
   summary:
     'which of these names fit nobody or several, or somebody who is outside a room, removed or offline, or has a status (`away`)',

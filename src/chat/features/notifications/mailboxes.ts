@@ -1,4 +1,8 @@
-/** The state of e-mail (ADR 82). A mailbox's address and queue are a subscription (push.ts). accounts/mail.ts has the commands. */
+/**
+ * The state of e-mail (ADR 82): each person's mail settings, the transactional mail that is waiting or was recently
+ * sent, and the health of the mail server. A person's address and its queue of notifications are stored as a contact
+ * method (push.ts). accounts/mail.ts has the commands.
+ */
 
 import { count, flag, type Of, oneOf, record, text, textTo } from '../../../lib/schema';
 import { EmailAddress } from '../../rules/identity-state';
@@ -33,12 +37,12 @@ export const Mailboxes = table('mailboxes', {
   since: VERSION_0_5,
 });
 
-/** A mail with a secret code: an invitation, or the confirmation of an address. */
+/** A transactional mail, which carries a secret code: either an invitation, or the confirmation of an address. */
 const Letter = record({
-  /** No subscription has the same number, so the `id` of a gateway's report can mean either. */
+  /** Never equal to the number of a contact method, so that the `id` in a gateway's report can refer to either. */
   id: count,
   by: PersonKey,
-  /** When it was asked for, on the log's monotonic clock. */
+  /** When the mail was requested, on the log's monotonic clock. */
   at: count,
   ...DELIVERY,
   /** The ID of the invitation's credential, and the room that its link names; 0 and '' in a confirmation. */
@@ -66,7 +70,10 @@ export const MailService = {
   ...singleRow(
     'mailService',
     record({
-      /** The gateway that has last offered to send mail, and why it cannot use its mail server. */
+      /**
+       * The session of the gateway that last offered to send mail, and why it cannot use its mail server ('' if it
+       * can).
+       */
       session: textTo(16),
       problem: Problem,
       /** Why the mail server refused the latest mail. */
@@ -97,13 +104,17 @@ export function mailboxOf(state: ChatState, person: PersonKey): Subscription | u
   return state.table(Pushes).get(person)?.subscriptions.find(isMailbox);
 }
 
-/** @param address '' removes the mailbox @param setBy a credential's ID */
+/**
+ * Sets the e-mail address at which a person is notified.
+ * @param address '' removes it
+ * @param setBy the ID of the credential that makes the change
+ */
 export function setMailbox(state: ChatState, person: PersonKey, address: string, setBy: number): void {
   setMailAddress(state, person, address);
   state.table(Mailboxes).merge({ person, setBy, setAt: state.time, refusal: '' });
 }
 
-/** Deletes the mailbox with all choices about it, because a thief may have made them. */
+/** Deletes a person's e-mail address and mail settings, because a thief may have chosen them. */
 export function forgetMailbox(state: ChatState, person: PersonKey): void {
   endConfirmation(state, person);
   if (!state.table(Mailboxes).has(person)) return;
@@ -112,8 +123,10 @@ export function forgetMailbox(state: ChatState, person: PersonKey): void {
 }
 
 /**
- * Records the address that single sign-on has verified, and makes it the mailbox of a person who has chosen none.
- * @param isOriginal whether the account began with this identity. One that was linked later may be a thief's, and gets no mail unasked
+ * Records the e-mail address that single sign-on has verified, and sends notifications there unless the person has
+ * chosen an address.
+ * @param isOriginal whether the account was created with this identity. One that was linked later may be a thief's, so
+ * its address gets no mail unless the person asks for it
  */
 export function onVerified(state: ChatState, person: PersonKey, verified: string, isOriginal: boolean): void {
   if (!state.isEnabled(VERSION_0_5) || !MAIL_ADDRESS.test(verified)) return;
@@ -125,21 +138,25 @@ export function onVerified(state: ChatState, person: PersonKey, verified: string
     setMailbox(state, person, verified, 0);
 }
 
-/** The letter about the address that a person has yet to confirm. */
+/** The confirmation mail for an address that the person has not confirmed yet. */
 export function confirmationOf(state: ChatState, person: PersonKey): Letter | undefined {
   const letters = state.table(Letters).find('by', person);
   return letters.find(({ invitation, to }) => invitation === 0 && to !== '');
 }
 
-/** Makes the code of a person's pending confirmation invalid. The letter's row stays, to count against the daily limits. */
+/**
+ * Invalidates the code of a person's pending address confirmation. The mail's row stays, to count against the daily
+ * limits.
+ */
 export function endConfirmation(state: ChatState, person: PersonKey): void {
   const letter = confirmationOf(state, person);
   if (letter) state.table(Letters).put({ ...letter, to: '', hash: '', status: 'failed' });
 }
 
 /**
- * Erases the addresses of all invitations that have ended, also from the disks. A used invitation no longer names its account, so one
- * person's cannot be picked. The rows stay, to count against the daily limits.
+ * Erases the e-mail addresses of all invitations that are no longer open, also from the disks. It cannot pick out one
+ * person's address, because a used invitation no longer names its account. The rows stay, to count against the daily
+ * limits.
  */
 export function eraseInviteeAddresses(state: ChatState): void {
   if (!state.isEnabled(VERSION_0_6)) return;
@@ -147,11 +164,16 @@ export function eraseInviteeAddresses(state: ChatState): void {
   const hasEnded = ({ invitation }: Letter) => invitation > 0 && !state.table(Credentials).has(String(invitation));
   for (const letter of letters.rows().filter((one) => one.to !== '' && hasEnded(one)))
     letters.put({ ...letter, to: '' });
-  // A letter's row expires long before its invitation does, so the disks may have addresses that the state no longer has.
+  // Always schedule an erasure: a mail's row expires long before its invitation, so the disks may have addresses that
+  // the state no longer has.
   state.unerased.hasCopies = true;
 }
 
-/** Whether a letter's code may still be used: an invitation's while that exists, and a confirmation's for an hour. @param now the log's monotonic clock */
+/**
+ * Whether the code in a transactional mail may still be used: while the invitation exists, or for an hour if it
+ * confirms an address.
+ * @param now the log's monotonic clock
+ */
 export function isCurrent(state: ChatState, { by, at, invitation }: Letter, now: number): boolean {
   if (!hasAccess(state, by)) return false;
   return invitation > 0 ? state.table(Credentials).has(String(invitation)) : now < at + HOUR_MS;

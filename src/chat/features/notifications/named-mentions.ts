@@ -1,4 +1,7 @@
-/** Resolves mentions that are typed as the chat shows them, such as `@Maria Lopez` (ADR 57). Applying a round must not use this. */
+/**
+ * Resolves mentions that use a display name, such as `@Maria Lopez` (ADR 57). The result depends on the Unicode
+ * version, so the replicated state machine must not use it.
+ */
 
 import { maySeeGroups, visibleNumbered, visiblePerson } from '../../rules/visibility';
 import type { Person } from '../../state/people';
@@ -10,18 +13,25 @@ import type { PersonKey } from '../../values/ids';
 import { findMentions, isWordEnd } from '../../values/mentions';
 import { Profiles } from '../profiles/profiles';
 
-/** How many names and namesakes are looked up for one text. After that, only usernames count. */
+/**
+ * The limit on lookups of display names, and of the people who share them, for one text. After that, only usernames are
+ * matched.
+ */
 const MAX_NAME_LOOKUPS = 1024;
-/** A Korean syllable is simplified to as many as three letters. */
+/** The longest simplified name. Simplifying turns one Korean syllable into as many as three letters. */
 const MAX_LETTERS = 3 * MAX_PROFILE_UNITS;
-/** Matches a capitalized last word, as in `Bob van Dyke`. It may be no surname, so the sender is told that `bob` was passed over. */
+/**
+ * Matches a capitalized last word, as in `Bob van Dyke`. That word may not be a surname, so the sender is told that the
+ * username `bob` was not notified.
+ */
 const SURNAME = /\s\p{Lu}\S+$/u;
 
 /**
- * Finds the mentions by group name, username, display name or full name. The longest counts, except that an exactly spelled username always does,
- * and one in another case unless the sender adds a surname. Otherwise somebody could call themselves "bob please", and get Bob's mentions.
+ * Finds the mentions in a text by group name, username, display name or full name. The longest match wins, with two
+ * exceptions: a username that is spelled exactly always wins, and so does one in another case, unless the sender adds a
+ * surname. Otherwise somebody could name themselves "bob please", and get Bob's mentions.
  * @param sender undefined for an import, which sees everybody
- * @param missed receives each name that fits nobody or several, with the people whom it fits
+ * @param missed receives each name that fits nobody or several people, with the people whom it fits
  */
 export function resolveMentions(
   state: ChatState,
@@ -34,7 +44,8 @@ export function resolveMentions(
 
   function longestName(phrase: string, minLength: number): readonly [string, readonly Person[]] {
     const ends: [to: number, keys: ReadonlySet<PersonKey>][] = [];
-    // Simplifying each beginning of the phrase would take quadratic time.
+    // Extend the simplified name word by word, because simplifying each prefix of the phrase afresh would take
+    // quadratic time.
     for (let [from, to, letters] = [0, 1, '']; to <= phrase.length && lookups > 0; to += 1) {
       if (!phrase[to - 1]?.trim() || !isWordEnd(phrase, to)) continue;
       letters += simplify(phrase.slice(from, to)).replaceAll(' ', '');
@@ -64,14 +75,15 @@ export function resolveMentions(
       const mention = ({ number }: Person, typed: string) => ({ person: number, from, to: from + 1 + typed.length });
       const nick = byNick ? text.slice(from + 1, byNick.to) : '';
       const holder = byNick && holderOf(nick);
-      // A group's name always counts, or somebody could call themselves "oncall please", and get its mentions.
+      // A group's name always wins, or somebody could name themselves "oncall please", and get the group's mentions.
       if (byNick && !holder) return byNick;
-      // This is how an ambiguous name is shown.
+      // Accept `nick (Display Name)` as one mention, because clients show an ambiguous name in that form.
       const withName = `${nick} (${state.table(Profiles).of(holder?.key).name})`;
       if (holder && phrase.startsWith(withName)) return mention(holder, withName);
       const isExact = holder?.nick === nick;
       const [name, people] = longestName(phrase, nick.length + Number(isExact));
-      // Only a name that everybody sees can override a username in another case. A full name could do so unnoticed.
+      // Only a display name, which everybody sees, may win over a username typed in another case. A full name could
+      // divert the mention unnoticed.
       const isShown = people.some(({ key }) => forms.get(key)?.simple[0] === simplify(name));
       if (holder && (isExact || !SURNAME.test(name) || !isShown)) {
         if (people.some((one) => one !== holder)) missed?.set(name, people);

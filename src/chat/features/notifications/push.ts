@@ -1,7 +1,10 @@
 /**
- * Web Push (ADR 46): devices subscribe, and one gateway sends the pushes. The state holds the subscriptions, their pending
- * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
- * notify whom is computed outside the state machine (server/push).
+ * Contact methods and their queues of notifications (ADR 46). A contact method is a device's Web Push subscription, or
+ * an e-mail address (ADR 82). One gateway at a time, the sender, delivers the notifications and reports the results.
+ *
+ * The replicated state holds the contact methods, their pending notifications, each person's last activity, and which
+ * gateway is the sender, so that another gateway can take over. It holds no message text. Which messages notify whom is
+ * computed outside the state machine (server/push).
  */
 
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../../lib/schema';
@@ -22,12 +25,15 @@ import { Settings } from '../settings/settings';
 
 /** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;
-/** How many notifications a subscription keeps that are waiting to be pushed, or to be dismissed from the device's screen. */
+/**
+ * How many notifications one contact method keeps that are waiting to be sent, or to be dismissed from the device's
+ * screen.
+ */
 export const MAX_NOTIFICATIONS = 32;
-/** The maximum number of subscriptions that one command may add a notification to. This bounds the command's work. */
+/** The maximum number of contact methods that one command may add a notification to. This bounds the command's work. */
 export const MAX_NOTIFIED = 256;
 
-/** A subscription's endpoint, encryption keys and payload format. */
+/** A Web Push subscription's endpoint, encryption keys and payload format. */
 export const DESTINATION = {
   endpoint: textTo(MAX_ENDPOINT_UNITS),
   /** The keys of RFC 8291, in base64url. */
@@ -40,14 +46,17 @@ export const DESTINATION = {
 /** Identifies a message that notifies somebody. `room`: the room's key. */
 export const NOTIFIED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };
 type NotifiedMessage = ValuesOf<typeof NOTIFIED_MESSAGE>;
-/** A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to`: the numbers of the subscriptions. */
+/**
+ * A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to` has the numbers of the
+ * contact methods.
+ */
 export const NEW_NOTIFICATION = { ...NOTIFIED_MESSAGE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
-/** The maximum number of subscriptions in the cluster. Admins may exceed it. */
+/** The maximum number of push contact methods in the cluster. Admins may exceed it. */
 export const MAX_SUBSCRIPTIONS = 10_000;
-/** How many notifications from one room a subscription keeps, the newest ones. */
+/** How many notifications from one room a contact method keeps, the newest ones. */
 export const MAX_NOTIFICATIONS_OF_ROOM = 8;
 /** A person counts as active for this long after interacting with a device. */
 export const ACTIVE_MS = 2 * 60_000;
@@ -56,7 +65,9 @@ const FIRST_RETRY_MS = 2000;
 export const MAX_RETRY_MS = 10 * 60_000;
 /** The longest backoff while an urgent message waits to be pushed. */
 const MAX_URGENT_RETRY_MS = 30_000;
-/** After this many consecutive failures, which take about a day, a subscription's pending notifications are dropped. */
+/**
+ * After this many consecutive failures, which take about a day, a contact method's pending notifications are dropped.
+ */
 const MAX_FAILURES = 150;
 
 const ENDPOINT = /^https:\/\/[!-~]+$/;
@@ -70,9 +81,15 @@ const Subscription = record({
   number: count,
   device: PersonKey,
   ...DESTINATION,
-  /** A mailbox (ADR 82) has its address as `endpoint`, no keys, and a `device` that no credential can have. */
+  /**
+   * The channel. For `mail` (ADR 82), `endpoint` is the e-mail address, the keys are empty, and `device` is a key that
+   * no credential can have.
+   */
   form: oneOf(['web', 'irc', 'irc-redact', 'mail']),
-  /** The position of the last message queued for this subscription. Prevents duplicates when a new gateway rereads the log. */
+  /**
+   * The position of the last message queued for this contact method. It prevents duplicates when a new gateway rereads
+   * the log.
+   */
   through: count,
   /** The number of consecutive failed pushes. */
   failures: count,
@@ -104,7 +121,7 @@ export const PushSender = singleRow('pushSender', record({ session: textTo(16), 
 
 const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
 
-/** The people who have at least one subscription. */
+/** The people who have at least one contact method. */
 export const Pushes = table('subscribers', {
   row: Subscriber,
   key: ({ person }) => person,
@@ -115,7 +132,7 @@ export const Pushes = table('subscribers', {
   deleteOn: { personForgotten: ['key'] },
 });
 
-/** Returns the updated subscription, or undefined to remove it. */
+/** Returns the updated contact method, or undefined to remove it. */
 type Update = (subscription: Subscription) => Subscription | undefined;
 
 function updateSubscriptions(state: ChatState, person: PersonKey, update: Update): undefined {
@@ -124,7 +141,7 @@ function updateSubscriptions(state: ChatState, person: PersonKey, update: Update
   return subscriptions.length > 0 ? pushes.merge({ person, subscriptions }) : pushes.delete(person);
 }
 
-/** Ends some of a person's push subscriptions, but never their mailbox. */
+/** Removes some of a person's push contact methods, but never their e-mail address. */
 function endPushes(state: ChatState, person: PersonKey, isEnded: (one: Subscription) => boolean): undefined {
   return updateSubscriptions(state, person, (one) => (!isMailbox(one) && isEnded(one) ? undefined : one));
 }
@@ -134,7 +151,7 @@ function newSubscription(state: ChatState) {
   return { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, notifications: [] };
 }
 
-/** Replaces a person's mailbox with an empty one. @param endpoint its address; '' for none */
+/** Replaces a person's e-mail contact method by one with an empty queue. @param endpoint the address; '' for none */
 export function setMailAddress(state: ChatState, person: PersonKey, endpoint: string): void {
   updateSubscriptions(state, person, (one) => (isMailbox(one) ? undefined : one));
   if (endpoint === '') return;
@@ -150,15 +167,15 @@ export function setMailAddress(state: ChatState, person: PersonKey, endpoint: st
   state.table(Pushes).put({ person, active, subscriptions: [...subscriptions, mailbox] });
 }
 
-/** Does nothing if the subscription no longer exists. */
+/** Updates the contact method with this number, if it still exists. */
 function updateSubscription(state: ChatState, number: number, update: Update): void {
   const { person = '' } = state.table(Pushes).first('subscription', number) ?? {};
   updateSubscriptions(state, person, (one) => (one.number === number ? update(one) : one));
 }
 
 /**
- * The subscribers for whom a push may have become due in the last round. A person's row is written when they go offline, leave a
- * room, or send any command but a post.
+ * The people for whom a notification may have become due in the last round, found by the rows that it wrote. A person's
+ * row is written when they go offline, leave a room, or send any command but a post.
  */
 export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
   const pushes = state.table(Pushes);
@@ -171,8 +188,8 @@ export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
 /**
- * Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. `vapid`: the
- * public key for which the push service created the endpoint.
+ * Adds or updates a push contact method. The web app has one per device; IRC clients that share a password have one
+ * each. `vapid` is the public key for which the push service created the endpoint.
  */
 const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (request, wanted): Result => {
   const { state, person, actor, credential } = request;
@@ -195,7 +212,11 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
   pushes.put({ person: person.key, active, subscriptions: [...others, subscription, ...all.filter(isMailbox)] });
 });
 
-/** The sender's own oldest subscription, or else the oldest of a device without an alarm, so that a thief cannot silence one. */
+/**
+ * Chooses the contact method that a new one replaces when the person has too many: the oldest of the sending device, or
+ * else the oldest of a device without an unread security notice, so that a thief cannot keep such a notice from
+ * arriving.
+ */
 function evictedBy({ state, actor, application }: Request, all: readonly Subscription[]): Subscription | undefined {
   if (!state.isEnabled(VERSION_0_5)) return all[0];
   application.work.chargeScan(actor.person, all.length * state.table(Alarms).count('owner', actor.person));
@@ -218,7 +239,8 @@ const sendPushes = gatewayCommand(
   ({ state }, { vapid, position }, session): Result => {
     if ((presentSender(state) || session) !== session) return refuse('not-push-sender');
     const [pushes, before] = [state.table(Pushes), state.table(PushSender).of()];
-    // A push service accepts only the key for which it created the endpoint.
+    // If the signing key has changed, remove all push contact methods: a push service accepts only the key for which it
+    // created the endpoint.
     if (vapid !== before.vapid) for (const { person } of pushes.rows()) endPushes(state, person, () => true);
     const reached = Math.max(before.position, Math.min(position, state.position));
     state.table(PushSender).put({ session, vapid, position: reached });
@@ -248,7 +270,7 @@ const REPORT = {
 type Report = ValuesOf<typeof REPORT> & { readonly time?: number | undefined };
 
 const pushed = gatewayCommand('pushed', REPORT, onPushed);
-/** The report on a step of an urgent message. `time`: the step's. */
+/** A gateway's report on pushing a page. `time` identifies the step of the escalation that it belongs to. */
 const pushedCall = gatewayCommand('pushed-call', { ...REPORT, time: count }, onPushed);
 
 function onPushed(application: Application, report: Report, session: SessionId): Result {
@@ -261,7 +283,7 @@ function onPushed(application: Application, report: Report, session: SessionId):
   recordPush(application, report, shown > 0);
   if (test === undefined || (result === 'done' && shown !== test && !ended.includes(test))) return;
   recordTest(application, person, subscription, shown === test ? '' : TEST_PROBLEMS[result]);
-  // A test is tried once.
+  // A test notification is not retried, so remove it from the queue after a failure.
   if (result === 'failed')
     updateSubscription(state, subscription, (one) => ({
       ...one,
@@ -275,7 +297,11 @@ const TEST_PROBLEMS = {
   gone: 'it gets no more pushes; turn notifications on again there',
 };
 
-/** @param hasArrived whether a message was accepted. Otherwise `done` only ends notifications, and is no sign that the subscription works */
+/**
+ * Applies a gateway's report to the queue and the backoff of a contact method.
+ * @param hasArrived whether the push service or mail server accepted a message. If not, the result `done` only removes
+ * notifications, and does not reset the count of failures
+ */
 export function recordPush({ state, time }: Application, report: Report, hasArrived: boolean): void {
   const { person = '' } = state.table(Pushes).first('subscription', report.subscription) ?? {};
   const isCalling = (one: PushNotification) => !one.isShown && callOf(state, person, one)?.state === 'waiting';
@@ -286,13 +312,14 @@ export function recordPush({ state, time }: Application, report: Report, hasArri
   });
 }
 
-/** A log entry: a push subscriber interacted with this session's device (`on`), or put it away. */
+/** A log entry that says that a person has interacted with this session's device (`on`), or has put it away. */
 export const Active = typed('active', { session: SessionId, on: flag });
 export type Active = Of<typeof Active>;
 
 /**
- * A stop is ignored unless this session was recently active: otherwise a screen that turns off long after its last use would
- * update the time of the person's last activity.
+ * Records on which device a person is active. A report that they put a device away is ignored unless that session was
+ * recently active. Otherwise a screen that turns off long after its last use would update the time of their last
+ * activity.
  */
 export function applyActive({ state, work, time: at }: Application, { session, on }: Active): void {
   work.addOutcomes(1);
@@ -348,14 +375,18 @@ function withNotification(
   return { ...enqueued(state, subscription, { room, index, position, time }, false), through: position };
 }
 
-/** @param message its `time` is that of the reminder */
+/**
+ * Queues a reminder for each of a person's push contact methods.
+ * @param message its `time` is when the reminder was due
+ */
 export function pushReminder(state: ChatState, person: PersonKey, message: NotifiedMessage): void {
   updateSubscriptions(state, person, (one) => (isMailbox(one) ? one : enqueued(state, one, message, true)));
 }
 
 /**
- * Queues a test or a step of an urgent message, which does not wait for the backoff of earlier failures.
- * @param message its `time` is the step's @param except the number of a subscription to leave out
+ * Queues a page or a test for each of a person's contact methods, and clears their backoff so that it is sent at once.
+ * @param message its `time` is that of the escalation's step, or of the test
+ * @param except the number of a contact method to leave out
  */
 export function pushCall(state: ChatState, person: PersonKey, message: NotifiedMessage, except = 0): void {
   updateSubscriptions(state, person, (one) =>
@@ -396,7 +427,8 @@ function afterPush(
     const retryAt = time + Math.min(maxRetryMs, FIRST_RETRY_MS * 2 ** failures);
     return { ...subscription, failures: failures + 1, retryAt };
   }
-  // The next step of an urgent message has the same position, and may have replaced the reported one while that was in flight.
+  // Match by time too: the next page for an urgent message has the same position, and may have replaced the reported
+  // one while that was in flight.
   const isReported = (one: PushNotification) => !report.time || one.time === report.time;
   const isEnded = (one: PushNotification) => result === 'failed' || (ended.includes(one.position) && isReported(one));
   const notifications = subscription.notifications

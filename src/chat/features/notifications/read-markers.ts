@@ -16,7 +16,10 @@ import { MAX_IN_CONVERSATION } from '../../values/limits';
 import { isConversation } from '../../values/names';
 import { refuse } from '../../values/refusals';
 
-/** `delivered`: an IRC client has received the messages, perhaps with nobody there to read them. The gateway does not replay those. */
+/**
+ * A `delivered` marker says that an IRC client has received the messages, perhaps with nobody there to read them. The
+ * gateway does not replay those.
+ */
 type MarkerKind = 'read' | 'delivered';
 const IndexByRoom = flatListOf({ room: text, index: count });
 
@@ -70,7 +73,10 @@ export function markerOf(
     : valueInPairs(state.table(ReadMarkers).of(key)[kind], room);
 }
 
-/** The marker as a device sees it: before the first of its alarms. */
+/**
+ * A person's read marker as one device sees it. It stays before the first security notice that is unread on that
+ * device.
+ */
 export function markerOn(state: ChatState, actor: Actor, room: string, kind?: MarkerKind): number | undefined {
   const marker = markerOf(state, actor.person, room, kind);
   return marker && Math.min(marker, ...alarmsOn(state, actor, room).map(({ index }) => index - 1));
@@ -81,7 +87,7 @@ export function closedThrough(state: ChatState, key: PersonKey, room: string): n
   return valueInPairs(state.table(ConversationMarkers).of(room).closed, key) ?? 0;
 }
 
-/** @param index undefined removes the marker */
+/** Sets a person's marker in a room, forward or back. @param index undefined removes the marker */
 export function setMarker(
   state: ChatState,
   key: PersonKey,
@@ -105,7 +111,7 @@ function receivedThrough(state: ChatState, actor: Actor, room: string): number {
   return Math.max(markerOn(state, actor, room) ?? 0, markerOn(state, actor, room, 'delivered') ?? 0);
 }
 
-/** Moves the sender's marker forward, past the alarms of their device too. */
+/** Moves the sender's marker forward, and marks the security notices up to it as read on their device. */
 function markRead(request: Request, marker: MessageId, kind: MarkerKind = 'read'): void {
   advanceMarker(request.state, request.actor.person, marker, kind);
   acknowledgeAlarms(request, marker, kind === 'read');

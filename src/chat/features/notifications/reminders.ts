@@ -1,6 +1,7 @@
 /**
- * Later: a person keeps a message in their inbox, at once or from a chosen time (ADR 68). A reminder fires in a sweep, which is an
- * entry of the log, so it fires once whichever server leads.
+ * "Save for later" and reminders: a person keeps a message in their inbox, either at once or from a chosen time (ADR
+ * 68). A reminder fires in a sweep, which is an entry of the log, so it fires exactly once, whichever server is the
+ * leader.
  */
 
 import { count, flag, nameOrId, type Of, record, text, withDefault } from '../../../lib/schema';
@@ -67,7 +68,8 @@ const later = command(
     if ('code' in message) return message;
     const own = reminders.find('person', person.key);
     application.work.chargeScan(person.key, own.length);
-    // The person cannot see or remove a reminder in a room that they have lost, so it must not fill their list.
+    // Drop the reminders in rooms that the person can no longer read. They cannot see or remove those, which would fill
+    // their list.
     reminders.deleteAll(own.filter((one) => !mayRead(state, asPerson(person.key), one.room)));
     if (!reminders.has(key) && reminders.count('person', person.key) >= MAX_REMINDERS)
       return refuse('own-list-full', MAX_REMINDERS, 'reminders');
@@ -77,7 +79,7 @@ const later = command(
   },
 ).publish('keep a message in your inbox, or have it return there with a notification at a time; on: false removes it');
 
-/** @param time the log's wall-clock time */
+/** The reminders that are due and have not fired yet, earliest first. @param time the log's wall-clock time */
 function remindersToFire(state: ChatState, time: number): readonly Reminder[] {
   const reminders = state.table(Reminders);
   return [...reminders.values('waitingDay')]

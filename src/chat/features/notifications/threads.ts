@@ -72,7 +72,10 @@ export const ThreadReaders = table('threadReaders', {
   },
 });
 
-/** The replies that people have marked as unread. Lowering `Reader.read` would not do: `Thread.replies` drops read ones. */
+/**
+ * The replies that people have marked as unread. They need a table, because `Thread.replies` drops replies once they
+ * are read, so lowering `Reader.read` would not bring one back.
+ */
 export const MarkedReplies = table('markedReplies', {
   row: record({ room: text, index: count, root: count, person: count }),
   key: (reply) => personalKey(reply.person, reply),
@@ -101,7 +104,10 @@ function setFollowing(state: ChatState, person: number, { room, root }: ThreadId
   setReader(state, { room, root, person, on, read: on && known?.on ? known.read : messages, by: person });
 }
 
-/** Whether an announcement has expired and has no thread. A reply would head a new one in the room, where only moderators may post. */
+/**
+ * Whether a message in an announcements room has expired without having a thread. A reply to it would then appear in
+ * the room itself, where only moderators may post.
+ */
 export function hasExpiredAlone(state: ChatState, { key: room, floor, options }: Room, root: number): boolean {
   if (root > floor.index || !options.includes('announcements')) return false;
   return state.isEnabled(VERSION_0_5) && !state.table(Threads).has(threadKey({ room, root }));
@@ -137,13 +143,17 @@ export function setReader(state: ChatState, reader: Reader): void {
     const all = threadsOf(state, person);
     const unread = new Set(all.filter((one) => unreadReplies(state, one) > 0));
     const readFirst = [...all.filter((one) => !unread.has(one)), ...unread];
-    // Threads that others made the person follow count as the person's own once they are read.
+    // Evict fairly by who made the person follow each thread, so that one sender cannot displace the others. Read
+    // threads count as the person's own.
     readers.deleteAll(evictFairly(readFirst, MAX_THREADS_OF_ONE / 8, (one) => (unread.has(one) ? one.by : person)));
   }
   readers.put(reader);
 }
 
-/** Adds replies to a thread, and drops the leading ones that all followers have read. Bots seldom read, and do not count. */
+/**
+ * Adds replies to a thread's list of unread replies, and drops the leading ones that all followers have read. Bots are
+ * ignored, because they seldom mark anything as read.
+ */
 export function updateReplies(state: ChatState, id: ThreadId, ...added: readonly Reply[]): void {
   const thread = state.table(Threads).of(threadKey(id));
   const all = [...thread.replies, ...added];
@@ -155,7 +165,7 @@ export function updateReplies(state: ChatState, id: ThreadId, ...added: readonly
   const first = all.findIndex(({ index, author }) =>
     slowest.some(({ person, read }) => read < index && person !== author),
   );
-  // A write hashes the whole list, so reading drops replies only once they are a quarter of it.
+  // Each write hashes the whole list, so drop read replies only once they are a quarter of it.
   if (added.length === 0 && first >= 0 && first < all.length / 4) return;
   const replies = first < 0 ? [] : all.slice(Math.max(first, all.length - MAX_UNREAD_REPLIES));
   state.table(Threads).put({ ...thread, replies });

@@ -35,22 +35,26 @@ import { resolveMentions } from './named-mentions';
 import { isMailbox, Pushes, type Subscription } from './push';
 
 /**
- * For an urgent message, `paused` and `quiet-hours` mean that the person has also turned urgent messages off. `declined` means that
- * and a muted room. `empty-group` is about a group, and not about a person.
+ * Why a message would not notify somebody. For an urgent message, `paused` and `quiet-hours` apply only if the person
+ * has also opted out of urgent messages; `declined` means that they have opted out, and have muted the room.
+ * `empty-group` is about a mentioned group, not a person.
  */
 const Obstacle = oneOf(['not-joined', 'outside', 'declined', 'paused', 'quiet-hours', 'no-device', 'empty-group']);
 type Obstacle = Of<typeof Obstacle>;
 
-/** A subscription counts as broken after this many failures in a row. */
+/** A contact method counts as broken after this many failures in a row. */
 const BROKEN_AFTER_FAILURES = 3;
 
-/** Why a subscription counts as broken; '' if it works. */
+/** Why a contact method counts as broken; '' if it works. */
 export function channelProblem(state: ChatState, person: PersonKey, subscription: Subscription): string {
   if (isMailbox(subscription)) return mailProblem(state) || state.table(Mailboxes).of(person).refusal;
   return subscription.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
 }
 
-/** Whether a person is online with more than a token, which is a program's and rings nowhere. */
+/**
+ * Whether a person has a client open. Sessions that use a token do not count, because they belong to programs, which
+ * notify nobody.
+ */
 export function hasOpenClient(state: ChatState, { key }: Person): boolean {
   return state
     .sessionsOf(key)
@@ -71,7 +75,11 @@ export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, 
   return works ? undefined : 'no-device';
 }
 
-/** The part of the answer that depends on the room. It must not reveal who ignores the sender. @param room a room's key */
+/**
+ * Why a message in this room would not notify a person, for reasons that depend on the room. It must not reveal who
+ * ignores the sender.
+ * @param room a room's key
+ */
 function obstacleIn(state: ChatState, person: Person, room: string, isUrgent: boolean) {
   const { key } = person;
   if (person.state === 'invited' || !hasAccess(state, key)) return undefined;
@@ -80,7 +88,10 @@ function obstacleIn(state: ChatState, person: Person, room: string, isUrgent: bo
   return isUrgent && isMuted ? 'declined' : undefined;
 }
 
-/** `group`: the mentioned group through which the person is meant. `until`: the end of a pause, in milliseconds since the epoch. */
+/**
+ * A person or group that a message would not reach. `group` is the mentioned group that the person is in. `until` is
+ * the end of their pause, in milliseconds since the epoch.
+ */
 const ROW = { nick: text, person: count, ...FULL_NAME, group: optional(text), why: Obstacle, until: optional(count) };
 export type Unreachable = ValuesOf<typeof ROW>;
 
@@ -95,7 +106,7 @@ export function formatUnreachable(row: Unreachable, isUrgent: boolean, dateOf: D
     paused: `${who} has paused notifications until ${dateOf(until, true)}${evenUrgent}`,
     'quiet-hours': `${who} is in quiet hours${evenUrgent}`,
     'no-device': `${who} is offline, and has no device that can be notified`,
-    'empty-group': `@${group} has nobody else ${isUrgent ? 'to call' : 'in it'}`,
+    'empty-group': `@${group} has nobody else ${isUrgent ? 'to page' : 'in it'}`,
   }[why];
 }
 
@@ -125,7 +136,7 @@ const list = query('unreachable', {
     const sender = state.people.get(actor.person);
     if (room === undefined || !sender) return isNew ? [] : noSuchRoom(nameIn(name));
     const partners = isConversation(room) ? partnersIn(room, sender.key) : [];
-    // Anybody can be anonymous, and a guest must not find out who else has an account.
+    // Answer nothing to anonymous users, as anybody can become one, nor to a guest about people they may not know of.
     if (sender.role === 'anonymous' || !partners.every((key) => maySee(state, sender.key, key))) return [];
     const rows: Unreachable[] = [];
     // Each person is listed once, by name if the message has it, and otherwise with the first of their groups.
@@ -150,7 +161,10 @@ const list = query('unreachable', {
   format: (rows, { urgent }, dateOf) => formatUnreachableRows(rows, urgent, dateOf),
 });
 
-/** Admins and members share one answer. One for each guest would cost a scan of all settings for each. */
+/**
+ * Only admins and members see who has paused notifications. They all share one answer; a filtered answer for each guest
+ * would cost a scan of all settings.
+ */
 function maySeePauses({ state, actor }: QueryContext): boolean {
   return state.roleOf(actor) === 'admin' || state.roleOf(actor) === 'member';
 }

@@ -1,8 +1,9 @@
 /**
- * Urgent messages call people until somebody acknowledges them (ADR 81). The first step is part of the post. The others happen in a
- * sweep, which is an entry of the log, so each happens once whichever server leads.
+ * An urgent message pages its recipients until somebody acknowledges it (ADR 81). This process is an escalation, and each
+ * round of pages is a step. The first step is part of the post. The others happen in a sweep, which is an entry of the log,
+ * so each happens exactly once, whichever server is the leader.
  *
- *   posted ──▶ waiting ──(every 5 minutes, and when a fallback is due: call again)──▶ after an hour: unanswered
+ *   posted ──▶ waiting ──(every 5 minutes, and when a fallback is due: page again)──▶ after an hour: unanswered
  *                 └──────────────────────────▶ acknowledged ◀───────────────────────────────────────────┘
  */
 
@@ -37,7 +38,10 @@ import { pushCall } from './push';
 const KEPT_MS = 7 * DAY_MS;
 const UNANSWERED_REPLY = 'Nobody has acknowledged this urgent message within an hour. It is no longer repeated.';
 
-/** When each account has sent its latest urgent messages, on the log's monotonic clock. Deleting a message gives nothing back. */
+/**
+ * When each budget owner sent their latest urgent messages, on the log's monotonic clock, for the hourly limit. Deleted
+ * messages still count.
+ */
 const UrgentAllowances = table('urgentAllowances', {
   row: record({ payer: PersonKey, sentAt: listOf(count, URGENT_PER_HOUR.trusted) }),
   key: ({ payer }) => payer,
@@ -59,7 +63,7 @@ export function onPosted(application: Application, senderKey: PersonKey, isUrgen
   if (!isUrgent && state.table(UrgentMessages).size === 0) return;
   const [sender, at] = [state.people.get(senderKey) as Person, runs.length - 1];
   const message = runs[at] as EventRun;
-  // A notice is an automatic reply.
+  // A notice is an automatic reply, so it does not count as an acknowledgement.
   if (message.kind !== 'notice') acknowledgeByReply(application, sender, message);
   if (!isUrgent) return;
   const details = storedDetails(message);
@@ -69,7 +73,7 @@ export function onPosted(application: Application, senderKey: PersonKey, isUrgen
     markUrgent(application, at);
 }
 
-/** Records in a new message that it has called people. @param at its index in `application.runs` */
+/** Marks a newly added message as urgent, because it has paged people. @param at its index in `application.runs` */
 export function markUrgent({ runs }: Application, at: number): void {
   const message = runs[at] as EventRun;
   runs[at] = { ...message, details: JSON.stringify({ ...storedDetails(message), urgent: true }) };
@@ -82,7 +86,10 @@ function threadOf(message: EventRun): number {
 
 type Message = Pick<UrgentMessage, 'room' | 'index' | 'position' | 'root'>;
 
-/** Takes the first step of an urgent message, or tells the room why it calls nobody. @returns whether it calls */
+/**
+ * Starts the escalation of an urgent message, or tells the room why nobody is paged.
+ * @returns whether it has started
+ */
 export function beginCalls(application: Application, sender: Person, message: Message, callees: Callees): boolean {
   const row = newRow(application, sender, message, callees);
   if (typeof row === 'string') announce(application, message, { state: row });
@@ -90,7 +97,9 @@ export function beginCalls(application: Application, sender: Person, message: Me
   return typeof row !== 'string';
 }
 
-/** How many urgent messages an account's payer may send in an hour, and when it sent those of the last one. */
+/**
+ * How many urgent messages the sender's budget owner may send in an hour, and the times of those sent in the last hour.
+ */
 function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
   const payer = payerOf(state, sender);
   const isTrusted = state.isAdmin(payer) || state.table(OwnBudgets).has(payer) || isExempt(state, payer);
@@ -99,19 +108,22 @@ function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
   return { payer, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
 }
 
-/** Whether an account has used less than this share of its allowance. @param now the log's monotonic clock */
+/**
+ * Whether an account has used less than this fraction of its hourly limit of urgent messages.
+ * @param now the log's monotonic clock
+ */
 export function hasAllowance(state: ChatState, sender: PersonKey, now: number, share: number): boolean {
   const { allowance, sentAt } = allowanceOf(state, sender, now);
   return sentAt.length < share * allowance;
 }
 
-/** Whether an urgent message is for all of these people and groups. */
+/** Whether the recipients of an urgent message include all of these people and groups. */
 export function callsAll(row: UrgentMessage, { people, groups }: Callees): boolean {
   const hasGroup = (group: number) => row.groups.some((one) => one.group === group);
   return people.every((one) => row.people.includes(one)) && groups.every(hasGroup);
 }
 
-/** Uses the sender's allowance. @returns the message's row, or why it calls nobody */
+/** Counts an urgent message against the sender's hourly limit. @returns the new escalation, or why nobody is paged */
 function newRow(
   { state, time, monotonicTime: now }: Application,
   sender: Person,
@@ -133,7 +145,10 @@ function newRow(
   return { room, index, position, root, author: sender.number, payer, ...whom, state: 'waiting', ...when };
 }
 
-/** The numbers of those whom a message mentions by name. A direct message that names none of its recipients is for all of them. */
+/**
+ * The numeric IDs of the people whom an urgent message pages by name. A direct message that mentions none of its
+ * participants pages all of them.
+ */
 function peopleNamedBy(state: ChatState, sender: Person, room: string, details: StoredDetails): readonly number[] {
   const named = new Set(details.mentions?.flatMap(({ person }) => (person === sender.number ? [] : person || [])));
   if (!isConversation(room)) return [...named];
@@ -144,13 +159,16 @@ function peopleNamedBy(state: ChatState, sender: Person, room: string, details: 
 
 // ---- Steps --------------------------------------------------------------------------------------------------------
 
-/** Whether an urgent message in a room may call somebody. @param author its author's number */
+/** Whether an urgent message in a room may page this person. @param author the numeric ID of the message's author */
 function mayBeCalled(state: ChatState, person: Person | undefined, room: string, author: number): boolean {
   if (!isReachable(state, person, room) || person.number === author || isLockedOut(state, person.number)) return false;
   return person.state === 'active' && !isBot(person) && !ignores(state, person.key, author);
 }
 
-/** Calls the people and the present members of the groups, and of each fallback that is due. */
+/**
+ * Takes one step of an escalation: pages the mentioned people, and the current members of the groups and of each
+ * fallback group that is due.
+ */
 function call(application: Application, row: UrgentMessage): void {
   const { state, time: now, work } = application;
   const { room, index, position, postedAt } = row;
@@ -191,7 +209,10 @@ function call(application: Application, row: UrgentMessage): void {
   });
 }
 
-/** Moves an urgent message's state to the message that was just added. Its steps stay as they were, so this pushes nothing. */
+/**
+ * Moves an escalation to the message that was just added, because its own message has expired. The timing of its steps
+ * is unchanged, so nobody is paged now.
+ */
 export function moveCall(application: Application, row: UrgentMessage): void {
   const { runs } = application;
   const { index, position } = runs.at(-1) as EventRun;
@@ -207,7 +228,10 @@ function inTurns(lists: readonly (readonly number[])[]): readonly number[] {
   return [...new Set(Array.from({ length: longest }, (_, at) => lists.flatMap((list) => list[at] ?? [])).flat())];
 }
 
-/** Ends the calls, and tells the room in a reply, which every kind of client shows. @param notified the numbers of those whom the reply notifies */
+/**
+ * Ends an escalation as unanswered, and tells the room in a reply, which every kind of client shows.
+ * @param notified the numeric IDs of the people whom the reply notifies
+ */
 export function giveUp(application: Application, row: UrgentMessage, reply: string, notified: readonly number[]): void {
   const { state, runs } = application;
   const { room, index: target, root } = row;
@@ -229,7 +253,10 @@ function save(application: Application, row: UrgentMessage): void {
     application.onAttentionChanged(key, row.room);
 }
 
-/** The event has no author, or erasing the person who acknowledged a message would make it look unanswered. */
+/**
+ * Adds an `urgency` event with the new state of an urgent message. The event has no author, or erasing the person who
+ * acknowledged the message would make it look unanswered.
+ */
 export function announce(
   application: Application,
   message: MessageId,
@@ -240,7 +267,10 @@ export function announce(
   application.addEvent(room, withoutCommand(nick), { kind: 'urgency', target: message.index, ...details });
 }
 
-/** If the clocks were set back by more than a few minutes, the next step is due at once, and the later ones follow from there. */
+/**
+ * Adjusts an escalation if the clocks were set back by more than a few minutes: the next step becomes due at once, and
+ * the later ones follow from there.
+ */
 function rescheduled(row: UrgentMessage, time: number): UrgentMessage {
   const aheadMs = row.dueAt - time;
   if (aheadMs <= URGENT_REPEAT_MS + MINUTE_MS) return row;
@@ -258,7 +288,10 @@ function dueMessages(state: ChatState, time: number): readonly UrgentMessage[] {
   return waiting.filter(({ dueAt }) => dueAt <= time).sort((a, b) => a.dueAt - b.dueAt || a.position - b.position);
 }
 
-/** After an outage only the latest step happens. What exceeds the round's budget is left to the next sweep, which follows at once. */
+/**
+ * Takes the next step of each escalation that is due. Steps that were missed in an outage are not made up for. What
+ * exceeds the round's work budget is left to the next sweep, which follows at once.
+ */
 function takeSteps(application: Application): void {
   const { state, time, work } = application;
   for (const [taken, row] of dueMessages(state, time).entries()) {
@@ -274,13 +307,14 @@ function recordAcknowledgement(application: Application, row: UrgentMessage, per
   save(application, { ...row, state: 'acknowledged' });
   settle(application, person, row);
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
-  // Whoever acknowledges an alert is awake, and sees the other cards in its room. A monitor that does so has not seen them.
+  // Cancel this sender's held pages to the same recipients in this room: a person who acknowledges is awake, and sees
+  // the other cards there. That does not apply if a monitor acknowledges.
   const cards = application.state.table(AlertCards);
   for (const card of isBot(person) ? [] : cards.find('author', row.author))
     if (card.held && card.room === row.room && callsAll(row, card.held)) cards.put({ ...card, held: undefined });
 }
 
-/** Acknowledges a message for its author, as a monitor does for its alert. */
+/** Acknowledges an urgent message on behalf of its author, as a monitor does for its own alert. */
 export function acknowledgeFor(application: Application, message: MessageId, author: number): void {
   const { state } = application;
   const row = state.table(UrgentMessages).get(messageKey(message));
@@ -288,7 +322,7 @@ export function acknowledgeFor(application: Application, message: MessageId, aut
     recordAcknowledgement(application, row, state.personNumbered(author) as Person);
 }
 
-/** Ends the calls of an alert's message, because the alert is resolved. */
+/** Ends the escalation of an alert's message, because the alert is resolved. */
 export function endCalls(application: Application, message: MessageId): void {
   const row = application.state.table(UrgentMessages).get(messageKey(message));
   if (!row || row.state === 'acknowledged') return;
@@ -296,7 +330,10 @@ export function endCalls(application: Application, message: MessageId): void {
   announce(application, row, { state: 'resolved' });
 }
 
-/** A message acknowledges what has called its author in the same thread, or anywhere in the same conversation. */
+/**
+ * Treats a post as an acknowledgement of the urgent messages that have paged its author in the same thread, or anywhere
+ * in the same direct conversation.
+ */
 function acknowledgeByReply(application: Application, sender: Person, reply: EventRun): void {
   const { room, target } = reply;
   if (!target && !isConversation(room)) return;
@@ -310,7 +347,7 @@ const acknowledge = roomCommand('acknowledge', { index: countFrom(1) }, (request
   const { application, state, person, actor } = request;
   const row = mayRead(state, actor, room.key) && state.table(UrgentMessages).get(messageKey({ room: room.key, index }));
   if (!row) return refuse('not-urgent', index);
-  // Whoever was called may always stop the calls, even if they are muted or the room is archived.
+  // A person who was paged may always acknowledge, even if they are muted or the room is archived.
   if (!row.called.includes(person.number) && row.author !== person.number) {
     const isStranger = isBot(person) || person.role === 'anonymous';
     const refusal = isStranger ? refuse('only-people-acknowledge') : refuseResponse(state, room, actor);
@@ -336,7 +373,7 @@ const ownSetting = query('urgent-setting', {
 });
 
 const list = query('urgent-messages', {
-  summary: 'the urgent messages that have called you and that nobody has acknowledged, the oldest first',
+  summary: 'the urgent messages that have paged you and that nobody has acknowledged, the oldest first',
   row: { room: text, index: count, state: oneOf(['waiting', 'unanswered']) },
   scope: personalScope,
   answer: ({ state, person, actor }) =>
@@ -359,16 +396,19 @@ const list = query('urgent-messages', {
     ),
 });
 
-/** A webhook cannot read its room, where the `urgency` event says this. */
+/**
+ * Tells a sender how many people their urgent message has paged. Webhooks need this query, because they cannot read the
+ * `urgency` event in their room.
+ */
 const calledCount = query('called', {
-  summary: 'how many people your own urgent message at this position has called; 0 once it is no longer kept',
+  summary: 'how many people your own urgent message at this position has paged; 0 once it is no longer kept',
   args: { position: count },
   row: { people: count },
   answer: ({ state, person }, { position }) => {
     const own = state.table(UrgentMessages).find('author', state.people.get(person)?.number ?? 0);
     return [{ people: own.find((row) => row.position === position)?.called.length ?? 0 }];
   },
-  format: (rows) => rows.map(({ people }) => `people called: ${people}`),
+  format: (rows) => rows.map(({ people }) => `people paged: ${people}`),
 });
 
 type Marks = { readonly urgency?: Urgency | undefined };

@@ -40,7 +40,10 @@ const MAX_AUDITED_NAMES = 16;
 
 const withoutAt = (name: string) => name.replace(/^@/, '');
 
-/** An invitee may be a member before they have joined. An anonymous user may not, because anybody can take their name later. */
+/**
+ * Whether a person may be in a group. An invitee may, even before joining. An anonymous user may not, because anybody
+ * can take their name later.
+ */
 export const mayBeMember = (person: Person) => person.role !== 'anonymous' && !isBot(person);
 export const mayBeManager = ({ role }: Person) => role === 'admin' || role === 'member' || role === 'bot';
 
@@ -62,7 +65,10 @@ function newGroup({ state, actor }: Request, name: string): Omit<UserGroup, 'num
   return refuseNick(state, name, '') ?? { name: shown, members: [], managers: [], fallback: undefined };
 }
 
-/** Finds each of these people once, or refuses the first who does not exist or does not fit. */
+/**
+ * Looks up these people, without duplicates. Returns a refusal for the first who does not exist, or whom `refuseOne`
+ * refuses.
+ */
 function findAll(
   { state, actor, application }: Request,
   nicks: readonly PersonRef[],
@@ -103,7 +109,8 @@ const setGroup = command(
     const people = change === 'remove' ? kept.filter((one) => !named.includes(one)) : [...new Set([...kept, ...named])];
     if (people.length > MAX_IN_USER_GROUP) return refuse('group-full', MAX_IN_USER_GROUP);
     const members = people.map(({ number }) => number);
-    // A rota may repeat its call every minute, which must not fill the audit log.
+    // Do nothing if the members are unchanged. A script that follows an on-call schedule may send this every minute,
+    // which must not fill the audit log.
     if (known?.members.length === members.length && members.every((one) => known.members.includes(one))) return;
     state.table(UserGroups).put({ ...group, number: known?.number ?? state.newNumber(), members });
     application.audit(author, `set the members of @${group.name} to ${formatNames(people)}`);
@@ -144,7 +151,7 @@ const setFallback = adminCommand(
     if (!next) return `removed the fallback of @${group.name}`;
     return `made @${next.name} the fallback of @${group.name}, after ${afterMinutes} min`;
   },
-).publish('choose the group that is called too if nobody acknowledges an urgent message in time; for admins');
+).publish('choose the group that is paged too if nobody acknowledges an urgent message in time; for admins');
 
 const removeGroup = adminCommand('remove-group', { group: Name }, ({ state }, { group: name }): AdminResult => {
   const [groups, group] = [state.table(UserGroups), findGroup(state, name)];

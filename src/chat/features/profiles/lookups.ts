@@ -15,7 +15,10 @@ import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
 const WHICH_ROOM = {
   room: optional(nameOrId),
-  /** With `room`: the query fails only on a server that has not reached this position. */
+  /**
+   * If set with `room`, a missing room gives no rows instead of an error. The query then fails only on a server that
+   * has not reached this log position.
+   */
   position: optional(count),
   id: optional(count),
   people: optional(listOf(count, MAX_IN_CONVERSATION)),
@@ -60,7 +63,7 @@ const ownRooms = query('own-rooms', {
   format: (rows) => listed('your rooms', rows, ({ name, id }) => `${name}: ${id}`),
 });
 
-/** @returns undefined if the query fails */
+/** The keys of the rooms that the arguments of the query `own-rooms` select; undefined if the query should fail. */
 function roomKeysOf(context: QueryContext, sender: Person, which: ValuesOf<typeof WHICH_ROOM>) {
   const { room, position, id, people } = which;
   const { state } = context;
@@ -102,7 +105,10 @@ function isNearby(context: QueryContext, { key, rooms }: Person): boolean {
   );
 }
 
-/** Numbers can be guessed, so they reveal only the people whom the sender's directory, rooms and conversations show anyway. */
+/**
+ * Whether the sender may look a person up by numeric ID. IDs can be guessed, so this allows only people whom the
+ * sender's directory, rooms and conversations show anyway.
+ */
 function mayLookUp(context: QueryContext, other: Person): boolean {
   const { state, person, actor } = context;
   if (isNearby(context, other)) return true;

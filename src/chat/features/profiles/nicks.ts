@@ -13,7 +13,7 @@ const takeNick = command('nick', { nick: text }, ({ application, state, person, 
   return refusal;
 }).publish('change your username');
 
-/** Closed to guests, because a refusal would reveal who has an account. */
+/** Guests may not change their nick, because the refusal of a taken nick would reveal who has an account. */
 export const nicks = feature({
   commands: [takeNick],
   events: [event('nick', { format: ({ nick, text }) => `${nick} is now called ${text}` })],

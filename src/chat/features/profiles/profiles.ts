@@ -57,7 +57,7 @@ type StoredProfile = Of<typeof StoredProfile>;
 interface NameForms {
   /** The display name and the full name, for searches and mentions. */
   readonly simple: readonly string[];
-  /** Two names look alike if they share one of these. */
+  /** The name's Unicode confusable skeletons. Two names look alike if they share one. */
   readonly skeletons: readonly string[];
   /** The skeletons of the nicks that the name looks like. */
   readonly asNicks: readonly string[];
@@ -73,7 +73,10 @@ export const Profiles = table('profiles', {
   deleteOn: { personForgotten: ['key'], personErased: ['key'] },
 });
 
-/** Applying a round must not use this index, as it depends on the Unicode version. */
+/**
+ * An index of people by display name and full name. It depends on the Unicode version, so the replicated state machine
+ * must not use it.
+ */
 class NameIndex {
   readonly forms = new CountingMap<PersonKey, NameForms>();
   /** People by their `simple` names without spaces, so that a typed mention can be looked up after each further word. */
@@ -118,8 +121,9 @@ export function updateProfile(
 }
 
 /**
- * A person's display name, if they have one. It is ambiguous if it could be taken for somebody else's name or nick. For
- * non-members it always is, or they could find out who is in the chat by trying names.
+ * A person's display name, if they have one. It is marked as ambiguous if it could be taken for somebody else's name or
+ * nick. The names of guests and other non-members are always marked, or they could find out who is in the chat by
+ * trying names.
  */
 export function fullNameOf(state: ChatState, { key, role }: Person): FullName | undefined {
   const { forms, bySkeleton } = state.table(Profiles).customIndex;
@@ -143,7 +147,10 @@ export function namedLike(state: ChatState, text: string): ReadonlySet<PersonKey
   return found;
 }
 
-/** '' clears a field. A member may also change the profile of an invitee whose unused link they created. */
+/**
+ * Sets fields of a profile; '' clears a field. A member may also change the profile of an invitee whose unused link
+ * they created.
+ */
 const setProfile = command(
   'set-profile',
   {
@@ -167,7 +174,8 @@ const setProfile = command(
     if ([name, realName, title].some((one = '') => one.length > MAX_PROFILE_UNITS))
       return refuse('profile-too-long', MAX_PROFILE_UNITS);
     if (AT_SIGN.test([name, realName].join())) return refuse('at-sign-in-name');
-    // A name from an import or an identity provider may stay.
+    // Refuse only a new name that looks like `@channel`. An unchanged one, which an import or an identity provider has
+    // set, may stay.
     const before = state.table(Profiles).of(found.key);
     const isRefused = (one: string) => LIKE_WHOLE_ROOM.test(one) && one !== before.name && one !== before.realName;
     if ([name ?? '', realName ?? ''].map(cleanProfileText).some(isRefused)) return refuse('name-like-whole-room');
@@ -197,7 +205,7 @@ export const PROFILE_ROW = {
   guest: flag,
   mayInvite: flag,
 };
-/** Lists leave these fields out, because a status may be long. */
+/** A single profile has these further fields. Lists of profiles leave them out, because a status may be long. */
 const WHOLE_ROW = { ...PROFILE_ROW, status: optional(text), statusUntil: optional(count), removed: optional(flag) };
 export type Profile = ValuesOf<typeof WHOLE_ROW>;
 
@@ -252,7 +260,8 @@ const single = query('profile', {
   row: WHOLE_ROW,
   scope: ({ state, actor }, { nick }) => {
     const found = visiblePerson(state, actor, nick);
-    // Nobody pays for a shared answer, so only two calls have one: by number, and by case-folded nick.
+    // Shared answers count against nobody's query budget, so allow only two for each person: by numeric ID, and by
+    // case-folded nick.
     return found && (nick === found.number || nick === fold(found.nick)) ? found.number : undefined;
   },
   answer: ({ state, actor }, { nick }) =>

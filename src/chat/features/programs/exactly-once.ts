@@ -45,13 +45,18 @@ export function describeAdvance<Inner>(answer: Schema<Inner>) {
   return { ...typed('advance', fields), type: 'advance' } as const;
 }
 
-/** @returns the refusal; or, for a duplicate, the position of the first execution; undefined if the command was applied now */
+/**
+ * Runs a command, unless its idempotency key was used before.
+ * @returns the refusal; or, for a duplicate, the position of the first execution; undefined if the command was applied
+ * now
+ */
 export function applyOnce<Inner>(
   { application, state, person }: Request,
   { key, request, keepMs, command }: ValuesOf<typeof ONCE> & { readonly command: Inner },
   run: (command: Inner) => Result,
 ): Result | number {
-  // Anybody can create many anonymous accounts, and their keys would long outlive them.
+  // Anonymous users may not use idempotency keys: anybody can create many such accounts, and the keys would long
+  // outlive them.
   if (person.role === 'anonymous') return refuse('anonymous-key');
   const usedKeys = state.table(UsedKeys);
   const used = usedKeys.get(keyOf({ person: person.key, key }));

@@ -90,7 +90,7 @@ export const Locks = table('locks', {
   row: Lock,
   key: ({ name }) => name,
   indexes: {
-    /** Whoever has a claim, or pays for one. */
+    /** Indexes a lock by each account that has a claim on it, and by that account's budget owner. */
     person: ({ claims }) => [...new Set(claims.flatMap(({ person, owner }) => [person, owner]))],
     room: ({ claims }) => [...new Set(claims.map(({ room }) => room))],
   },
@@ -111,7 +111,10 @@ function clearRoom(state: ChatState, room: string): void {
 
 const CLAIM_FIELDS = { name: text, claim: withDefault(ClaimId, '') };
 
-/** `room` defaults to the holder's room, or else the person's first. A lease needs a unique `claim`; repeating it renews the lease. */
+/**
+ * Takes a lock, or queues for it. `room` defaults to the holder's room, or else the person's first. A lease needs a
+ * unique `claim` ID; repeating the command renews the lease.
+ */
 const lock = command(
   'lock',
   {
@@ -128,7 +131,7 @@ const lock = command(
     const existing = claimOf(claims, person, id);
     if (holder && (existing?.isRevoked || (!wait && existing !== holder)))
       return refuse('locked', state.nickOf(holder.person), name);
-    // With a different duration, the sender would be wrong about when the lease expires.
+    // Refuse to renew with a different duration, because the sender would be wrong about when the lease expires.
     if (existing && existing.leaseMs !== leaseMs) return refuse('other-lease', name, existing.leaseMs);
     if (existing) return renewClaim(application, { name, claims }, existing);
     const room = where === '' ? defaultRoom(request, holder) : roomOf(state, person, where);
@@ -161,8 +164,9 @@ const renew = command(
 ).publish('restart the time of a lease, both while you hold the lock and while you wait for it');
 
 /**
- * With the name `*`, all claims of `nick` and their bots end. A sender who gives no `nick` and has no claim revokes the holder's,
- * but only while nobody waits: otherwise, when two moderators unlock at once, the second would revoke the next holder.
+ * Releases a lock, or revokes somebody's claim. With the name `*`, all claims of `nick` and their bots end. A sender
+ * who gives no `nick` and has no claim revokes the holder's, but only while nobody waits: otherwise, when two
+ * moderators unlock at once, the second would revoke the next holder.
  */
 const unlock = command(
   'unlock',
@@ -258,7 +262,10 @@ function defaultRoom({ state, person, actor }: Request, holder: Claim | undefine
   return key === undefined ? undefined : state.editRoom(key);
 }
 
-/** @param by the nick of the person who revokes the claim; '' if it ends because its person is removed from the chat */
+/**
+ * Revokes a claim. A lease that holds the lock is kept until it expires, because its program may still be running.
+ * @param by the nick of the person who revokes it; '' if it ends because its person is removed from the chat
+ */
 function revoke(application: Application, { name, claims }: Lock, claim: Claim, by: string): undefined {
   if (claim.leaseMs === 0 || claim.fence === 0) return drop(application, { name, claims }, claim, 'ended', by);
   if (claim.isRevoked) return undefined;

@@ -38,7 +38,10 @@ import { refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
 import { refuseNote, withReason } from '../../values/text';
 
-/** If `create` is omitted, no room is created under a former name of another room, or the name of a deleted private room. */
+/**
+ * Joins a room, and creates it if it is missing. Unless `create` is true, no room is created under a former name of
+ * another room, or the name of a deleted private room.
+ */
 const join = command('join', { room: text, create: optional(flag) }, (request, { room: requested, create }): Result => {
   const { application, state, person, actor, author } = request;
   const name = roomName(requested, state.limits);
@@ -161,7 +164,10 @@ const names = query('names', {
   format: (rows, { room }) => listed(`in ${roomLabel(nameIn(room))}`, rows, formatPerson),
 });
 
-/** The moderators and guests, then those who are online, then others. */
+/**
+ * Chooses which members of a very large room to list: moderators and guests first, then those who are online, then
+ * others.
+ */
 function foremostMembers(state: ChatState, { members, moderators }: Room): readonly PersonKey[] {
   const chosen = new Set<PersonKey>();
   const moderatorKeys = new Set(moderators);
@@ -195,7 +201,10 @@ const archived = query('archived', {
   format: (rows) => listed('archived rooms', rows, formatRoom),
 });
 
-/** The room that had a name at a position, even if another has it now. If that one is as old, a link may mean either. */
+/**
+ * Finds the room that had a name at a log position, even if another room has the name now. If that other room already
+ * existed then, both are returned, because a link could mean either.
+ */
 function roomsNamedAt(state: ChatState, name: string, position: number | undefined): readonly Room[] {
   const holder = state.roomNamed(name);
   const holders = holder ? [holder] : [];
@@ -251,7 +260,7 @@ export const membership = feature({
   commands: [join, leave, close, depart],
   events: [
     event('join', {
-      // The detail `guest` is taken: it is the stored name of `anonymous`.
+      // The field is `asGuest`, because stored events have used the name `guest` for `anonymous`.
       details: {
         anonymous: optional(flag),
         bot: optional(flag),

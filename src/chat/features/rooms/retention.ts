@@ -41,7 +41,7 @@ const retained = event('retain', {
   format: (change) => `${change.nick} set how long messages are kept here: ${retentionText(change.ageMs)}`,
 });
 
-/** No room gets an event, because there may be very many. */
+/** Sets the retention limit of the whole chat. It adds no event to the rooms, because there may be very many. */
 const setChatRetention = adminCommand(
   'set-chat-retention',
   { ageMs: count, confirmed: withDefault(flag, false) },
@@ -74,7 +74,10 @@ export const retention = feature({
   access: { guests: ['chat-retention'], accounts: ['set-chat-retention'] },
 });
 
-/** Refuses a limit that messages already exceed, and says how many would be deleted. @param name the room's; '' for the whole chat */
+/**
+ * Asks for confirmation if a new retention limit would delete existing messages; the refusal says how many.
+ * @param name the room's name; '' for the whole chat
+ */
 function refuseDeletion(application: Application, rooms: readonly Room[], ageMs: number, name = ''): Result {
   const { time, monotonicTime } = application;
   let [now, afterwards] = [0, 0];

@@ -55,7 +55,10 @@ const MAX_INVITED = 500;
 const BOT_CHECK_ENTRIES = 8;
 /** The most rooms that an invitee can be in before joining the chat. It bounds the leave events when the invitation is revoked. */
 const MAX_ROOMS_OF_INVITEE = 16;
-/** A member may add a person to this many of the rooms that the member has created. */
+/**
+ * How many of the rooms that one member has created a person can be in, before that member can no longer add them to
+ * rooms without asking.
+ */
 const MAX_ADDED_BY_FOUNDER = 32;
 const on = withDefault(flag, true);
 
@@ -132,7 +135,10 @@ function refuseOption(state: ChatState, room: Room, actor: Actor, option: RoomOp
   return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, actor, 'set-options');
 }
 
-/** New members start in auto-join rooms, so those cannot be archived, nor private: any member's invitee would get in. */
+/**
+ * Refuses options that conflict with `auto-join`. New members start in such a room, so it cannot be archived. Nor can
+ * it be private, because anybody whom any member invites would get in.
+ */
 function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOption[]): Result {
   if (!options.includes('auto-join')) return undefined;
   if (options.includes('invite-only') || options.includes('archived')) return refuse('closed-auto-join');
@@ -164,7 +170,7 @@ function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRo
   const add = (): undefined => {
     application.enter(state.editPerson(key), room, undefined, person.nick);
     const mentions = [{ person: person.number, from: 0, to: person.nick.length + 1 }];
-    // An invitee finds their rooms when they first sign in.
+    // Send no notice to an invitee who has not joined yet: they see their rooms when they first sign in.
     if (invited.until === 0)
       tell(application, key, `@${person.nick} added you to #${room.name}`, NOTICE_SENDER_NICK, { mentions });
   };
@@ -182,14 +188,18 @@ function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRo
   return request.emit(roomOfKey(state, conversation, conversation, person), { kind: 'invitation', text: room.name });
 }
 
-/** A guest is an outsider who gets to read the whole history, so even a public room needs a moderator to add an existing one. */
+/**
+ * Requires a moderator to add an existing guest to a room, even a public one, because the guest is an outsider who can
+ * then read its whole history.
+ */
 export function refuseGuestIn(state: ChatState, actor: Actor, room: Room): Result {
   return requireModerator(state, room, actor, 'add-guests');
 }
 
 /**
- * Refuses to put somebody into a room without their consent. Members cannot use up a person's quota of rooms, flood their sidebar,
- * pull them back into a room, or reach somebody who ignores them. All of that gets one refusal, because ignoring is private.
+ * Decides whether somebody may be added to a room without their consent. A member must not be able to use up a person's
+ * quota of rooms, flood their sidebar, pull them back into a room that they left, or reach somebody who ignores them.
+ * All these cases get the same refusal, so that it does not reveal who ignores whom.
  */
 export function refuseAdding(state: ChatState, actor: Actor, person: Person, room: Room): Result {
   const by = state.people.get(actor.person) as Person;
@@ -309,7 +319,10 @@ export const roomOptions = feature({
   access: { guests: ['settings'] },
 });
 
-/** Finds a person for a room's moderator, who knows the people on its lists even if they have not joined the chat yet. */
+/**
+ * Finds a person for a moderator's command. The people on the room's lists of invited and muted people are found even
+ * if they have not joined the chat yet.
+ */
 export function findIn({ state, actor }: Request, room: Room, who: PersonRef): Person | Refusal {
   const isListed = [...invitedTo(state, room), ...room.quiet].includes(findPerson(state, who)?.key ?? '');
   return findPresent(state, who, isListed ? undefined : actor);

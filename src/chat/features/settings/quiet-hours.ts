@@ -5,7 +5,10 @@ import { getOrInsert } from '../../../lib/multimap';
 import { DAY_MS } from '../../values/limits';
 import type { OwnSettings } from './settings';
 
-/** Formatters are slow to create. The keys are the lower-case names of zones that exist, so there are a few hundred at most. */
+/**
+ * A cache of time formatters, which are slow to create. The keys are the lower-case names of zones that exist, so there
+ * are a few hundred at most.
+ */
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
 /** Formats a time of day in this zone as `07:05`; undefined if there is no such zone. */
@@ -31,11 +34,12 @@ export function isPaused(
   const sinceStart = (timeOfDay: string) => (msOf(timeOfDay) - msOf(from) + DAY_MS) % DAY_MS;
   const lastStart = (at: number) => at - sinceStart(clock.format(at));
   if (time - lastStart(time) >= sinceStart(to)) return false;
-  // Daylight saving time can shift a computed start by an hour.
+  // Quiet hours apply unless the person resumed notifications in this same period. Compare the starts loosely, because
+  // daylight saving time can shift one by an hour.
   return resumedAt === undefined || Math.abs(lastStart(time) - lastStart(resumedAt)) > DAY_MS / 2;
 }
 
-/** @param timeOfDay such as `07:05` */
+/** Converts a time of day, such as `07:05`, to milliseconds since midnight. */
 function msOf(timeOfDay: string): number {
   return 60_000 * (60 * Number(timeOfDay.slice(0, 2)) + Number(timeOfDay.slice(3)));
 }

@@ -52,7 +52,10 @@ const COMMON_FIELDS = {
       to: textTo(5),
       /** Set if the times are in another zone than the person's. */
       timeZone: optional(TimeZone),
-      /** When the person last resumed their notifications. That lifts the period in which it happened. */
+      /**
+       * When the person last resumed their notifications. That ends the quiet hours for the period in which it
+       * happened.
+       */
       resumedAt: optional(count),
     }),
   ),
@@ -64,7 +67,10 @@ const PersonalSettings = record({
   key: PersonKey,
   /** The keys of rooms and conversations. */
   favourites: listOf(text, MAX_FAVOURITES),
-  /** The numbers of people, so that a new nick does not get around it. */
+  /**
+   * The numeric IDs of the people whom this person ignores. Nicks are not used, because a new nick would evade the
+   * list.
+   */
   ignored: listOf(count, MAX_IGNORED),
   ...COMMON_FIELDS,
 });
@@ -82,14 +88,15 @@ export const DEFAULT_SETTINGS = {
 export const Settings = table('settings', {
   row: PersonalSettings,
   key: ({ key }) => key,
-  // For the server that receives a message. Applying a round must not use it, as it depends on the Unicode version.
+  // The server that receives a message uses this index to match keywords. It depends on the Unicode version, so the
+  // replicated state machine must not use it.
   customIndex: () => new KeywordIndex<PersonKey>(),
   defaults: { key: '', ...DEFAULT_SETTINGS },
   bounds: (limits) => ({ rows: limits.people, 'favourites[]': maxRoomKeyUnits(limits) }),
   deleteOn: { personForgotten: ['key'], personErased: ['key'] },
 });
 
-/** @param author a person's number */
+/** Whether the person with this key ignores the person with the numeric ID `author`. */
 export function ignores(state: ChatState, key: PersonKey, author: number): boolean {
   return state.table(Settings).of(key).ignored.includes(author);
 }
@@ -102,12 +109,15 @@ function dropFavourite(state: ChatState, key: PersonKey, room: string): void {
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-/** Stores a change. Bots have no settings, because one member could multiply their keywords with them. */
+/**
+ * Stores a change of the sender's settings. Bots have no settings, or one member could use bots to exceed the limit on
+ * keywords.
+ */
 function save({ application, state, person }: Request, change: Partial<PersonalSettings>): Result {
   if (isBot(person)) return refuse('bot-settings');
   state.table(Settings).merge({ ...change, key: person.key });
   if (change.ignored) application.onAttentionChanged(person.key);
-  // Each of the person's devices is sent all settings again.
+  // Charge for the size of the settings, because all of them are sent to each of the person's devices again.
   const { favourites, keywords, ignored } = state.table(Settings).of(person.key);
   const items = favourites.length + keywords.length + ignored.length;
   application.work.addOutcomes(items);
@@ -121,7 +131,7 @@ const favourite = roomCommand('favourite', { on }, (request, { on }, room): Resu
   const { favourites } = state.table(Settings).of(person.key);
   const others = favourites.filter((key) => key !== room.key);
   if (on && others.length >= MAX_FAVOURITES) return refuse('own-list-full', MAX_FAVOURITES, 'favourites');
-  // Another device may not list an old conversation yet.
+  // Send the conversation to the person's other devices, whose lists may not include an old one.
   if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);
   return save(request, { favourites: on ? [...others, room.key] : others });
 }).publish('add a room to your favourites; on: false removes it');
@@ -131,7 +141,7 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
   if (word.length > MAX_KEYWORD_UNITS || !/^\S+$/.test(word) || refuseNote(word, state.limits))
     return refuse('bad-keyword', MAX_KEYWORD_UNITS);
   const { keywords } = state.table(Settings).of(person.key);
-  // Folding the keywords is slow, and is also done for a command that is then refused.
+  // Charge first: case-folding the keywords is slow, and happens even if the command is then refused.
   request.application.work.chargeScan(person.key, keywords.join('').length);
   const folded = fold(word);
   const others = keywords.filter((one) => fold(one) !== folded);
@@ -149,7 +159,7 @@ const ignore = command('ignore', { nick: nameOrId, on }, (request, { nick, on })
   const other = listed ? state.personNumbered(listed) : visiblePerson(state, actor, nick);
   if (!other) return refuse('no-such-nick', nick);
   if (other.key === person.key) return refuse('ignoring-self');
-  // Anonymous users whose accounts were deleted must not fill the list.
+  // Also drop the accounts that no longer exist, so that departed anonymous users do not fill the list.
   const others = ignored.filter((one) => one !== other.number && state.personNumbered(one));
   if (on && others.length >= MAX_IGNORED) return refuse('own-list-full', MAX_IGNORED, 'ignored');
   return save(request, { ignored: on ? [...others, other.number] : others });
@@ -162,7 +172,10 @@ const pause = command('pause', { minutes: countTo(MAX_PAUSE_MINUTES) }, (request
   return save(request, { pausedUntil: 0, quietHours: quietHours && { ...quietHours, resumedAt: time } });
 }).publish('pause your notifications; 0 minutes resumes them, even within quiet hours');
 
-/** The client checks that the time zone exists: servers may have different time zone databases, and must all get the same result. */
+/**
+ * Sets or clears the sender's quiet hours. Only the client checks that the time zone exists, because servers may have
+ * different time zone databases, and must all get the same result.
+ */
 const quietHours = command(
   'quiet-hours',
   { from: withDefault(text, ''), to: withDefault(text, ''), timeZone: withDefault(TimeZone, '') },
