@@ -384,7 +384,7 @@ describe('a test of the channels', () => {
   test('is refused without a channel, and if it is repeated too often', () => {
     expect(new Story().refusalOf(BOB, TEST)).toMatch(/nothing can notify you/);
     const story = Story.withMailbox(...Array.from({ length: TESTS_PER_HOUR }, () => TEST));
-    expect(story.refusalOf(BOB, TEST)).toMatch(/tests in an hour/);
+    expect(story.refusalOf(BOB, TEST)).toMatch(/test notifications in an hour/);
   });
 });
 

@@ -67,7 +67,7 @@ describe('an alert', () => {
     expect(rowsOf(story, ASCII_GLYPHS)).toEqual([
       ' ! FIRING  DiskFull · warning · 1 of 9 · 12 min',
       ' # x web-1   + web-2   and 7 more',
-      expect.stringMatching(/^ # urgent · called nobody.*calling/),
+      expect.stringMatching(/^ # urgent · paged nobody.*paging/),
     ]);
   });
 

@@ -20,7 +20,7 @@ test.each([
   [{ state: 'waiting', called: [5, 6], fallbacks: ['leads'] }, 'waiting for 2 people; escalated to @leads'],
   [{ state: 'acknowledged', byPerson: 3, nick: 'carol' }, 'acknowledged by carol, 09:10'],
   [{ state: 'unanswered' }, 'unanswered'],
-  [{ state: 'no-recipient' }, 'called nobody: it mentions nobody else in this room'],
+  [{ state: 'no-recipient' }, 'paged nobody: it mentions nobody else in this room'],
 ] as const)('the state %j is worded below its message', (state, words) => {
   const story = Story.online().hear(PAGE, roomEvent({ event: 'urgency', target: 2, index: 2, position: 3, ...state }));
   expect(pane(story.resize(120, 24), 'conversation').at(-1)).toBe(`urgent · ${words}`);
