@@ -105,7 +105,10 @@ test("the cluster's client key file without an invitation lets nobody read or wr
   await synod(['identity', ...device('stranger')]);
   for (const command of [['history'], ['chat', '--plain', '--nick', 'stranger'], ['people', 'list']]) {
     const { status, stdout, stderr } = await synod([...command, ...flags]);
-    expect([status, stdout + stderr]).toEqual([1, expect.stringContaining('only people who were invited can join this chat')]);
+    expect([status, stdout + stderr]).toEqual([
+      1,
+      expect.stringContaining('only people who were invited can join this chat'),
+    ]);
     expect(stdout).not.toContain('for members');
   }
   expect(await rowsOf('people', 'list')).toMatchObject([{ name: 'ann', role: 'admin', state: 'active' }]);

@@ -184,7 +184,11 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ],
     ['a truncated membership', field([1, 2, 14], ['lobby']), 'rooms: not a list of at most 262144'],
     ['a mistyped membership', field([1, 2, 14], [1, 2]), 'room: not a text'],
-    ['an unknown room', field([1, 2, 14], ['attic', 1]), 'the snapshot says that alice is in attic, which does not exist'],
+    [
+      'an unknown room',
+      field([1, 2, 14], ['attic', 1]),
+      'the snapshot says that alice is in attic, which does not exist',
+    ],
     ['a session twice', field([4, 2, 0], ALICE), 'the snapshot has two rows in sessions with the same key'],
     [
       'a session without a person',

@@ -70,7 +70,7 @@ test('a call is one notice to the called, and its acknowledgement one to everybo
     expect(shown(eve).slice(1)).toEqual([
       `${quoted} urgent message ${winner}`,
       `that message was already ${winner}`,
-      expect.stringContaining('no urgent message'),
+      expect.stringContaining('not an urgent message'),
       expect.stringContaining('Usage'),
     ]);
     const history = (await bob.does(`CHATHISTORY LATEST ${room} * 50`)).join();

@@ -122,7 +122,9 @@ test('a snapshot with a dangling reference fails verification, but still loads a
   const { storage, write } = newStore(1);
   const { file } = await write(state);
   expect(await openStored(storage, file)).toHaveProperty('chat');
-  expect(await openStored(storage, file, 'verify')).toEqual({ bad: 'the snapshot says that person0 is in nowhere, which does not exist' });
+  expect(await openStored(storage, file, 'verify')).toEqual({
+    bad: 'the snapshot says that person0 is in nowhere, which does not exist',
+  });
 });
 
 /** A stopped server whose log begins at its only snapshot, as after an erasure. It has both copies of each part. */
