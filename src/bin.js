@@ -3,7 +3,8 @@
 // works in a fresh clone, after an edit, and in an installed package without source.
 'use strict';
 
-// As `engines` in package.json, which npm does not enforce. This comes first, and this file avoids syntax that an old Node lacks.
+// Enforce `engines` of package.json, which npm does not. This check comes first, and this file avoids syntax that old
+// Nodes lack.
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (!(major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19))) {
   console.error(`synod: Node ${process.version} is too old; install Node 24, as docs/how-to/install.md describes`);

@@ -21,7 +21,7 @@ async function main(): Promise<void> {
   process.once('exit', closeLostTerminals);
   process.stdout.on('error', endWithoutOutput);
   const status = await run().catch(report);
-  // A signal (128 + its number) must end the process even if nobody reads.
+  // After a signal (status 128 + its number), exit without waiting for the output, because nobody may be reading it.
   if (status < 128) await outputFlushed();
   // A write error on standard output is reported asynchronously, so give it one turn of the event loop before exiting.
   await new Promise((resolve) => setImmediate(resolve));

@@ -50,7 +50,7 @@ const CONFIG = 'the configuration file or its folder (default: SYNOD_CONFIG, els
 const CONNECT =
   'the addresses of the balancers: tcp://host:port, separated by commas (default: from the configuration)';
 const BACKUP = "a backup's folder, or the recovery file of its bucket";
-const AT = 'use the newest point up to this time, such as 2027-01-31T08:00Z';
+const AT = 'use the newest restore point up to this time, such as 2027-01-31T08:00Z';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const LAST_DAY = "a guest's last day, as YYYY-MM-DD";
 const URL =
@@ -106,7 +106,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--file <path>', 'attach this file; standard input is then not read')
     .option('--keep-location', 'do not remove the location from a photo')
     .option('--code', 'show it as code, with its tabs and spaces')
-    .option('--urgent', 'call the people and groups that it mentions; exit with 67 if that is nobody')
+    .option('--urgent', 'page the people and groups that it mentions; exit with 67 if that is nobody')
     .option('--wait', 'with --urgent: exit with 0 once it is acknowledged or resolved, or with 68 after an hour')
     .option(
       '--alert <key>',
@@ -196,7 +196,7 @@ function joinLinkCommands(program: Command): void {
     .option('-r, --room <room...>', 'the rooms that they start in')
     .option('--url <address>', URL)
     .action(async (flags) => (await load()).add(flags));
-  userCommand(group, 'list', 'list the links, and who came by them').action(async (flags) =>
+  userCommand(group, 'list', 'list the links, and who joined with them').action(async (flags) =>
     (await load()).list(flags),
   );
   userCommand(group, 'revoke', 'revoke a link')
@@ -229,12 +229,12 @@ function botCommands(program: Command): void {
     renew.option('--url <address>', URL);
     renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
     const set = add('set <username>', 'change and show the settings for its alerts')
-      .option('--group <group>', 'the group that its alerts call')
-      .option('--no-group', 'let them call nobody')
-      .addOption(new Option('--severity <severity>', 'from which they call (at first: critical)').choices(SEVERITIES));
+      .option('--group <group>', 'the group that its alerts page')
+      .option('--no-group', 'let its alerts page nobody')
+      .addOption(new Option('--severity <severity>', 'the lowest that pages (at first: critical)').choices(SEVERITIES));
     if (kind === 'webhook')
       set
-        .option('--heartbeat <interval>', 'post no requests, but fire an alert if none comes for 90s, 5m, 25h or 8d')
+        .option('--heartbeat <interval>', 'post nothing, but fire an alert if no request comes for 90s, 5m, 25h or 8d')
         .option('--no-heartbeat', 'post its requests again');
     set.action(async (nick, flags) => (await load()).setAlerts(nick, flags));
     add('remove <username>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
@@ -319,7 +319,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .requiredOption('--secret <folder>', 'where the Secret is mounted')
     .requiredOption('--host <name>', 'the name of this pod in the configuration')
     .action(async (flags) => (await load()).preparePod(flags));
-  clusterCommand(pods, 'found', 'once, in each waiting pod: let it found a new chat').action(async (flags) =>
+  clusterCommand(pods, 'found', 'once, in each waiting pod: let it bootstrap a new cluster').action(async (flags) =>
     printLine(await (await load()).foundPod(flags)),
   );
 }
@@ -384,7 +384,7 @@ function peopleCommands(people: Command): void {
     .action(async (nick, count, flags) => (await load()).invitations(nick, Number(count), flags));
   add(
     'recover <username>',
-    'after a lost device: revoke all their devices and passwords, suspend whom those let in, and print a new link; undoes remove',
+    'after a lost device: revoke all their devices and passwords, suspend the accounts that those admitted, and print a new link; also undoes remove',
   )
     .option('--url <address>', URL)
     .option('--server-key', 'if no admin can get in: use the key of a server on this host, and make them an admin')
@@ -417,7 +417,7 @@ function peopleCommands(people: Command): void {
   ).action(async (nick, flags) => (await load()).signOn(nick ?? '*', flags));
   add(
     'same-as <issuer>',
-    'after a change of issuer: name the former one if people kept their subjects, or none',
+    'after a change of issuer: name the former one if the subject IDs are unchanged, otherwise none',
   ).action(async (issuer, flags) => (await load()).sameAs(issuer, flags));
   add('unlink <username>', 'detach an account from single sign-on').action(async (nick, flags) =>
     (await load()).unlink(nick, flags),
@@ -440,7 +440,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
   )
     .option('--json', 'print one JSON object per line')
     .action(async (flags) => onEnd(await (await import('./install/doctor')).doctor(flags)));
-  sessionCommand(program, 'acknowledge', 'take the losses and reverts of disks off the status; for admins').action(
+  sessionCommand(program, 'acknowledge', 'clear disk losses and reverts from the status; for admins').action(
     async (flags) => (await import('./maintain/acknowledge')).acknowledge(flags),
   );
   clusterCommand(program, 'members', 'list, add, remove or replace the hosts of a running cluster')
@@ -469,9 +469,9 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => printLine(await (await import('./maintain/keygen')).keygen(flags)));
   clusterCommand(program, 'verify', 'check and compare the data folders of stopped servers')
     .option('--repair', 'with a single server: save what can be saved, and report what is lost')
-    .option('--from <backup>', 'with --repair: take what is damaged from this backup')
+    .option('--from <backup>', 'with --repair: replace damaged data from this backup')
     .option('--at <time>', `with --from: ${AT}`, moment)
-    .option('--accept-loss', 'with --repair: give up damaged messages, although a backup may have them')
+    .option('--accept-loss', 'with --repair: discard damaged messages, although a backup may have them')
     .option('--json', 'print one JSON object')
     .action(async (flags) => onEnd(await (await import('./maintain/verify')).verify(flags)));
   clusterCommand(program, 'log', 'print the rounds in the log of a stopped server')
@@ -494,7 +494,7 @@ function dataCommands(program: Command): void {
     )
     .addOption(new Option('--scheduled').hideHelp())
     .addOption(new Option('--log <format>').choices(LOG_FORMATS).hideHelp())
-    .option('--without-majority', 'if a majority is gone for good: copy what the servers that are left know')
+    .option('--without-majority', 'if a majority is gone for good: copy what the remaining servers have')
     .addOption(
       new Option('--id <n>', 'copy from the data folder of this stopped server')
         .argParser(wholeNumber(1, 65_535))
@@ -561,12 +561,15 @@ function serviceOptions(command: Command): void {
     .hook('preAction', () => setLogFormat(command.opts().log));
 }
 
-/** Parses a time. Its zone is required, so that all hosts choose the same point. @returns milliseconds since 1970 */
+/**
+ * Parses a time. The zone is required, so that all hosts choose the same restore point.
+ * @returns milliseconds since 1970
+ */
 function moment(text: string): number {
   const ms = /^\d{4}-\d\d-\d\d[T ][\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
-  // `Date.parse` takes 30 February for a day in March.
+  // Reject impossible dates, which `Date.parse` accepts: it reads 30 February as a day in March.
   if (Number.isNaN(ms) || !new Date(text.slice(0, 10)).toISOString().startsWith(text.slice(0, 10)))
-    throw new InvalidArgumentError('It is a time with its zone, such as 2027-01-31T08:00Z.');
+    throw new InvalidArgumentError('Expected a time with its zone, such as 2027-01-31T08:00Z.');
   return ms;
 }
 

@@ -1,4 +1,4 @@
-/** Finds a backup by what the user names: its folder, or the recovery file of its bucket. */
+/** Opens the backup that the user names on the command line: either a folder, or the recovery file of a bucket. */
 
 import { statSync } from 'node:fs';
 import { type Recovery, readRecovery } from '../../config/keys/recovery-file';
@@ -13,7 +13,7 @@ import { usageError } from './errors';
 import { showProgress } from './progress';
 
 export interface PointFlags {
-  /** Use no point after this time, in milliseconds since 1970. */
+  /** Ignore restore points after this time, in milliseconds since 1970. */
   readonly at?: number | undefined;
 }
 
@@ -21,14 +21,14 @@ export function isRecoveryFile(source: string): boolean {
   return attempt(() => !statSync(source).isDirectory()) ?? false;
 }
 
-/** The libraries for buckets take long to load, so they are loaded only here. */
+/** Opens a bucket. The S3 and encryption libraries are slow to load, so they are imported only on demand. */
 export async function bucketOf(recovery: Recovery): Promise<Destination> {
   const { Bucket, checkIdentity } = await import('../../tools/backup/bucket');
   await checkIdentity(recovery);
   return new Bucket(recovery);
 }
 
-/** Whether a folder or bucket has a point. Listing a bucket needs no identity. @throws ExitError */
+/** Whether a folder or bucket holds any restore point. Listing a bucket needs no decryption key. @throws ExitError */
 export async function hasPoints({ file, to, settings }: Omit<Recovery, 'identity'>): Promise<boolean> {
   const bucket = async () =>
     new (await import('../../tools/backup/bucket')).Bucket({ file, to, settings, identity: '' });
@@ -38,7 +38,7 @@ export async function hasPoints({ file, to, settings }: Omit<Recovery, 'identity
 /** @throws ExitError, ConfigError */
 export async function destinationAt(source: string): Promise<Destination> {
   if (isBucket(source))
-    throw usageError(`${source}: is encrypted; name its recovery file, a copy of keys/recovery.key`);
+    throw usageError(`${source}: the bucket is encrypted; name its recovery file instead, a copy of keys/recovery.key`);
   return isRecoveryFile(source) ? bucketOf(readRecovery(source)) : new FolderDestination(source);
 }
 

@@ -24,12 +24,12 @@ const TRANSPORT_TEXTS: Readonly<Record<TransportError['code'], string>> = {
     'not an address of this host; start this process on the right host, or set "listen" in the configuration',
 };
 
-/** The error for a wrong command line. */
+/** Creates the error for an invalid command line. */
 export function usageError(message: string): ExitError {
   return new ExitError(EXIT.usage, message);
 }
 
-/** @returns undefined if the error is not an expected one */
+/** Converts an expected error to an ExitError. @returns undefined for any other error, which indicates a bug */
 export function toExitError(error: unknown): ExitError | undefined {
   if (error instanceof ExitError) return error;
   if (error instanceof ConfigError) return new ExitError(EXIT.config, error.message, { cause: error });

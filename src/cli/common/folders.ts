@@ -41,7 +41,7 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
     if (!isDeepStrictEqual(owner.members, ours.members)) {
       const [found, kept] = [ours, owner].map(({ members }) => members.join(', '));
       const what = `found the ids ${found}, but ${server.dataDir} is from a cluster with ${kept}`;
-      return `${config.file}: servers: ${what}; put those ids back, and change them with synod members`;
+      return `${config.file}: servers: ${what}; put those ids back, and use synod members to add or remove servers`;
     }
     if (owner.server !== ours.server) {
       const what = `server ${ours.server} has the data folder of server ${owner.server}, ${server.dataDir}`;
@@ -51,24 +51,28 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
   return undefined;
 }
 
-/** Mends an owner.json in which damage has changed a name or a number. @returns what to report, if it did @throws StorageError */
+/**
+ * Rewrites owner.json if disk damage has changed a name or a number in it.
+ * @returns the lines to report
+ * @throws StorageError
+ */
 export async function correctOwner(config: ClusterConfig, server: ServerConfig): Promise<readonly string[]> {
   const { dataDir } = server;
   if (config.storage === 'memory' || !(await ownerOf(new FolderDisk(dataDir)))) return [];
   const { restoreOwner } = await import('../../store/journal/server-storage');
   return (await restoreOwner(dataDir, identityOf(config, server)))
-    ? [`${dataDir}/owner.json was damaged, and is written again`]
+    ? [`${dataDir}/owner.json was damaged and has been rewritten`]
     : [];
 }
 
 /** The error for a data folder that has files but no owner.json. Repair must not touch it, as the files may be unrelated data. */
 export function withoutOwner(dataDir: string, cause: unknown): ExitError {
-  const what = 'has files, but no owner.json that says whose data they are';
+  const what = 'has files, but no owner.json that says which server they belong to';
   const empty = 'An empty folder gets its data from the other servers, or from synod restore';
   return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move them away. ${empty}`, { cause });
 }
 
-/** Leaves an incident in a data folder, for its server to report at the next start. @throws system errors */
+/** Saves a disk event in a data folder, so that the server reports it at its next start. @throws system errors */
 export async function noteIncident(disk: FolderDisk, incident: Incident): Promise<void> {
   await writeNote(disk, 'incidents', ((await readNote(disk, 'incidents')) ?? '') + encodeIncident(incident));
 }

@@ -76,7 +76,7 @@ export function isEnding(): boolean {
   return wasSignalled;
 }
 
-/** Calls `onExceeded` when this process uses more memory outside of JavaScript than its limit. */
+/** Calls `onExceeded` when this process's native memory, which is mostly ZeroMQ's, exceeds the limit. */
 function watchMemory(
   { nativeBytes, clientBytes, memoryCheckMs }: ProcessLimits,
   onExceeded: (error: ExitError) => void,

@@ -1,4 +1,4 @@
-/** One line in a terminal that says what a long command is doing. It disappears with the next message, and at the end. */
+/** Shows the progress of a long command on one terminal line, which is cleared before the next message and at exit. */
 
 const CLEAR = '\r\x1b[K';
 let isShown = false;

@@ -1,4 +1,4 @@
-/** Which keys a command uses for its connections. */
+/** Loads the keys with which each kind of process authenticates and encrypts its connections. */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLIENT, keyFileOf, neededBy, serverHolder } from '../../config/keys/holders';

@@ -18,7 +18,10 @@ export type SendRequest = (message: PeerMessage) => Promise<PeerEnvelope | undef
 /** The part of a transport that requests to servers and balancers need. */
 export type Connecting = Pick<Transport, 'connectRequester' | 'connectDealer'>;
 
-/** For repeated requests: a connection stays open while its server answers, which saves a name lookup and a handshake each time. */
+/**
+ * Wraps a transport so that connections to responsive servers are reused, which saves a DNS lookup and a handshake per
+ * request.
+ */
 export function keepingRequesters(transport: Transport): Connecting {
   const idle = new Map<string, Requester>();
   const connectRequester = (address: string): Requester => {
@@ -68,10 +71,12 @@ export async function clockOf(sendRequest: SendRequest) {
   return best;
 }
 
-/** Measures the round trip from this host to each of these servers. Those that do not answer are left out. */
+/**
+ * Measures the round-trip time from this host to each server. Servers that do not answer are left out of the result.
+ */
 export async function roundTripsTo(config: ClusterConfig, servers: readonly ServerConfig[], transport: Connecting) {
   const measure = async (server: ServerConfig) => {
-    // At a distance, the first request may time out during the handshake.
+    // Try twice, because the first request to a distant server may time out during the handshake.
     const clock = await withServer(config, server, transport, async (send) => (await clockOf(send)) ?? clockOf(send));
     return clock ? [{ server: server.id, ms: Math.ceil(2 * clock.errorMs) }] : [];
   };
@@ -99,7 +104,7 @@ export async function requestMembers(config: ClusterConfig, ids: readonly number
   return replies.map(({ report }) => report);
 }
 
-/** @param report is recorded by each server that is asked */
+/** Asks servers for their disk events and backup results. @param report a backup's result, which each server records */
 export function requestHealth(
   config: ClusterConfig,
   ids: readonly number[],

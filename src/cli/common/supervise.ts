@@ -132,7 +132,7 @@ export class Supervised {
     this.signal('SIGHUP');
   }
 
-  /** Ends the present process, and starts another one at once. */
+  /** Stops the current child process, and starts a new one without a delay. */
   replace(): void {
     if (this.onNextExit !== 'run' || !this.child) return;
     this.onNextExit = 'replace';

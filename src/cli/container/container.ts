@@ -1,4 +1,7 @@
-/** `synod container`: `synod run` on a volume. A volume that was never used first gets a new chat at SYNOD_URL (ADR 75). */
+/**
+ * `synod container` is `synod run` on a container's volume. On an unused volume, it first bootstraps a new cluster for
+ * SYNOD_URL (ADR 75).
+ */
 import { readFileSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
@@ -14,7 +17,10 @@ import type { HostFlags } from '../run/host-parts';
 import { run } from '../run/run';
 import { addKeys, containerConfiguration, grantPermit, proxiesIn, refuseSecondChat } from './new-chat';
 
-/** The name of the configuration until keys and permit exist. No server has run on a volume that has this file. */
+/**
+ * The configuration has this name until the keys and the bootstrap permit exist. If a crash leaves it behind, no server
+ * has run on the volume yet, so the setup can safely continue.
+ */
 const UNFINISHED = `unfinished-${FILE}`;
 
 /** @returns the exit status @throws ConfigError, ExitError, StorageError */
@@ -27,8 +33,8 @@ export async function container(flags: HostFlags): Promise<number> {
 }
 
 /**
- * Founds a chat at `url` if the volume is unused, and otherwise checks that its chat is there.
- * @param to where the chat is backed up @throws ConfigError, ExitError
+ * Bootstraps a cluster for `url` if the volume is unused. Otherwise checks that the volume's cluster has that URL.
+ * @param to the destination of the continuous backup @throws ConfigError, ExitError
  */
 export async function prepareVolume(
   folder: string,
@@ -68,7 +74,7 @@ async function begin(folder: string, entries: readonly string[], url: string | u
     throw new ConfigError([`${folder}: has ${used} but no ${FILE}; put that file back, or use an empty volume`]);
   if (url === undefined) throw new ConfigError([`SYNOD_URL: not set; a new chat needs ${A_URL.error}`]);
   if (folder === HOME && !readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${HOME} `))
-    throw new ConfigError([`${HOME}: would be deleted with the container; add --volume synod:${HOME}`]);
+    throw new ConfigError([`${HOME}: not a volume, so the data would be deleted with the container; add --volume synod:${HOME}`]);
   const content = { ...containerConfiguration(url, ['127.0.0.1']), ...(to !== undefined && { backup: { to } }) };
   await refuseSecondChat(checkConfig(path.join(folder, FILE), content));
   await writeAtomically(path.join(folder, UNFINISHED), content, 0o644);

@@ -1,4 +1,7 @@
-/** `synod kubernetes`: the Secret and the init container of ops/kubernetes/synod.yaml. Pods found no chat by themselves (ADR 75). */
+/**
+ * `synod kubernetes` creates the Secret for ops/kubernetes/synod.yaml, and is its init container. Pods never bootstrap
+ * a cluster on their own, because empty volumes may mean that the data were lost (ADR 75).
+ */
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -31,7 +34,7 @@ export async function initPods({ url, out, proxy }: { url: string; out: string; 
   const usual = containerConfiguration(url, HOSTS, proxiesIn(proxy, '--proxy'));
   const content = {
     ...usual,
-    // Pods have no public names, so clients stay at the chat's URL, and the Service moves them.
+    // Pods have no public names, so clients always use the chat's URL, and the Service routes them to a working pod.
     balancers: usual.balancers?.map((balancer) => ({ ...balancer, url })),
     servers: usual.servers.map((server) => ({ ...server, dataDir: `data/${server.dataDir}` })),
   };
@@ -51,7 +54,7 @@ export async function preparePod(flags: ConfigFlags & { secret: string; host: st
   const mounted = configOf({ config: secret });
   const isHere = ({ pub }: ServerConfig) => hostOf(pub) === host;
   if (!mounted.servers.some(isHere))
-    throw usageError(`--host ${host}: has no server, allowed: ${hostsIn(mounted).join(', ')}; set replicas back`);
+    throw usageError(`--host ${host}: has no server, allowed: ${hostsIn(mounted).join(', ')}; undo the change of replicas`);
   const othersKeys = mounted.servers.filter((one) => !isHere(one)).map(({ id }) => `${serverHolder(id)}.key`);
   await nameHost(folder, host);
   // The kubelet's own entries in a mounted Secret begin with two dots.
@@ -64,7 +67,8 @@ export async function preparePod(flags: ConfigFlags & { secret: string; host: st
   for (;;) {
     const obstacle = await obstacleOf(config, server);
     if (obstacle !== undefined && obstacle !== told) tell(obstacle);
-    // The end of this container ends the commands in it, so one that has removed the obstacle gets time to finish.
+    // Sleep once more after the obstacle is gone. When this container exits, it kills the operator's command that
+    // removed it.
     if ((obstacle ?? told) !== undefined) await sleep(POLL_MS);
     if (obstacle === undefined) return;
     told = obstacle;
@@ -77,8 +81,9 @@ async function obstacleOf(config: ClusterConfig, { dataDir }: ServerConfig): Pro
   const entries = await new FolderDisk(dataDir).list('');
   if (entries.some(isOfServer)) return `${dataDir}: waiting for synod restore; if that has failed, run it again`;
   if (!entries.includes(PERMIT) && !(await anyPeerHasLog(config)))
-    return `${dataDir}: has no data; waiting for a pod that has, for synod restore, or for synod kubernetes found`;
-  // A first start checks the pod's name, and DNS learns of a new pod only after some seconds.
+    return `${dataDir}: has no data; waiting for another pod with data, for synod restore, or for synod kubernetes found`;
+  // Wait for DNS: a server checks its host name at its first start, and a new pod's name resolves only after some
+  // seconds.
   return refuseWrongHost(config).then(
     () => undefined,
     (error: Error) => `waiting for DNS: ${error.message}`,
@@ -92,10 +97,14 @@ async function anyPeerHasLog(config: ClusterConfig): Promise<boolean> {
   return replies.some((reply) => reply !== undefined && hasLogId(reply.logId));
 }
 
-/** @returns what to tell the user @throws ConfigError, ExitError, StorageError */
+/**
+ * Permits this pod's server to bootstrap a new cluster.
+ * @returns the text to print
+ * @throws ConfigError, ExitError, StorageError
+ */
 export async function foundPod(flags: ConfigFlags): Promise<string> {
   const config = configOf(flags);
   await refuseSecondChat(config);
   await grantPermit(config);
-  return 'this pod may found a new chat, which begins when all pods may';
+  return 'this pod may bootstrap a new cluster, which starts once this command has run in every pod';
 }

@@ -1,4 +1,6 @@
-/** What a new chat in containers begins with: its configuration, its keys, and the permit to found it (ADR 75). */
+/**
+ * Creates what a new cluster in containers needs: its configuration, its keys, and the permit to bootstrap it (ADR 75).
+ */
 
 import { existsSync, readFileSync } from 'node:fs';
 import {
@@ -19,7 +21,11 @@ import { saveConfig } from '../common/context';
 import { belongsHere, folderOf } from '../hosts/host-folders';
 import { configurationOf, DEFAULTS } from '../install/init';
 
-/** @param list addresses and ranges, separated by commas @param source its name, for the error @throws ConfigError */
+/**
+ * Parses a comma-separated list of addresses and ranges.
+ * @param source the flag or variable, for errors
+ * @throws ConfigError
+ */
 export function proxiesIn(list: string | undefined, source: string): readonly string[] | undefined {
   const proxies = list?.split(',').map((one) => one.trim());
   const wrong = proxies?.find((one) => !isNetwork(one));
@@ -39,7 +45,9 @@ export function containerConfiguration(url: string, hosts: readonly string[], pr
   };
 }
 
-/** Creates the keys that are missing, and writes that of the gateways into the configuration. May be repeated after a crash. */
+/**
+ * Creates any missing keys, and writes the gateways' public key into the configuration. Safe to repeat after a crash.
+ */
 export async function addKeys(config: ClusterConfig): Promise<void> {
   await makeKeys(config);
   const secretFile = gatewaySecretFile(config);
@@ -49,21 +57,27 @@ export async function addKeys(config: ClusterConfig): Promise<void> {
   await saveConfig(config.file, { ...written, people: { ...written.people, gatewayKey } });
 }
 
-/** An empty volume may be a lost one, so a new chat is refused if its backup exists already. @throws ExitError */
+/**
+ * Refuses to bootstrap if a backup already exists, because the volume is then probably empty by accident.
+ * @throws ExitError
+ */
 export async function refuseSecondChat({ backup, keys }: ClusterConfig): Promise<void> {
   if (!backup) return;
   const { to } = backup;
   const file = recoveryFileOf({ keys });
   if (!(await hasPoints({ file, to, settings: existsSync(file) ? readRecovery(file).settings : {} }))) return;
-  const advice = 'mount its volume, or restore it as docs/how-to/containers.md says. A new chat needs another place';
-  throw new ExitError(EXIT.data, `${to}: has the backup of a chat, so no second one is founded; ${advice}`);
+  const advice = 'mount its volume, restore it (see docs/how-to/containers.md), or back the new cluster up elsewhere';
+  throw new ExitError(EXIT.data, `cannot bootstrap a new cluster: ${to} has the backup of an existing one; ${advice}`);
 }
 
-/** Lets the server of this container or pod begin a chat. Nothing else grants them that. @throws ExitError, StorageError */
+/**
+ * Permits the server of this container or pod to bootstrap a cluster. In containers, only this function does.
+ * @throws ExitError, StorageError
+ */
 export async function grantPermit(config: ClusterConfig): Promise<void> {
   const server = config.servers.find(({ pub }) => belongsHere(config)(pub));
-  if (!server) throw new ExitError(EXIT.config, `${config.file}: no server of it runs here; run this command in a pod`);
+  if (!server) throw new ExitError(EXIT.config, `${config.file}: lists no server for this host; run this in a pod`);
   if (!(await isFree(server.dataDir)))
-    throw new ExitError(EXIT.failure, `${server.dataDir}: has data already, so it founds no chat; see synod status`);
+    throw new ExitError(EXIT.failure, `cannot bootstrap a new cluster: ${server.dataDir} already has data; see synod status`);
   await permitFounding(server.dataDir);
 }

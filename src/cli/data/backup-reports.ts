@@ -1,4 +1,7 @@
-/** Tells the servers how a backup has ended, for the checks. */
+/**
+ * Reports the result of a backup or a restore test to the servers. They record it in the log, so that the health checks
+ * can warn when backups fail or stop.
+ */
 import { statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type BackupReport, MAX_REPORT_UNITS } from '../../chat/values/backup-report';
@@ -11,14 +14,14 @@ import { toExitError } from '../common/errors';
 import { serverKeys } from '../common/security';
 import { type Connecting, keepingRequesters, requestFrom, requestHealth } from '../common/server-requests';
 
-/** How often, and at which interval, the servers are told of a backup until one has recorded it. */
+/** The number of attempts to have a server record a backup's result, and the pause between them. */
 const RECORD_TRIES = 20;
 const RECORD_MS = 100;
 /** Types of file systems, from linux/magic.h. */
 const OVERLAYFS = 0x794c7630;
 const TMPFS = 0x01021994;
 
-/** @throws ConfigError if this host has no server's key */
+/** Calls `use` with a transport that can reach the servers. @throws ConfigError if this host has no server key */
 export async function withServers<Result>(config: ClusterConfig, use: (transport: Connecting) => Promise<Result>) {
   const transport = transportOf(config, serverKeys(config).security);
   try {
@@ -30,13 +33,13 @@ export async function withServers<Result>(config: ClusterConfig, use: (transport
 
 export type Health = Awaited<ReturnType<typeof requestHealth>>;
 
-/** Asks all servers for their health. @param report is passed to them first */
+/** Asks all servers for their health. @param report a backup's result, which each server records before it answers */
 export function healthOf(config: ClusterConfig, transport: Connecting, report?: BackupReport): Promise<Health> {
   const ids = config.servers.map(({ id }) => id);
   return requestHealth(config, ids, transport, report);
 }
 
-/** Polls until a server has recorded something. @returns false if none has in time */
+/** Polls `isRecorded` until it returns true. @returns false if it has not done so after `RECORD_TRIES` attempts */
 async function isRecordedSoon(isRecorded: (tries: number) => Promise<boolean>): Promise<boolean> {
   for (let tries = 0; tries < RECORD_TRIES; tries += 1) {
     if (await isRecorded(tries)) return true;
@@ -64,14 +67,14 @@ export async function recordBackup(
     tell('the backup is complete, but the cluster could not record it, and may warn that the last one is old');
 }
 
-/** @param error why the run has failed; undefined if it has not */
+/** Sends the result of a backup or restore test to all servers. @param error the failure; undefined on success */
 export async function recordResult(config: ClusterConfig, transport: Connecting, subject: string, error?: unknown) {
   const problem = error === undefined ? '' : (toExitError(error)?.message ?? String(error));
   const report = { subject, problem: clipped(problem, MAX_REPORT_UNITS), isOnDataDisk: false };
   await healthOf(config, transport, report);
 }
 
-/** Records that a test of restoring has succeeded. @returns false if no server has confirmed that in time */
+/** Records that a restore test has succeeded. @returns false if no server has confirmed the record in time */
 export async function recordSuccess(config: ClusterConfig, transport: Connecting, subject: string): Promise<boolean> {
   const lastSuccessIn = (health: Health) => {
     const reports = health.flatMap(({ backups }) => backups).filter((one) => one.subject === subject);
@@ -83,7 +86,10 @@ export async function recordSuccess(config: ClusterConfig, transport: Connecting
   return before.length > 0 && isRecordedSoon(isNewer);
 }
 
-/** Whether a folder is on the disk of a data folder on this host, or vanishes with the container or pod. */
+/**
+ * Whether a backup in `folder` would be lost with the server's data: it is on the same disk, or vanishes with the
+ * container or pod.
+ */
 export function isOnDataDisk({ servers, file }: ClusterConfig, folder: string): boolean {
   const deviceOf = (name: string) => attempt(() => statSync(name).dev);
   if (deviceOf(folder) === undefined) return false;

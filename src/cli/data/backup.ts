@@ -40,12 +40,12 @@ export interface BackupFlags extends ConfigFlags {
   readonly before?: number;
 }
 
-/** @returns what to print */
+/** Makes a full backup in `folder`. @returns the summary to print */
 export async function backup(folder: string, flags: BackupFlags): Promise<string> {
   const config = configOf(flags);
   await refuseOldData(config);
   if (isBucket(folder))
-    throw usageError(`${folder}: not a folder; set it as backup.to in ${config.file}, and leave it out here`);
+    throw usageError(`${folder}: not a folder; to use a bucket, set backup.to in ${config.file} and run synod backup`);
   if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
   if (flags.before !== undefined) {
     throw usageError('--before needs the data folder of a stopped server; name that server with --id');
@@ -56,10 +56,10 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
     const copy = (into: Backup) => copyCluster(into, options);
     const { snapshot, server, fetchedBytes, lost } = await withBackup(folder, 'write', copy, showProgress);
-    if (lost) tell(`the backup has only placeholders for what no server could supply: ${lost}`);
+    if (lost) tell(`no server has an intact copy of these data, so the backup has only placeholders: ${lost}`);
     const report = { subject: FULL_BACKUP, isOnDataDisk: isOnDataDisk(config, folder) };
     if (withoutMajority)
-      tell(`the backup has only what server ${server} knows; later messages may have been acknowledged`);
+      tell(`the backup has only what server ${server} knows; it may lack newer messages that other servers stored`);
     else await recordBackup(config, transport, { server, round: snapshot.round }, report);
     return summaryOf(folder, snapshot, `${megabytes(fetchedBytes)} from server ${server}`);
   });
@@ -85,7 +85,7 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
 }
 
 function summaryOf(folder: string, snapshot: Snapshot, copied: string): string {
-  const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
+  const checked = `verified the whole backup: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
   return `${folder}: ${contentOf(snapshot)}\ncopied ${copied}, and ${checked}`;
 }
 
@@ -98,7 +98,7 @@ interface RestoreFlags extends ConfigFlags, PointFlags {
   readonly fenceAbove?: number;
 }
 
-/** @returns what to print */
+/** Fills the data folders of this host's servers from a backup. @returns the summary and the advice to print */
 export async function restore(source: string, flags: RestoreFlags): Promise<string> {
   const isNew = await recoverSetup(source, flags);
   const config = configOf(flags);
@@ -106,7 +106,7 @@ export async function restore(source: string, flags: RestoreFlags): Promise<stri
     const deploy = `synod deploy --restore ${shellWord(source)} --config ${shellWord(config.file)}`;
     throw new ExitError(
       EXIT.failure,
-      `no data are restored yet; correct the hosts' names in ${config.file}, and run ${deploy}`,
+      `no data are restored yet, because the cluster has several hosts; check their names in ${config.file}, then run ${deploy}`,
     );
   }
   const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
@@ -125,16 +125,16 @@ export async function restore(source: string, flags: RestoreFlags): Promise<stri
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
   const undone = [
     `all that happened after ${new Date(time).toISOString()} is undone:`,
-    '  people and devices that were removed since, and devices from before a recover, get in again; remove them again',
-    '  whoever used an invitation or added a device since is out, and needs a new link',
-    '  all open invitations have ended',
-    '  all locks have ended; people who held one have to take it again',
+    '  people and devices that were removed since then, or revoked by an account recovery, have access again; remove them again',
+    '  people who joined or added a device since then have lost that access, and need a new link',
+    '  all open invitations have been revoked',
+    '  all locks have been revoked; their holders have to acquire them again',
   ];
   const keys = keyAdvice(config, here, snapshot.chat.access.gatewayKey);
   return [...messages, ...undone, ...lockAdvice(lastNumber), ...keys, `${others} start the cluster`].join('\n');
 }
 
-/** @throws ConfigError if no cluster with this configuration can begin from a backup */
+/** @throws ConfigError if a backup cannot be restored into a cluster with this configuration */
 export function refuseUnrestorable(config: ClusterConfig): void {
   if (config.storage === 'memory') {
     throw new ConfigError([
@@ -147,14 +147,21 @@ export function refuseUnrestorable(config: ClusterConfig): void {
   }
 }
 
-/** Rewrites the configuration so that its present servers are the founders, as a restored cluster needs. @throws ConfigError */
+/**
+ * Rewrites the configuration so that its current servers are the initial members, as a restored cluster requires.
+ * @throws ConfigError
+ */
 export async function forgetMemberChanges({ file }: ClusterConfig): Promise<ClusterConfig> {
   const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readFileSync(file, 'utf8'));
   refuseUnrestorable(checkConfig(file, content));
   return saveConfig(file, content);
 }
 
-/** Says which keys this host lacks, because a backup in a folder has none. @param gatewayKey the one of the backup's cluster */
+/**
+ * Returns warnings about keys that are missing on this host or belong to another cluster. A backup in a folder contains
+ * no keys.
+ * @param gatewayKey the gateways' public key, as recorded in the backup
+ */
 function keyAdvice(config: ClusterConfig, here: readonly ServerConfig[], gatewayKey?: string): readonly string[] {
   const needed = new Set(here.flatMap(({ pub }) => keyFilesOf(config, hostOf(pub))));
   const missing = [...needed].filter((file) => !existsSync(file));
@@ -163,9 +170,9 @@ function keyAdvice(config: ClusterConfig, here: readonly ServerConfig[], gateway
   if (!gatewayKey || (existsSync(secret) && gatewayKeyOf(readGatewaySecret(secret)) === gatewayKey)) return lines;
   return [
     ...lines,
-    "WARNING: these are not the keys of the backup's cluster. If you have its cluster.json and keys, restore with those. Otherwise:",
-    '  without its gateway.secret, IRC passwords and push subscriptions end, and users of single sign-on must sign in again',
-    '  without its client.key and balancer.key, terminals need a new link, SYNOD_TOKEN needs synod bot renew, and personal links to files end',
+    "WARNING: the keys on this host are not those of the backup's cluster. If you have its cluster.json and keys, restore with those. Otherwise:",
+    '  without the original gateway.secret, IRC passwords and contact methods stop working, and users of single sign-on must sign in again',
+    '  without the original client.key and balancer.key, terminals need a new link, each SYNOD_TOKEN must be replaced with synod bot renew, and personal links to files stop working',
   ];
 }
 
@@ -176,11 +183,11 @@ function lockAdvice(lastNumber: number): readonly string[] {
   return [
     'if programs use locks, then before you start the cluster:',
     '  stop every program that holds a lock, or wait until its lease is over (30 s by default, at most an hour):',
-    '    a holder that cannot reach the restored cluster runs until its lease is over, and the next one may begin before that',
-    `  fencing numbers go on above ${lastNumber}, and above the servers' clocks in milliseconds (here ${nowMs})`,
-    ...(isAhead ? ['    WARNING: they are ahead of this clock, so the clock does not keep them from going back'] : []),
-    '    if a clock was ever ahead or is behind now, a higher number may have been given out since the backup;',
-    '    find the highest that your programs have seen, and restore again on every host with --fence-above NUMBER',
+    '    a holder that cannot reach the restored cluster runs until its lease is over, so two programs could hold the same lock',
+    `  new fencing numbers will be above ${lastNumber}, and above the servers' clocks in milliseconds (here ${nowMs})`,
+    ...(isAhead ? ['    WARNING: the numbers are ahead of this clock, so new ones may repeat earlier ones'] : []),
+    '    if a clock was ever ahead or is behind now, a higher number may have been issued since the backup;',
+    '    in that case find the highest that your programs have seen, and restore again on every host with --fence-above NUMBER',
   ];
 }
 

@@ -23,8 +23,10 @@ import { backupConfigOf, writerOf } from './continuous-backup';
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 
 /**
- * @param source a folder or a recovery file. By default the continuous backup, and then the servers are told the result
- * @returns what to print @throws ExitError, ConfigError, StorageError
+ * Tests that a backup can be restored, and returns the summary to print.
+ * @param source a folder or a recovery file. If omitted, tests the continuous backup and reports the result to the
+ * servers
+ * @throws ExitError, ConfigError, StorageError
  */
 export async function checkBackup(source: string | undefined, flags: ConfigFlags): Promise<string> {
   if (source !== undefined) return restoreAsTest(await destinationAt(source));
@@ -43,12 +45,12 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
     });
     if (logIds.length > 0 && (await recordSuccess(config, transport, restoreTestOf(subject)))) return summary;
     const unknown =
-      logIds.length > 0 ? 'the cluster could not record that' : 'no server answers to say whose backup it is';
+      logIds.length > 0 ? 'the cluster could not record the result' : 'no server answers to confirm that it is theirs';
     throw new ExitError(EXIT.unreachable, `${summary}, but ${unknown}; see synod status, and check again`);
   });
 }
 
-/** @param logIds those of the running servers, if any; the backup must be of one of them */
+/** @param logIds the log IDs of the running servers. If there are any, the backup must have one of them. */
 async function restoreAsTest(destination: Destination, logIds: readonly string[] = []): Promise<string> {
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
@@ -59,7 +61,7 @@ async function restoreAsTest(destination: Destination, logIds: readonly string[]
     const dataDir = path.join(folder, 'server');
     const restored = await withSource(destination, options, (from) => {
       if (logIds.length > 0 && !logIds.includes(from.label()?.logId ?? ''))
-        fail(`${destination.place}: its newest point is not of the chat that runs`);
+        fail(`${destination.place}: the newest restore point does not belong to the running cluster`);
       return restoreBackup(from, [{ dataDir, identity: IDENTITY }]);
     });
     const storage = await openStorage(dataDir, IDENTITY);

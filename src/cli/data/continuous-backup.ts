@@ -1,4 +1,7 @@
-/** `synod backup` without a folder adds a point to the continuous backup. `synod run` calls it at each interval. */
+/**
+ * `synod backup` without a folder adds a restore point to the continuous backup, which is the folder or bucket in
+ * `backup.to`. `synod run` starts this command every `backup.everyMinutes`.
+ */
 
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -24,7 +27,10 @@ import { recoveryOf, setupOf } from '../hosts/recovery';
 import type { BackupFlags } from './backup';
 import { type Health, healthOf, isOnDataDisk, recordBackup, recordResult, withServers } from './backup-reports';
 
-/** On average, each object in a bucket is read back once in this time. Providers charge for that, unlike a disk. */
+/**
+ * On average, each object in a bucket is read back and verified once in this time. It is long because providers charge
+ * for reads.
+ */
 const BUCKET_SCRUB_HOURS = 30 * 24;
 
 export interface ContinuousFlags extends BackupFlags {
@@ -32,22 +38,26 @@ export interface ContinuousFlags extends BackupFlags {
   readonly scheduled?: boolean;
 }
 
-/** @throws ExitError if there is none */
+/** Returns the `backup` section of the configuration. @throws ExitError if there is none */
 export function backupConfigOf({ backup, file }: ClusterConfig): BackupConfig {
   if (backup) return backup;
-  throw usageError(`${file}: has no backup.to; set that, or name a folder: synod backup FOLDER`);
+  throw usageError(`${file}: backup.to is not set; set it, or name a folder: synod backup FOLDER`);
 }
 
-/** This host's part in the continuous backup. */
+/** Describes this host as a writer of the continuous backup. */
 interface Writer {
   readonly config: ClusterConfig;
-  /** The subject of its reports. */
+  /** The name under which the servers record the results of this host's backups. */
   readonly subject: string;
   /** The IDs of the servers on this host. */
   readonly local: readonly number[];
 }
 
-/** Root becomes the owner of the configuration, which says what files are read and written. @throws ExitError, ConfigError */
+/**
+ * Loads the configuration for a backup. A root process switches to the user who owns the configuration, because that
+ * user controls which files the backup reads and writes.
+ * @throws ExitError, ConfigError
+ */
 export function writerOf(flags: ConfigFlags): Writer {
   const config = configOf(flags);
   becomeOwnerOf(path.dirname(config.file));
@@ -55,7 +65,7 @@ export function writerOf(flags: ConfigFlags): Writer {
   const isHere = belongsHere(config);
   const local = config.servers.flatMap(({ id, pub }) => (isHere(pub) ? id : []));
   if (local[0] === undefined && !isBucket(backup.to))
-    throw usageError(`${backup.to}: is a folder on each server's host; run this there, or name a folder`);
+    throw usageError(`${backup.to}: no server is on this host; run this command on a server's host, or name a folder`);
   return {
     config,
     local,
@@ -63,7 +73,10 @@ export function writerOf(flags: ConfigFlags): Writer {
   };
 }
 
-/** Otherwise root would leave files that the service cannot read, and would follow links that the service has made. */
+/**
+ * If this process runs as root, switches to the user who owns `folder`. Otherwise root would leave files that the
+ * service cannot read, and would follow symbolic links that the service's user has made.
+ */
 function becomeOwnerOf(folder: string): void {
   const owner = attempt(() => statSync(folder));
   if (!owner || owner.uid === 0 || process.getuid?.() !== 0) return;
@@ -92,12 +105,18 @@ export function continueBackup(flags: ContinuousFlags): Promise<void> {
   });
 }
 
-/** Until an admin has acknowledged a loss, the old points may have the only copy of what is lost. */
+/**
+ * Whether expired restore points may be deleted. After a data loss they may hold the only copy of the lost data, so
+ * they are kept until an admin has acknowledged the loss.
+ */
 function mayPrune(health: Health): boolean {
   return health.length > 0 && health.every(({ incidents }) => incidents.every(({ kind }) => kind === 'repair'));
 }
 
-/** The host of the first follower writes to a bucket, because the leader has the most to do. If it does not succeed, all try. */
+/**
+ * Whether this host should run the scheduled backup. Only one host writes to a bucket: that of the first follower,
+ * because the leader is the busiest server. If the last backup failed or is overdue, every host tries.
+ */
 async function isDue({ config, subject, local }: Writer, transport: Connecting, health: Health): Promise<boolean> {
   const { to, everyMinutes } = backupConfigOf(config);
   const { problem, successAgeMs = 0 } = health[0]?.backups.find((one) => one.subject === subject) ?? {};
@@ -115,7 +134,7 @@ async function destinationOf({ config, subject }: Writer, health: Health): Promi
   const { to } = backupConfigOf(config);
   const hasSucceeded = health[0]?.backups.some((one) => one.subject === subject && one.successAgeMs !== undefined);
   if (hasSucceeded && !existsSync(to))
-    throw new ExitError(EXIT.disk, `${to}: is gone; mount its disk, or create this folder to begin a new backup`);
+    throw new ExitError(EXIT.disk, `${to}: the backup folder is gone; mount its disk, or create it to start afresh`);
   becomeOwnerOf(to);
   const folder = new FolderDestination(to);
   await folder.refuseOtherContent();
@@ -141,12 +160,12 @@ async function run(writer: Writer, transport: Connecting, health: Health, isSche
   });
   if (repaired > 0) tell(`${to}: replaced ${counted(repaired, 'damaged object')}`);
   if (incomplete > 0)
-    tell(`${to}: lacks parts of ${counted(incomplete, 'file')} that no server could supply; see synod status`);
+    tell(`${to}: the backup lacks parts of ${counted(incomplete, 'file')} that no server has intact; see synod status`);
   const { id: server, applied: round } = tail.status;
   await recordBackup(config, transport, { server, round }, { subject, isOnDataDisk: isOnDataDisk(config, to) });
   const hasExpired = expiredOf(points.all, tail.wallMs, keepDays).length > 0;
   if (hasExpired && mayPrune(await healthOf(config, transport))) await points.prune(tail.wallMs, keepDays);
   const timeOf = (at: number) => new Date(points.all.at(at)?.timeMs ?? 0).toISOString();
-  const added = point ? `added the point ${timeOf(-1)}` : `nothing has changed since ${timeOf(-1)}`;
-  return `${to}: ${added}; wrote ${formatBytes(points.writtenBytes)}. The oldest point is ${timeOf(0)}`;
+  const added = point ? `added the restore point ${timeOf(-1)}` : `nothing has changed since ${timeOf(-1)}`;
+  return `${to}: ${added}; wrote ${formatBytes(points.writtenBytes)}. The oldest restore point is ${timeOf(0)}`;
 }

@@ -1,4 +1,6 @@
-/** Finds the data folders that an import fills, and protects the data that they may hold. */
+/**
+ * Finds the data folders that an import writes to, and keeps the import from destroying data that are already there.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, renameSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -14,7 +16,11 @@ import { identityOf } from '../common/folders';
 import { FILE, folderOf } from '../hosts/host-folders';
 import { serversHere } from './backup';
 
-/** The data folder of every server. `isForCopy`: it is in a folder that `synod init --hosts` made for a host. @throws ExitError */
+/**
+ * Returns the data folder of every server. `isForCopy` is true if it lies in a folder that `synod init --hosts` made to
+ * be copied to another host.
+ * @throws ExitError
+ */
 export function dataFoldersOf(config: ClusterConfig): readonly (DataFolder & { readonly isForCopy: boolean })[] {
   return config.servers.map((server) => {
     const copy = path.join(path.dirname(config.file), folderOf(hostOf(server.pub)), FILE);
@@ -28,7 +34,10 @@ export function dataFoldersOf(config: ClusterConfig): readonly (DataFolder & { r
   });
 }
 
-/** The folders that hold a cluster's data. @throws ExitError if a server is running, or if there are any without `replace` */
+/**
+ * Returns those of `folders` that already hold data.
+ * @throws ExitError if a server is running, or if a folder holds data and `replace` is not set
+ */
 export async function usedFolders(folders: readonly DataFolder[], { replace = false }): Promise<readonly string[]> {
   const used: string[] = [];
   const advice = replace ? 'import again' : 'add --replace, which moves its accounts and messages aside';
@@ -41,22 +50,25 @@ export async function usedFolders(folders: readonly DataFolder[], { replace = fa
   if (replace || used.length === 0) return used;
   throw new ExitError(
     EXIT.data,
-    `${used[0]}: the cluster was started before, and an import begins a new chat; ${advice}`,
+    `${used[0]}: cannot import into a cluster that was started before and already has data; ${advice}`,
   );
 }
 
-/** @returns the new name of the folder @throws StorageError */
+/** Renames a data folder, so that an import does not overwrite it. @returns its new name @throws StorageError */
 export function moveAway(dataDir: string): string {
   const target = `${dataDir}.before-import-${new Date().toISOString().replace(/[-:]/g, '')}`;
   inFolder(dataDir, 'cannot be renamed', () => renameSync(dataDir, target));
   return target;
 }
 
-/** If root has imported into the folder of a service's user, hands the new files to that user, whose server could not open them. */
+/**
+ * After an import by root, gives the new files to the user who owns the folder. That user's server could not open them
+ * otherwise.
+ */
 export function giveToOwner(dataDir: string): void {
   const owner = [dataDir, path.dirname(dataDir)].map((folder) => statSync(folder)).find(({ uid }) => uid !== 0);
   if (!owner || process.getuid?.() !== 0) return;
   const args = ['-hR', `${owner.uid}:${owner.gid}`, dataDir];
   if (spawnSync('chown', args, { stdio: 'ignore' }).status !== 0)
-    tell(`${dataDir} still belongs to root; before the start, run: chown ${args.map(shellWord).join(' ')}`);
+    tell(`${dataDir} still belongs to root; before you start the server, run: chown ${args.map(shellWord).join(' ')}`);
 }

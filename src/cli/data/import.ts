@@ -47,7 +47,7 @@ export interface ImportFlags extends ConfigFlags, IdentityFlags {
   readonly out?: string;
 }
 
-/** @returns what to print @throws ConfigError, ExitError, StorageError */
+/** Runs the import. @returns the report to print @throws ConfigError, ExitError, StorageError */
 export async function importChat(source: string, flags: ImportFlags): Promise<string> {
   // By default, V8 lets the heap grow to four times its live data between garbage collections.
   setFlagsFromString('--heap-growing-percent=70');
@@ -78,7 +78,7 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
       path.join(folder, DOWNLOADS),
     );
     const next =
-      'Begin the cluster from it with synod restore. Then synod invite --all makes links for those without a device.';
+      'Create the cluster from it with synod restore. Then synod invite --all makes links for the people without a device.';
     return withReport(...retry, `${folder}: ${contentOf(snapshot)}`, next);
   }
   return withBackup(
@@ -101,11 +101,11 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
   );
 }
 
-/** Checks what an import into the cluster needs besides a valid source. @throws ExitError, StorageError */
+/** Checks that the flags, the configuration and the data folders allow an import. @throws ExitError, StorageError */
 async function checkCluster(source: string, config: ClusterConfig, flags: ImportFlags): Promise<void> {
   if (flags.out !== undefined) return;
   if (isArchive(source) && flags.me === undefined)
-    throw usageError('--me: give your Slack username or e-mail address, so that you get in as an admin');
+    throw usageError('--me: give your Slack username or e-mail address, so that your account becomes an admin');
   refuseUnrestorable(config);
   await usedFolders(dataFoldersOf(config), flags);
 }
@@ -119,7 +119,7 @@ async function fillCluster(
 ): Promise<string[]> {
   const folders = dataFoldersOf(config);
   const isCheckout = path.resolve(config.file) === DEFAULT_CONFIG;
-  // The links need the keys, which `npm start` would create only at the first start.
+  // Invitation links contain the cluster's keys, so create the keys now instead of at the first `npm start`.
   if (isCheckout) await makeKeys(config, () => permitAll(config));
   const baseLink = targetOf({ config: config.file }).baseLink();
   const snapshot = await importFiles(source, backup, options);

@@ -20,7 +20,11 @@ const CHANGES = ['the faster search', 'the new login page', 'the fix for time zo
 /** One message of a bot. `bot` is an index into `NICKS`. A `reply` is posted in the thread of the bots' last top-level message. */
 type Line = readonly [bot: number, text: string, kind?: 'reply'];
 
-/** The script of the bots: a welcome, then made-up builds. Each text is unique, as `Tally` needs. @param link signs a browser in */
+/**
+ * The bots' script: a welcome, then made-up builds. Each text is unique, because `Tally` identifies messages by their
+ * text.
+ * @param link an invitation link for a browser
+ */
 export function* conversation(user: string, link: string): Generator<Line> {
   yield [ADA, `Welcome, @${user}. Break what you like, we keep talking.`];
   yield [LIN, 'All that we need is a majority:\n```js\nconst quorum = Math.floor(n / 2) + 1;\n```'];
@@ -46,7 +50,7 @@ export async function connectBots(flags: TargetFlags, room: string, user: string
     }
   });
   const bots: Chat[] = [];
-  // One at a time, because two balancers would pick the same least occupied server at the same moment.
+  // Connect the bots one at a time. Otherwise both balancers would assign them to the same least occupied server.
   for (const token of tokens) bots.push(await connect({ token }));
   return bots;
 }
@@ -57,8 +61,8 @@ export async function talk(bots: readonly Chat[], room: string, lines: Iterable<
 }
 
 /**
- * Lets the bot ci act as a monitor: the first server that goes down fires an alert that calls the user, until that server is back.
- * Later faults fire none, as the calls would cover the hints.
+ * Lets the bot ci act as a monitor: when the first server goes down, it fires an alert that pages the user until that server is back.
+ * Later faults fire no alert, because the pages would cover the hints.
  * @param faults a live map of the processes that do not run
  */
 export async function monitor(bots: readonly Chat[], room: string, user: string, faults: ReadonlyMap<string, unknown>) {
@@ -85,7 +89,8 @@ async function post(bots: readonly Chat[], room: string, lines: Iterable<Line>, 
 
 async function listen(bot: Chat, tally: Tally): Promise<void> {
   for await (const event of bot) {
-    // A bot that returns after a kick has missed messages, which are not lost.
+    // Stop counting for a bot that rejoins after a kick: the messages that it missed meanwhile would be counted as
+    // lost.
     if (event.type === 'join' && event.nick === bot.nick) return;
     if (event.type === 'message' && event.isFromBot) tally.onReceived(bot.nick, event.text, event.position);
   }

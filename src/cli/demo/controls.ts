@@ -16,9 +16,11 @@ export class DemoControls implements Demo {
   private readonly tally = new Tally();
   /** Resolves with the user's nick once they are in a room. */
   private readonly joined = deferred<string>();
-  /** Why the bots have stopped; '' while they talk. */
+  /** The error that has stopped the bots; '' while they are running. */
   private problem = '';
-  /** Keys act one after another, so that nothing fails between the check for a wipe and the wipe. */
+  /**
+   * Key actions run one after another, so that no other server is killed between a wipe's safety check and the wipe.
+   */
   private actions: Promise<unknown>;
   private state: WindowState | undefined;
   private isReady = false;
@@ -40,7 +42,10 @@ export class DemoControls implements Demo {
     },
   };
 
-  /** @param setUp connects the bots, and returns the function that lets them talk. It needs a working cluster, so keys wait for it */
+  /**
+   * @param setUp connects the bots, and returns a function that starts them. It needs a working cluster, so key actions
+   * wait for it.
+   */
   constructor(
     private readonly processes: DemoProcesses,
     private readonly names: readonly string[],
@@ -78,7 +83,7 @@ export class DemoControls implements Demo {
     return summaryOf([...this.processes.actions], this.outages, this.tally);
   }
 
-  /** Goes on to the hint that applies now, and selects its process. @returns its text */
+  /** Advances to the hint that applies now, and selects the process that it refers to. @returns the hint's text */
   private advance(): string {
     if (!this.isReady) return 'Starting three servers, two balancers and three bots.';
     const report = this.state?.cluster?.reports.at(-1);

@@ -49,7 +49,8 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     const config = path.join(folder, 'cluster.json');
     await writeFile(config, JSON.stringify({ ...JSON.parse(await readFile(config, 'utf8')), maxBackupAgeHours: 0 }));
     for (const name of ['balancer 1', ...SERVERS]) processes.start(name);
-    // A client that is given the balancers' addresses saves none in the user's home folder.
+    // Pass the balancers' addresses explicitly, so that the client saves nothing about this cluster in the user's home
+    // folder.
     const connect = endpointsOf(configOf({ config })).join();
     const chatFlags = { ...flags, identity, config, connect };
     if (mode !== 'window') {
@@ -62,7 +63,8 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     // A short invitation code keeps the link on one terminal row. It is safe because the gateway rate-limits guesses.
     const visitor = { nick: fold(nick) === 'web' ? 'www' : 'web', code: newCode('invite', thisMachine) };
     const link = linkOf(url, { join: visitor.code, nick: visitor.nick });
-    // The rest starts after the user has joined. The first client is assigned to the leader, so killing the leader reroutes the user.
+    // Start the bots and the gateway only after the user has joined. The first client is assigned to the leader, so the
+    // user sees a failover when the leader is killed.
     const controls = new DemoControls(processes, [...SERVERS, ...BALANCERS], async (user) => {
       processes.start('balancer 2');
       processes.start('gateway', ['--port', '0', '--web-port', webPort, '--connect', connect]);

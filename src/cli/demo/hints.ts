@@ -1,4 +1,7 @@
-/** The demo's hints. Each follows from the cluster's state, so that it stays true if the user does something else. Pure. */
+/**
+ * The hints that guide the user through the demo. Each is computed from the cluster's state, so that it stays correct
+ * if the user does something unexpected. This file does no I/O.
+ */
 import type { ClusterEvent } from '../../client/session/events';
 import { isInStep } from '../../client/text/cluster';
 import type { DemoPanel } from '../../terminal/state/state';
@@ -8,7 +11,7 @@ export interface Situation {
   readonly faults: DemoPanel['faults'];
   /** Whether a message of the user is not confirmed yet. */
   readonly isWaiting: boolean;
-  /** Whether an alert calls the user. */
+  /** Whether an alert is paging the user. */
   readonly isCalled: boolean;
   /** What has happened so far, which the last hint shows. */
   readonly summary: readonly string[];
@@ -17,7 +20,10 @@ export interface Situation {
 /** `target` is the process to select for the key that the text names. */
 type Hint = readonly [text: string, target?: string | undefined];
 
-/** Returns its hint, or undefined once it is done. @param down the servers that do not run, in the order of their faults */
+/**
+ * One step of the tour. Returns its hint, or undefined once the step is done.
+ * @param down the stopped servers, in the order in which they failed
+ */
 type Step = (situation: Situation, down: readonly string[]) => Hint | undefined;
 
 const killLeader: Step = ({ report: { leader, server } }, down) => {
@@ -50,7 +56,7 @@ const restartEmpty: Step = ({ report, faults }, [victim]) => {
 
 const killTwo: Step = ({ report, faults }, down) => {
   if (down.length >= 2) return undefined;
-  // The user's own server is spared, so that the pane still gets reports.
+  // Do not suggest the user's own server, because the cluster pane gets its reports from it.
   const next = report.servers.find(({ id }) => id !== report.server && !faults.has(`server ${id}`));
   const text =
     down.length === 0 ? 'All three have all messages again. Now kill two: press F5 twice.' : 'Press F5 once more.';
@@ -79,7 +85,7 @@ const killBalancer: Step = ({ report: { balancers }, faults }) => {
 const STEPS = [killLeader, wipe, restartEmpty, killTwo, post, restoreMajority, restartLast, killBalancer];
 const NEXT = 'Next, freeze a server with F9 and F6, or open the browser link. Or /quit.';
 
-/** Skips the steps that are done. @param step where the user was, from 0 */
+/** Returns the first unfinished step and its hint. @param step the user's current step, counted from 0 */
 export function nextHint(step: number, situation: Situation): { readonly step: number; readonly hint: Hint } {
   const { report, faults } = situation;
   const balancers = report.balancers.map(({ name }) => name);
@@ -89,11 +95,11 @@ export function nextHint(step: number, situation: Situation): { readonly step: n
       hint: [`Without a balancer, nobody reaches a server. Press F8 to restart ${balancers[0]}.`, balancers[0]],
     };
   const down = [...faults.keys()].filter((name) => name.startsWith('server'));
-  // An acknowledgement needs a majority too.
+  // Suggest acknowledging the alert only while a majority is up, because the acknowledgement must be committed.
   if (situation.isCalled && down.length === 1)
     return {
       step,
-      hint: [`An alert calls you. Press Ctrl-O to acknowledge it. Its card turns green when ${down[0]} is back.`],
+      hint: [`An alert pages you. Press Ctrl-O to acknowledge it. Its card turns green when ${down[0]} is back.`],
     };
   const hint: Hint | undefined =
     step < STEPS.length ? STEPS[step]?.(situation, down) : [[...situation.summary, NEXT].join('\n')];

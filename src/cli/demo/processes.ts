@@ -12,8 +12,8 @@ import { requestFrom } from '../common/server-requests';
 import { spawnBound, synod } from '../common/supervise';
 
 /**
- * Reads lists of process groups until its input closes, then kills the last list and deletes the folder. It is a process of its own,
- * because the demo may be killed, and a frozen server would not notice that. A dying server can still create a file, hence the retry.
+ * A shell script that reads lists of process groups until its input closes, then kills the last list and deletes the folder. It runs
+ * separately, because the demo may be killed, and a frozen server would not notice. It retries, as a dying server may create a file.
  */
 const CLEANUP = `trap '' HUP INT TERM
 while read -r line; do groups=$line; done
@@ -68,7 +68,10 @@ export class DemoProcesses {
     this.actions.add(`froze ${name}`);
   }
 
-  /** Kills a server and deletes its data. @throws Error unless both other servers say now that they are healthy */
+  /**
+   * Kills a server and deletes its data.
+   * @throws Error unless both other servers currently report that they are healthy
+   */
   async wipe(name: string): Promise<void> {
     const config = configOf({ config: this.folder });
     const server = config.servers.find(({ id }) => name === `server ${id}`);

@@ -1,4 +1,4 @@
-/** What the demo says at its end. It has only what has happened and was counted. Pure. */
+/** Builds the summary that the demo prints at its end, from the user's actions and from measured results only. */
 import type { OutageEvent } from '../../client/session/events';
 import { counted } from '../../lib/format';
 import type { Tally } from './tally';
@@ -6,7 +6,10 @@ import type { Tally } from './tally';
 const MAX_LISTED_PAUSES = 6;
 const seconds = (ms: number) => `${(ms / 1000).toFixed(2)} s`;
 
-/** @param outages those of the user's window. It stays connected without a majority, so that pause shows only as a bot's wait */
+/**
+ * @param outages the reconnections of the user's window. Losing the majority causes none, and shows only in the bots'
+ * waiting time.
+ */
 export function summaryOf(actions: readonly string[], outages: readonly OutageEvent[], tally: Tally): string[] {
   const { counts, longestWaitMs } = tally;
   const pauses = outages.slice(-MAX_LISTED_PAUSES).map(({ afterMs }) => seconds(afterMs));

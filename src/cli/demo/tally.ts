@@ -1,4 +1,7 @@
-/** Compares what the demo's bots sent with what each of them received. It relies on no count of the client or the servers. */
+/**
+ * Counts lost and duplicated messages by comparing what the demo's bots sent with what each of them received. It does
+ * not rely on the client's or the servers' own counters.
+ */
 
 interface Sent {
   /** The position in the log, once the message is confirmed. */
@@ -10,7 +13,7 @@ interface Sent {
 export class Tally {
   /** The longest time from sending a message to its confirmation. */
   longestWaitMs = 0;
-  /** By text, which no two of the bots' messages share. */
+  /** The sent messages, keyed by their text, which is unique. */
   private readonly sent = new Map<string, Sent>();
   /** The position of the last message that each bot received. */
   private readonly latest = new Map<string, number>();
@@ -44,7 +47,10 @@ export class Tally {
     return `${sent} sent, ${confirmed} confirmed, ${lost} lost, ${doubled} doubled`;
   }
 
-  /** Messages arrive in order, so a bot that has a later one will never get this one. A bot that only lags has lost nothing. */
+  /**
+   * Whether a bot has received a later message but not this one. Messages arrive in order, so that means a loss and not
+   * mere lag.
+   */
   private isLost({ position, receivers }: Sent): boolean {
     if (position === undefined) return false;
     return [...this.latest].some(([bot, latest]) => latest > position && !receivers.includes(bot));

@@ -2,9 +2,12 @@
 import { webAppAddress } from '../../config/keys/invitation-link';
 import { type ClusterConfig, hostOf, hostUrlOf } from '../../config/schema';
 
-/** How often each other host may be asked for a challenge. Simultaneous requests share the turns, so once is not enough. */
+/**
+ * How many times an ACME challenge may be forwarded to each other host. Concurrent requests share one round-robin
+ * counter, so a single try per host could skip the right one.
+ */
 const TRIES_PER_PEER = 6;
-/** Where ops/install.sh puts one's own certificate and its key. */
+/** Where ops/install.sh puts the certificate and key that the operator supplies. */
 const OWN_CERTIFICATE = '/etc/caddy/synod/cert.pem /etc/caddy/synod/key.pem';
 const PRIVATE_NAME = /\.(local|localhost|localdomain|internal|intranet|private|corp|lan|home|arpa)$/;
 
@@ -27,7 +30,10 @@ export function forwardsChallenges({ certificates = 'public', balancers }: Clust
   return !['local', 'own'].includes(certificates) && new Set(balancers.map(({ clients }) => hostOf(clients))).size > 1;
 }
 
-/** What a host's Caddy serves: the chat's URLs, and `all` with its own. Undefined unless its gateway expects a local proxy. */
+/**
+ * The sites that a host's Caddy serves: `shared` has the chat's URLs, and `all` adds the host's own. Undefined unless
+ * the host has a gateway that expects a local proxy.
+ */
 export function sitesOf(config: ClusterConfig, host: string) {
   const { url, formerHost, gateway, balancers } = config;
   const balancer = balancers.find(({ clients }) => hostOf(clients) === host);
@@ -40,7 +46,7 @@ export function sitesOf(config: ClusterConfig, host: string) {
   return { chat, shared, all: [...new Set(all.map(({ origin }) => origin))] };
 }
 
-/** @returns undefined unless the host has a gateway that expects a local proxy */
+/** Generates a host's Caddyfile. @returns undefined unless the host has a gateway that expects a local proxy */
 export function caddyfileOf(config: ClusterConfig, host: string): string | undefined {
   const sites = sitesOf(config, host);
   if (!sites) return undefined;
@@ -75,7 +81,10 @@ function tlsOf(config: ClusterConfig): readonly string[] {
   return options.length > 0 ? block('tls', block('issuer acme', options)) : [];
 }
 
-/** The site on port 80. Caddy answers its own ACME challenges before any route, so only those of other hosts get here. */
+/**
+ * The site on port 80, which forwards ACME challenges to the other hosts, because the CA may ask any of them. Caddy
+ * answers its own challenges before any route, so only those of other hosts get here.
+ */
 function challengeForwarding({ hostname, origin }: URL, peers: readonly string[]): readonly string[] {
   const toPeers = block(`reverse_proxy /.well-known/acme-challenge/* ${peers.map((peer) => `${peer}:80`).join(' ')}`, [
     'header_up Synod-Forwarded 1',

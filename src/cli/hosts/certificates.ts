@@ -1,4 +1,4 @@
-/** The folder `tls` beside the configuration, and one's own certificate in it. local-ca.ts keeps its files there too. */
+/** Locates the folder `tls` beside the configuration, and validates the certificate that an operator has put there. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -15,15 +15,18 @@ export function tlsPath({ file }: ClusterConfig, name = ''): string {
   return path.join(path.dirname(file), 'tls', name);
 }
 
-/** @param names the names and IP addresses that Caddy will serve @throws ConfigError */
+/**
+ * Checks that the operator's certificate matches its key, has not expired, and covers all `names`.
+ * @throws ConfigError
+ */
 export function checkOwnCertificate(config: ClusterConfig, names: readonly string[]): void {
   const [file, keyFile] = [tlsPath(config, OWN_FILES[0]), tlsPath(config, OWN_FILES[1])];
   const certificate = attempt(() => new X509Certificate(readFileSync(file)));
-  if (!certificate) throw new ConfigError([`${file}: put your certificate there, with its chain, in PEM`]);
+  if (!certificate) throw new ConfigError([`${file}: missing or invalid; put your certificate chain there, in PEM`]);
   if (!attempt(() => certificate.checkPrivateKey(createPrivateKey(readFileSync(keyFile)))))
-    throw new ConfigError([`${keyFile}: put the key of ${file} there, in PEM and without a password`]);
+    throw new ConfigError([`${keyFile}: missing or wrong; put the key of ${file} there, in PEM, without a password`]);
   if (toDate(certificate.validTo).getTime() < systemClock.wallMs())
-    throw new ConfigError([`${file}: has expired; replace it`]);
+    throw new ConfigError([`${file}: the certificate has expired; replace it`]);
   const covers = (name: string) =>
     isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name, { subject: 'never' });
   const lacking = names.filter((name) => !covers(name));

@@ -12,7 +12,7 @@ import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { ROOT } from '../../lib/version';
 import { caddyfileOf } from './caddyfile';
 
-/** Where a host's folder is under systemd. */
+/** The path at which a host's folder is installed for the systemd service. */
 export const HOME = '/var/lib/synod';
 export const FILE = 'cluster.json';
 export const KEYS = 'keys';
@@ -20,14 +20,14 @@ export const KEYS = 'keys';
 export const THIS_HOST_FILE = 'this-host';
 /** The files for Caddy, systemd and Docker Compose. */
 export const HOST_FILES = ['Caddyfile', 'synod.service', 'compose.yaml', '.env'];
-export const NEEDS_OWN_NAME = "the chat's name leads to all hosts; give this host a name of its own";
+export const NEEDS_OWN_NAME = "that is the chat's DNS name, which all hosts share; give this host a name of its own";
 
 /** The names of the hosts that have a server or a balancer, in lower case. */
 export function hostsIn({ servers, balancers }: Processes): readonly string[] {
   return [...new Set([...servers.map(({ pub }) => hostOf(pub)), ...balancers.map((one) => hostOf(one.servers))])];
 }
 
-/** The name of a host's folder. Without colons, because scp takes what is before a colon for a host. */
+/** The name of a host's folder. It has no colons, because scp would take the part before a colon for a host name. */
 export function folderOf(host: string): string {
   return host.toLowerCase().replaceAll(/[[\]]/g, '').replaceAll(':', '-');
 }
@@ -43,7 +43,7 @@ export function belongsHere(config: ClusterConfig): (address: string) => boolean
   return (address) => (name === false ? isLoopbackHost(hostOf(address)) : hostOf(address) === name);
 }
 
-/** The folder of a host: the configuration's own if that host runs from it, and otherwise one inside it. */
+/** The path of a host's folder: the configuration's folder if that host runs from it, and otherwise a subfolder. */
 export function hostFolderOf(config: ClusterConfig, host: string): string {
   const top = path.dirname(config.file);
   const inner = path.join(top, folderOf(host));
@@ -73,7 +73,10 @@ export async function fillHostFolder(config: ClusterConfig, host: string): Promi
   return folder;
 }
 
-/** Writes the `HOST_FILES`. Those for Compose are written only once, because operators edit them. */
+/**
+ * Writes the files for Caddy, systemd and Compose. Those for Compose are written only once, because operators edit
+ * them.
+ */
 export async function writeHostFiles(config: ClusterConfig, host: string, folder: string): Promise<void> {
   const at = (name: string) => path.join(folder, name);
   const caddyfile = caddyfileOf(config, host);

@@ -10,14 +10,14 @@ import { usageError } from '../common/errors';
 import { belongsHere, folderOf, hostsIn } from './host-folders';
 
 export const UNKNOWN_NAME = 'check its spelling, or add it to DNS or /etc/hosts';
-const UNKNOWN_HERE = `this host does not know that name; ${UNKNOWN_NAME}`;
+const UNKNOWN_HERE = `this host cannot resolve that name; ${UNKNOWN_NAME}`;
 
 /** A host name or IP address without the brackets that IPv6 has in URLs. */
 export function bare(host: string): string {
   return host.replaceAll(/[[\]]/g, '');
 }
 
-/** Where a name leads. Behind NAT, a host's own name leads `elsewhere`. */
+/** Resolves a name, and says whether it points to this host. Behind NAT, even a host's own name gives `elsewhere`. */
 async function locate(host: string): Promise<'here' | 'elsewhere' | 'unknown'> {
   const found = await lookup(bare(host), { all: true }).catch(() => []);
   const own = Object.values(networkInterfaces()).flatMap((all) => all?.map(({ address }) => address) ?? []);
@@ -39,7 +39,11 @@ export async function requireLocalHost(host: string): Promise<void> {
     throw refuse('no interface of this host has that address; correct it, or use a name if this host is behind NAT');
 }
 
-/** Refuses the folder of another host. Checks only before the first start, so that DNS cannot prevent a restart. @throws ExitError */
+/**
+ * Refuses to run from a folder that was made for another host. Checks only before the first start, so that a DNS
+ * failure cannot prevent a restart.
+ * @throws ExitError
+ */
 export async function refuseWrongHost(config: ClusterConfig): Promise<void> {
   const server = config.servers.find(({ pub }) => belongsHere(config)(pub));
   if (!server || isLoopbackHost(hostOf(server.pub)) || existsSync(path.join(server.dataDir, OWNER))) return;

@@ -1,6 +1,9 @@
 /**
- * The root of Caddy's local CA. Every host has its key, and everybody's browser trusts it. So it has name constraints
- * (RFC 5280, 4.2.1.10), which Caddy's own root lacks: browsers refuse other sites that are signed with it.
+ * Issues the root certificate of Caddy's local CA, for a chat without a public DNS name.
+ *
+ * Every host has the root's key, and every user's browser trusts the root, so a stolen key could impersonate any
+ * website. Unlike the root that Caddy would create, this one therefore has name constraints (RFC 5280, 4.2.1.10):
+ * browsers accept it only for the chat's names.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash, generateKeyPairSync } from 'node:crypto';
@@ -14,13 +17,16 @@ import { print } from '../common/context';
 import { tlsPath } from './certificates';
 
 export const ROOT_FILES = ['root.crt', 'root.key'] as const;
-/** The subject of each root begins with this. */
+/** The prefix of the root certificate's subject, by which `synod deploy` recognises a root that Synod has issued. */
 export const ROOT_NAME = 'Synod local CA';
 const [CERTIFICATE, KEY] = ROOT_FILES;
-/** The OpenSSL configuration from which the certificate was made. It tells which names that permits. */
+/** The OpenSSL configuration from which the root was made. It is kept as the record of which names the root permits. */
 const REQUEST = 'root.cnf';
 const VALID_DAYS = 3650;
-/** A kind of name that no constraint mentions is not constrained at all, so both kinds get one that nobody can use. */
+/**
+ * A root without any DNS (or IP) constraint would permit all DNS names (or addresses), so each kind gets one unusable
+ * entry.
+ */
 const UNUSABLE_NAMES = ['invalid', '0.0.0.0'];
 
 /** The root certificate in PEM, once `synod deploy` has issued it. */
@@ -28,7 +34,7 @@ export function localRootOf(config: ClusterConfig): string | undefined {
   return config.certificates === 'local' ? readTlsFile(config, CERTIFICATE) : undefined;
 }
 
-/** The SHA-256 of the file with the root's key, in hexadecimal. Without that file, it is the hash of nothing. */
+/** The SHA-256 of the root's key file, in hexadecimal. A missing file counts as empty. */
 export function rootKeyHashOf(config: ClusterConfig): string {
   return createHash('sha256')
     .update(readTlsFile(config, KEY) ?? '')
@@ -53,8 +59,8 @@ export function issueLocalRoot(config: ClusterConfig, names: readonly string[]):
   const words = `req -x509 -new -sha256 -days ${VALID_DAYS} -config ${next} -key ${KEY} -out ${CERTIFICATE}`.split(' ');
   const { status, error, stderr } = spawnSync('openssl', words, { cwd: tlsPath(config), encoding: 'utf8' });
   const file = tlsPath(config, CERTIFICATE);
-  if (error) throw new ExitError(EXIT.failure, `${file}: cannot be made without openssl; install it on this machine`);
-  if (status !== 0) throw new ExitError(EXIT.failure, `${file}: openssl cannot make it: ${stderr.split('\n')[0]}`);
+  if (error) throw new ExitError(EXIT.failure, `cannot create ${file} without openssl; install it on this machine`);
+  if (status !== 0) throw new ExitError(EXIT.failure, `cannot create ${file}: openssl says ${stderr.split('\n')[0]}`);
   renameSync(tlsPath(config, next), tlsPath(config, REQUEST));
   if (wasIssued) print(`${file} is new. Browsers and terminals refuse ${lacking.join(', ')} until they trust it.`);
 }
@@ -87,7 +93,8 @@ nameConstraints = critical, ${constraintsOf(names).join(', ')}
 }
 
 function constraintsOf(names: readonly string[]): readonly string[] {
-  // A name such as `chat` may also be a top-level domain, so nothing below it is permitted unless a host is there.
+  // A name without a dot, such as `chat`, may also be a top-level domain. Exclude its subdomains, unless a host uses
+  // one.
   const dotless = names.filter((name) => !/[.:]/.test(name) && !names.some((other) => other.endsWith(`.${name}`)));
   return [...[...UNUSABLE_NAMES, ...names].map(permitted), ...dotless.map(excludedBelow)];
 }

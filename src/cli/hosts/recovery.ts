@@ -1,4 +1,8 @@
-/** The recovery file, and what a backup in a bucket has beside the chat: the configuration and the keys that all hosts share. */
+/**
+ * Supports recovery from a bucket after all hosts are lost. The recovery file holds the bucket's address, its
+ * credentials, and the key that decrypts it. The "setup" is the object in the bucket that holds the configuration and
+ * the keys that all hosts share. With both, the recovery file alone is enough to rebuild the cluster.
+ */
 
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -32,8 +36,8 @@ const Setup = z.object({ config: z.looseObject({}), keys: z.record(z.string().re
 const CLIENT_SECRET = 'oidc.secret';
 
 /**
- * Reads the recovery file, if the backup goes to a bucket. In a folder with all keys, it is created or given a new address first.
- * Any other folder is that of one of several hosts, which must not have different files.
+ * Reads the recovery file, if the backup goes to a bucket. The file is created, or updated with a new bucket address, only in the
+ * folder that has all the cluster's keys. One of several hosts may not change its copy, because all copies must be the same.
  * @throws ConfigError, StorageError
  */
 export async function recoveryOf(config: ClusterConfig): Promise<Recovery | undefined> {
@@ -42,7 +46,7 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   const hasAllKeys = config.servers.every(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   const earlier = hasAllKeys && !existsSync(file) ? undefined : readRecovery(file);
   if (earlier?.to === to) return earlier;
-  if (!hasAllKeys) throw new ExitError(EXIT.config, `${file}: is for ${earlier?.to}; run synod deploy, or correct it`);
+  if (!hasAllKeys) throw new ExitError(EXIT.config, `${file}: is for ${earlier?.to}, not ${to}; run synod deploy`);
   const text = formatRecovery(earlier ? { ...earlier, to } : await newRecovery(file, to));
   inFolder(file, 'cannot be written', () =>
     earlier ? replaceFile(file, text, { flush: true }) : createSecretFile(file, text),
@@ -51,27 +55,37 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   return readRecovery(file);
 }
 
-/** Lists the bucket first, because a new key cannot read a backup that is there already. @throws ExitError */
+/**
+ * Creates a recovery file's content with a new key. Fails if the bucket already holds a backup, which that key could
+ * not decrypt.
+ * @throws ExitError
+ */
 async function newRecovery(file: string, to: string): Promise<Recovery> {
   const settings = settingsInEnvironment();
   if (await hasPoints({ file, to, settings })) {
-    const advice = "put your copy of it back, or, if that backup is another chat's, set backup.to to another place";
+    const advice = "put your copy of this file back, or, if the backup is another cluster's, point backup.to elsewhere";
     throw new ExitError(EXIT.config, `${file}: not found, but ${to} has a backup; ${advice}`);
   }
   return { file, to, settings, identity: await (await import('../../tools/backup/bucket')).newIdentity() };
 }
 
-/** Hosts have only the recovery file, so a command here may work with credentials that they lack. */
+/**
+ * Warns if the S3 settings in the environment differ from the recovery file's. The hosts use only the file, so a backup
+ * could work here and fail there.
+ */
 export function warnOfOtherCredentials(recovery: Recovery | undefined): void {
   const given = settingsInEnvironment();
   const other = S3_SETTINGS.filter((name) => given[name] !== undefined && given[name] !== recovery?.settings[name]);
   if (recovery && other.length > 0)
     tell(
-      `the hosts use ${other.join(' and ')} of ${recovery.file}, not of your environment; to change that, edit the file`,
+      `the hosts take ${other.join(' and ')} from ${recovery.file}, not from your environment; to change that, edit the file`,
     );
 }
 
-/** The servers' secret keys are left out: each host has only its own, and a restore can make new ones. */
+/**
+ * Packs the configuration and the shared keys for the bucket. The servers' secret keys are left out: each host has only
+ * its own, and a restore can create new ones.
+ */
 export function setupOf(config: ClusterConfig): Uint8Array {
   const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readFileSync(config.file, 'utf8'));
   const shared = [BALANCER, CLIENT].map((holder) => keyFileOf(config, holder));
@@ -90,14 +104,14 @@ export function setupOf(config: ClusterConfig): Uint8Array {
   return Buffer.from(JSON.stringify({ config: { ...content, servers, keys: KEYS }, keys: Object.fromEntries(keys) }));
 }
 
-/** @throws ExitError */
+/** Reads the configuration and the keys that belong to the chosen restore point. @throws ExitError */
 export async function readSetup(points: Points, options: ReadOptions): Promise<z.infer<typeof Setup>> {
   const chosen = await choosePoint(points, { ...options, warn: () => {} });
   if (!chosen) throw noPoint(points, options);
   const content = await points.read(chosen.manifest.setup ?? '');
   if (content) return Setup.parse(JSON.parse(Buffer.from(content).toString()));
   const advice = 'run synod backup again, or give --at an earlier time';
-  throw new ExitError(EXIT.data, `${points.destination.place}: its copy of the keys is damaged; ${advice}`);
+  throw new ExitError(EXIT.data, `${points.destination.place}: the backup's copy of the keys is damaged; ${advice}`);
 }
 
 /**

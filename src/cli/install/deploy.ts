@@ -1,7 +1,7 @@
 /**
- * `synod deploy`: gives each host its folder, installs what it lacks (ops/install.sh), and restarts the hosts one at a time.
- * It checks all hosts before it changes any, and can be run again after any failure. It succeeds only if they all serve,
- * and back up if they should.
+ * `synod deploy` copies each host its folder over ssh, installs missing software (ops/install.sh), and restarts the hosts one at a
+ * time. It checks all hosts before it changes any, and can be run again after any failure. It succeeds only if every host then
+ * serves clients and, if a backup is configured, can write to it.
  */
 
 import { createHash } from 'node:crypto';
@@ -43,7 +43,7 @@ import { BUILD_FILES, releaseFiles } from './release';
 import { rememberUsers, Shell, shellsOf, withoutUser } from './ssh';
 
 export interface DeployFlags extends ConfigFlags, PointFlags {
-  /** Whether to install this version also on hosts that have the package. */
+  /** Whether to replace Synod with this version on hosts where it is already installed. */
   readonly upgrade?: boolean;
   /** The folder or recovery file of a backup that replaces the cluster's data. */
   readonly restore?: string;
@@ -52,19 +52,21 @@ export interface DeployFlags extends ConfigFlags, PointFlags {
   readonly timeout?: number;
 }
 
-/** The folder in which files arrive. Only root can enter it. */
+/** The staging folder on a host, into which files are copied before they are installed. Only root can enter it. */
 const STAGE = '/var/lib/synod-incoming';
 const SYNOD = '/usr/local/bin/synod';
 const PACKAGE = '/usr/local/lib/node_modules/synod';
-/** Where a new package waits until all hosts have passed their checks. */
+/** Where a new package is staged on a host until all hosts have passed their checks. */
 const NEXT_PACKAGE = `${PACKAGE}.next`;
 const CADDY_CA = '/var/lib/caddy/.local/share/caddy/pki/authorities/local';
 const IS_CADDY_MASKED = '[ -L /etc/systemd/system/caddy.service ]';
-/** As `engines` in package.json. */
+/** Matches the Node versions that `engines` in package.json allows. */
 export const NODE_VERSIONS = /^v(20\.(19|[2-9][0-9])|22\.(1[2-9]|[2-9][0-9])|2[3-9]|[3-9][0-9])\./;
-/** The exit status with which a host reports its first failed requirement; later ones count up from it. */
+/** The check script on a host exits with this status plus the index of the first requirement that fails. */
 const UNMET = 100;
-/** Prints something different on each machine, and in each container. */
+/**
+ * A shell command whose output differs on each machine and in each container. It detects two names for the same host.
+ */
 const IDENTIFY = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
 
 /** @param logins the hosts to deploy to, as `[USER@]HOST`; all if there are none @throws ExitError, ConfigError */
@@ -78,8 +80,8 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   const all = hostsIn(config);
   const hosts = logins.length > 0 ? [...new Set(logins.map((login) => withoutUser(login).toLowerCase()))] : all;
   const unknown = hosts.find((host) => !all.includes(host));
-  if (unknown) throw usageError(`${unknown}: no host of ${config.file}; allowed: ${all.join(', ')}`);
-  // A password file that is missing, or that others can read, would otherwise fail on every host.
+  if (unknown) throw usageError(`${unknown}: not a host in ${config.file}; allowed: ${all.join(', ')}`);
+  // Validate the mail password file now. If it is missing or readable by others, every host would fail later.
   readMailPassword(config);
   const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
@@ -93,11 +95,15 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   if (config.firstNick !== undefined && !(await inviteFirstAdmin(config, config.firstNick, false, logOf('synod'))))
     throw new ExitError(
       EXIT.unreachable,
-      "the hosts serve, but this machine must reach the servers' ports; see synod doctor",
+      "the hosts are serving, but this machine cannot reach the servers' ports to invite the first admin; see synod doctor",
     );
 }
 
-/** Runs with the service's user and variables, because this machine may have rights that the host lacks. @throws ExitError */
+/**
+ * Runs a backup on a host to prove that it works. It uses the service's user and environment, because the deploying
+ * machine may have rights that the service lacks.
+ * @throws ExitError
+ */
 function backUp(shell: Shell): void {
   print(`${shell.host}: backing up`);
   const asService =
@@ -110,26 +116,33 @@ function deployRestored(config: ClusterConfig, hosts: readonly string[], source:
   refusePartialRestore(config, hosts);
   return withSource(source, readOptionsOf(flags), async (backup) => {
     await backup.load();
-    // A point of a continuous backup is in a temporary folder by now, which has no others to choose from.
+    // A restore point of a continuous backup is already extracted into a temporary folder, so the hosts must not apply
+    // --at again.
     const at = backup.folder === source ? flags.at : undefined;
     await deployTo(await forgetMemberChanges(config), hosts, { ...flags, restore: backup.folder, at });
   });
 }
 
-/** Hosts that are left out must be a stopped minority, or they could go on with the old log. @throws ExitError */
+/**
+ * Hosts that a restore leaves out must be a stopped minority, or they could continue with the old log.
+ * @throws ExitError
+ */
 function refusePartialRestore(config: ClusterConfig, hosts: readonly string[]): void {
   const others = hostsIn(config).filter((host) => !hosts.includes(host));
   if (others.length >= hosts.length)
-    throw usageError('--restore: needs a majority of the hosts; name none to restore all');
+    throw usageError('--restore: needs a majority of the hosts; name more hosts, or none to restore all');
   const running = shellsOf(config, others).find(isRunning);
-  if (running) throw usageError(`--restore: ${running.host} still runs; name it too, or stop it`);
+  if (running) throw usageError(`--restore: ${running.host} still runs; restore that host too, or stop Synod there`);
 }
 
-/** Changes nothing that is in use. @throws ExitError with the first reason why `deployTo` would fail or do harm */
+/**
+ * Checks that the hosts can be deployed to, without changing anything that is in use.
+ * @throws ExitError with the first reason why `deployTo` would fail or do harm
+ */
 export async function checkHosts(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   refuseServiceFolder(config);
-  // src/bin.js runs the source when the build is out of date.
-  if (__filename.endsWith('.ts')) throw new ExitError(EXIT.failure, `${ROOT}: has changed; run npm run build`);
+  // Only the build is deployed. If this code runs from the source, src/bin.js has found the build out of date.
+  if (__filename.endsWith('.ts')) throw new ExitError(EXIT.failure, `${ROOT}: the build is stale; run npm run build`);
   backupFolderOf(config);
   const files = releaseFiles(ROOT);
   if (config.certificates === 'own') checkOwnCertificate(config, servedNames(config, hosts));
@@ -139,7 +152,7 @@ export async function checkHosts(config: ClusterConfig, hosts: readonly string[]
     const needs = requirementsOf(config, shell.host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
     const { status, output, errors } = shell.attempt([...tests, IDENTIFY].join('\n'));
-    const noLogin = `cannot log in as ${shell.user}${shell.user === 'root' ? '' : ' with sudo'} (${errors.split('\n').at(-1)}); check its DNS record and your ssh key, or name it as USER@${shell.host}. If it is dead, name the others`;
+    const noLogin = `cannot log in as ${shell.user}${shell.user === 'root' ? '' : ' with sudo'} (${errors.split('\n').at(-1)}); check its DNS record and your ssh key, or name it as USER@${shell.host}. If it is dead, name only the other hosts`;
     if (status !== 0) throw shell.failure(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output))
       throw shell.failure(`is the same machine as ${machines.get(output)}; correct its DNS record`);
@@ -157,14 +170,18 @@ function servedNames(config: ClusterConfig, hosts: readonly string[]): readonly 
 }
 
 function refuseServiceFolder(config: ClusterConfig): void {
-  // The service can write there, so it could plant a link or a unit that root would then follow or install.
+  // Never deploy from the service's folder: a compromised service could plant a link or a unit there for root to follow
+  // or install.
   if (`${realpathSync(config.file)}/`.startsWith(`${HOME}/`))
     throw usageError(
-      `${HOME}: belongs to the service; use the folder that synod init made, or copy ${FILE} and ${KEYS} to one`,
+      `${HOME}: belongs to the service, so deploying from it is unsafe; use the folder that synod init made, or copy ${FILE} and ${KEYS} to a new one`,
     );
 }
 
-/** The folder of the continuous backup, if it has one. @throws ExitError if the unit's sandbox would hide it */
+/**
+ * The folder of the continuous backup, or undefined if there is none.
+ * @throws ExitError if the systemd sandbox would hide it
+ */
 function backupFolderOf({ backup, file }: ClusterConfig): string | undefined {
   if (!backup || isBucket(backup.to)) return undefined;
   const hidden = ['/home', '/root', '/run', '/tmp', '/var/tmp', HOME, path.resolve(file, '..')];
@@ -174,7 +191,9 @@ function backupFolderOf({ backup, file }: ClusterConfig): string | undefined {
   throw usageError(`${backup.to}: the service cannot write there; ${advice}`);
 }
 
-/** Sends the package if the host needs it. Only loading its native libraries shows whether they suit the host. */
+/**
+ * Copies the Synod package to a host that needs it, and test-loads its native libraries to see whether they work there.
+ */
 function stagePackage(shell: Shell, files: readonly string[], { upgrade }: DeployFlags): void {
   const isInstalled = shell.attempt(`rm -rf ${NEXT_PACKAGE}; [ -e ${SYNOD} ]`).status === 0;
   if (isInstalled && !upgrade) return;
@@ -186,7 +205,10 @@ function stagePackage(shell: Shell, files: readonly string[], { upgrade }: Deplo
     throw shell.failure('cannot load the native libraries; use a host with x64 or arm64, and glibc 2.25 or later');
 }
 
-/** Because of NAT, DNS cannot tell whether `--this-host` names this machine, but a login can. @throws ExitError */
+/**
+ * Checks that `--this-host` names this machine, by logging in to it. Behind NAT, DNS cannot answer that.
+ * @throws ExitError
+ */
 export function refuseOtherMachine(config: ClusterConfig, host: string): void {
   const there = new Shell(config, host).attempt(IDENTIFY);
   if (there.status === 0 && there.output !== new Shell(config, 'localhost').attempt(IDENTIFY).output)
@@ -199,7 +221,8 @@ type Requirement = readonly [test: string, advice: string];
 function requirementsOf(config: ClusterConfig, host: string, hosts: readonly string[], flags: DeployFlags) {
   const hasCaddyfile = sitesOf(config, host) !== undefined;
   const names = hasCaddyfile && config.url ? [...hosts, hostOf(config.url)] : hosts;
-  // Keys are replaced one at a time, so a host of this cluster knows at least one of them.
+  // Keys are replaced one at a time, so a host that belongs to this cluster has at least one of the current public
+  // keys.
   const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
   const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
   const named = `${HOME}/${THIS_HOST_FILE}`;
@@ -227,7 +250,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
     recovery !== undefined && [
       `[ ! -e ${hostRecovery} ] || grep -o '^AGE-SECRET-KEY-[0-9A-Z]*' ${hostRecovery} | sha256sum | grep ${recovery}`,
-      `has another ${hostRecovery}, which its backup needs; copy it to ${recoveryFileOf(config)}, or move it away`,
+      `has a different ${hostRecovery}, which is needed to read its backup; copy that file to ${recoveryFileOf(config)}, or move it away`,
     ],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
     unsent !== undefined && [
@@ -246,7 +269,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   return all.filter((one) => one !== false);
 }
 
-/** Caddy keeps the certificates that it has issued, so they must stay valid under the root that the host gets. */
+/**
+ * Checks that a host's Caddy has no local CA, or has ours. Caddy keeps the certificates that it has issued, and those
+ * would be invalid under a different root.
+ */
 function localCaRequirementsOf(config: ClusterConfig): readonly Requirement[] {
   const [certificate, key] = ROOT_FILES;
   const hasNone = `${IS_CADDY_MASKED} || [ ! -e ${CADDY_CA}/${key} ]`;
@@ -274,19 +300,21 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
   const stopped = shells.filter((shell) => !running.includes(shell));
   for (const shell of stopped) await install(config, shell);
   if (restore !== undefined) print(shells.map((shell) => restoreAt(shell, restore, flags))[0] ?? '');
-  // A start waits for a majority, so these hosts start together. They come first, so that the others can be spared.
+  // Start the stopped hosts together, because each waits for a majority. Once they are up, the running hosts can
+  // restart safely.
   for (const shell of stopped) shell.run('systemctl start --no-block synod');
   const working = running.filter((shell) => serverProblemOf(shell) === undefined);
   for (const shell of [...running.filter((one) => !working.includes(one)), ...working]) {
     await install(config, shell);
     shell.run('systemctl restart synod');
-    // systemd does not wait for a slow server, and the next restart would cost the majority.
+    // Wait until this server works again. systemd does not, and restarting the next host too early would lose the
+    // majority.
     if (working.includes(shell)) await untilSolved([shell], serverProblemOf, flags.timeout);
   }
 }
 
 /**
- * Starts the new hosts of a membership change, and restarts no other: if it replaces a dead host, a restart would stop the chat.
+ * Starts the new hosts of a membership change without restarting the others: while one host is dead, a restart would stop the chat.
  * Running servers and balancers find the new servers in their configuration by themselves. @throws ExitError, ConfigError
  */
 export async function deployNewcomers(config: ClusterConfig, hosts: readonly string[]): Promise<void> {
@@ -298,7 +326,10 @@ export async function deployNewcomers(config: ClusterConfig, hosts: readonly str
   }
 }
 
-/** The root permits the names of all hosts, also of those that are not deployed now. */
+/**
+ * Issues the local CA's root if necessary. It must permit the names of all hosts, including those not being deployed
+ * now.
+ */
 function updateLocalRoot(config: ClusterConfig, shells: readonly Shell[]): void {
   if (config.certificates === 'local' && shells.some((shell) => usesCaddy(config, shell)))
     issueLocalRoot(config, servedNames(config, hostsIn(config)));
@@ -313,7 +344,7 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
     shell.run(`chmod -R u=rwX,go=rX ${NEXT_PACKAGE}; rm -rf ${PACKAGE}; mv ${NEXT_PACKAGE} ${PACKAGE}`);
   const keys = keyFilesOf(config, shell.host).map((file) => path.join(KEYS, path.basename(file)));
   const dataFolders = dataFoldersFor(config, shell.host);
-  // A host that was installed before has newer data.
+  // Send data folders only at the first installation, because a host that was installed before has newer data.
   const data = lacks(`${HOME}/${FILE}`) ? dataFolders.map((one) => path.basename(one)) : [];
   const files = [FILE, THIS_HOST_FILE, 'Caddyfile', 'synod.service', ...keys, ...data];
   shell.send(
@@ -329,20 +360,23 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   try {
     shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
   } catch (error) {
-    // A later step may have failed, such as the installation of Caddy.
+    // The data may have been installed before a later step failed, such as the installation of Caddy.
     if (shell.attempt(`[ -e ${HOME}/${FILE} ]`).status === 0) dataFolders.forEach(markAsSent);
     throw error;
   }
   dataFolders.forEach(markAsSent);
 }
 
-/** If the host is installed again after it was lost, it must not begin the chat a second time. */
+/**
+ * Deletes the local bootstrap permit, and renames any imported data, so that neither is sent twice. A host that is
+ * reinstalled after a loss must not bootstrap the cluster again.
+ */
 function markAsSent(dataFolder: string): void {
   rmSync(path.join(dataFolder, PERMIT), { force: true });
   if (readdirSync(dataFolder).length > 0) renameSync(dataFolder, `${dataFolder}.deployed-${systemClock.wallMs()}`);
 }
 
-/** The data folders on this machine that are meant for a host. They have the permit to begin a chat, or an import. */
+/** The data folders on this machine that are to be sent to a host. They hold the bootstrap permit, or imported data. */
 function dataFoldersFor(config: ClusterConfig, host: string): readonly string[] {
   const folders = config.servers.map(({ dataDir }) => path.join(hostFolderOf(config, host), path.basename(dataDir)));
   return folders.filter((folder) => existsSync(folder));

@@ -1,4 +1,7 @@
-/** The checks of `synod doctor` for notifications: the mail server as this host finds it, and what the cluster knows. */
+/**
+ * The checks of `synod doctor` for notifications: whether this host reaches the mail server, and which delivery
+ * problems the cluster has recorded.
+ */
 import { gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import type { ClusterConfig } from '../../config/schema';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
@@ -19,7 +22,7 @@ async function checkMailServer(config: ClusterConfig): Promise<readonly Verdict[
   const why = await smtpOf(config)?.check();
   if (why === undefined) return [];
   if (why === '') return [ok('the mail server answers this host')];
-  // The admin's own computer need not reach the mail server.
+  // On a machine without a gateway, such as the admin's computer, an unreachable mail server is only a warning.
   const isHost = config.balancers.some(({ servers }) => belongsHere(config)(servers));
   return [
     (isHost ? problem : warning)(
@@ -31,7 +34,7 @@ async function checkMailServer(config: ClusterConfig): Promise<readonly Verdict[
 
 async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]> {
   const secret = attempt(() => readGatewaySecret(gatewaySecretFile(config)));
-  // Only a gateway may ask. The admin page shows the same to those who lack its secret.
+  // This query needs the gateway secret. Admins without it find the same results on the admin page.
   if (!config.access.gatewayKey || !secret) return [];
   const connection = connectionTo(targetOf({ config: config.file }));
   const session = new GatewaySession(connectAsGateway(connection, secret));
@@ -39,6 +42,6 @@ async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]>
   const rows = await Promise.race([query, settledWithin(TIMEOUT_MS, query)]);
   session.close();
   await connection.transport.close();
-  // If there is no answer, the checks of the servers and their versions say why.
+  // Report nothing if there is no answer, because the checks of the servers and their versions explain that.
   return (rows || []).map(({ text, advice, isProblem }) => (isProblem ? problem : warning)(text, advice));
 }

@@ -1,4 +1,4 @@
-/** The checks of `synod doctor` for single sign-on. They take each step of a sign-in that needs no person. */
+/** The checks of `synod doctor` for single sign-on. They try every step of a sign-in that works without a user. */
 import { existsSync } from 'node:fs';
 import type { RowOf } from '../../chat/api/queries';
 import { DAY_MS } from '../../chat/values/limits';
@@ -17,7 +17,7 @@ import { connectAsGateway } from '../run/gateway-cluster';
 
 const TIMEOUT_MS = 5000;
 const ELSEWHERE = 'each gateway needs it; if none runs here, run synod doctor on a host with one';
-/** Stands in for a device's key, a token and a nonce. */
+/** A random value that the checks use as a dummy device key, token and nonce. */
 const UNKNOWN = keyText(thisMachine.randomBytes(32));
 
 export async function checkSignIn(config: ClusterConfig, oidc: OidcConfig): Promise<Verdict[]> {
@@ -29,7 +29,7 @@ export async function checkSignIn(config: ClusterConfig, oidc: OidcConfig): Prom
     try {
       for await (const verdict of check) verdicts.push(verdict);
     } catch (error) {
-      // The error about an unusable file says what to do.
+      // The message of an error about an unusable file already includes the advice.
       verdicts.push(problem((error as Error).message));
     }
   }
@@ -55,18 +55,22 @@ export async function* checkProvider(oidc: OidcConfig, redirectUri: string): Asy
     ? problem(`${issuer} refuses a sign-in with ${error}`, `give the client ${clientId} the redirect URI and ${scopes}`)
     : ok(`${issuer} answers; the chat uses the preset ${provider.preset.name}, and asks for ${scopes}`);
   if (secret === '') return;
-  // A provider authenticates the client before it looks at the token.
+  // Test the client secret with a dummy refresh token: a provider authenticates the client before it looks at the
+  // token.
   const { problem: why } = await provider.check({ subject: '', refreshToken: UNKNOWN, expiresAt: undefined });
   yield why
     ? problem(
-        `the provider cannot be asked about people: ${why}`,
+        `cannot check people's accounts with the provider: ${why}`,
         `compare ${file} with the secret of ${clientId}, allow it refresh tokens, and check signIn.oidc.preset`,
       )
     : ok(`the provider accepts the client ${clientId} and its secret`);
   requireOwnerOnly(file);
 }
 
-/** The running gateway may have other files or an older configuration. If it is unreachable, the check `web` says so. */
+/**
+ * Asks the running gateway to start a sign-in, because it may have other files or an older configuration than this
+ * command. An unreachable gateway is reported by the check `web`.
+ */
 async function* checkGateway(redirectUri: string): AsyncGenerator<Verdict> {
   const headers = { [SIGN_IN_HEADER]: `key=${UNKNOWN}` };
   const response = await tryFetch(new URL('start', redirectUri), { method: 'POST', headers });
@@ -104,7 +108,7 @@ async function* checkServers(config: ClusterConfig): AsyncGenerator<Verdict> {
 
 export function* checkHealth({ linked, checked, undecided, lack, at }: RowOf<'sign-on-health'>, nowMs: number) {
   for (const issuer of undecided) {
-    const advice = `if its people kept their subjects, run synod people same-as ${issuer}; otherwise synod people same-as none`;
+    const advice = `if the subject IDs are the same at the new issuer, run synod people same-as ${issuer}; otherwise synod people same-as none`;
     yield problem(`accounts are linked at the former issuer ${issuer}`, advice);
   }
   const people = `${checked} of ${linked} linked people can be checked with the provider`;

@@ -55,10 +55,10 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
 }
 
-/** For each address of the chat's name, the host that has it. */
+/** For each IP address that the chat's DNS name resolves to, finds the host with that address. */
 export async function chatHostsOf(config: ClusterConfig): Promise<readonly string[]> {
   if (!config.url) return [];
-  // A URL that several gateways share is a load balancer's.
+  // Ignore a URL that several gateways share: it belongs to a load balancer, and identifies no host.
   const own = gatewaysOf(config).filter(({ url }, _, all) => all.filter((one) => one.url === url).length === 1);
   const names = [...config.balancers.map(({ clients }) => ({ host: hostOf(clients), url: clients })), ...own];
   const [ofChat = [], ...ofHosts] = await Promise.all(

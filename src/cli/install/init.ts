@@ -66,7 +66,7 @@ export interface InitFlags extends IdentityFlags {
   readonly url?: string;
   /** Where Caddy gets its certificates. By default a public CA, or for a private name its local one. */
   readonly certificates?: string;
-  /** The nick of the first admin, who gets in by an invitation link. */
+  /** The nick of the first admin, who joins through an invitation link. */
   readonly nick?: string;
 }
 

@@ -11,7 +11,7 @@ import {
 import { usageError } from '../common/errors';
 
 /**
- * Replaces each host's name with `ID` for a server that leaves, or `ID=HOST:PORT` for one that joins. Other words stay.
+ * Replaces each host name with `ID` for a server that leaves, or `ID=HOST:PORT` for one that joins. Other arguments are unchanged.
  * @param usedIds the ids that no new server may have @throws ExitError
  */
 export function serverWordsOf(
@@ -37,8 +37,8 @@ export function serverWordsOf(
 }
 
 /**
- * The balancers after a change of the servers: a new host gets one, and a host's last server takes it along. If the operator has
- * placed the balancers differently, so that some server's host has none, none is added while any is left.
+ * Returns the balancers after a change of servers. A new host gets one, and a host that loses its last server loses its balancer.
+ * If some server's host has no balancer, the operator has chosen the placement, so none is added unless none would be left.
  */
 export function balancersFor(config: ClusterConfig, servers: readonly ServerConfig[]): ClusterConfig['balancers'] {
   const hostsOf = (list: readonly ServerConfig[]) => [...new Set(list.map(({ pub }) => hostOf(pub)))];
@@ -57,7 +57,7 @@ export function balancersFor(config: ClusterConfig, servers: readonly ServerConf
   return [...kept, ...added].slice(0, MAX_BALANCERS) as [BalancerConfig, ...BalancerConfig[]];
 }
 
-/** The lowest port of the cluster, from which a new host uses four. */
+/** The cluster's lowest port. A new host uses this port and the next three. */
 function firstPortOf({ balancers, servers }: ClusterConfig): number {
   return Math.min(...balancers.map(({ clients }) => portOf(clients)), ...servers.map(({ pub }) => portOf(pub)));
 }

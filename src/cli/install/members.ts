@@ -51,7 +51,11 @@ interface Newcomer {
   readonly server: ServerConfig;
 }
 
-/** @param logins hosts, as `[USER@]HOST`; or the ID of each server to remove, and `ID=HOST:PORT` of each to add @throws ExitError, ConfigError */
+/**
+ * Lists or changes the cluster's members.
+ * @param logins hosts, as `[USER@]HOST`; or the ID of each server to remove, and `ID=HOST:PORT` of each to add
+ * @throws ExitError, ConfigError
+ */
 export async function members(
   action: 'add' | 'remove' | 'replace' | undefined,
   logins: readonly string[],
@@ -67,7 +71,8 @@ export async function members(
   const before = moved ? checkConfig(config.file, moved.content) : config;
   const configured = config.servers.map(({ id }) => id);
   const parseWith = (used: readonly number[]) => parse(action, serverWordsOf(action, words, before, used), before);
-  // Parse before any server is asked, to report mistakes at once. Only the servers know which ids are free, though.
+  // Parse the arguments twice: now, to report mistakes at once, and again when the servers have said which IDs are
+  // free.
   const reports = await firstPoll(config, parseWith(configured).leavers);
   refuseOlderFile(config, reports);
   const known = [...configured, ...reports.flatMap(({ used }) => used)];
@@ -94,7 +99,7 @@ export async function members(
     config = await saveConfig(config.file, moved.content);
   }
   config = await admit(config, newcomers);
-  // A host that has just got its name listens on loopback until it restarts.
+  // With --this-host, this host must be restarted too, because until then it listens only on loopback.
   const deploy = moved ? deployTo : deployNewcomers;
   if (newcomers.length > 0)
     await (flags.deploy ? deploy(config, involved) : printStarts(config, newcomers, moved?.host));
@@ -104,7 +109,7 @@ export async function members(
   if (flags.deploy) await deployTo(config, hostsIn(config));
   print(`The members are ${done.members.join(', ')}.`);
   if (!flags.deploy && !isOnOneHost(config))
-    print('Once more, copy each host its folder. Then restart Synod and Caddy there, one host after the other.');
+    print('Copy each host its updated folder again. Then restart Synod and Caddy there, one host after the other.');
   print(...lastSteps(before, config, leavers));
   if (flags.deploy) await untilServing(config, shellsOf(config, hostsIn(config)), flags.timeout);
 }
@@ -170,7 +175,7 @@ function conflictOf({ id, pub, rep }: Omit<ServerConfig, 'dataDir'>, config: Clu
   if (other && !members.includes(other.id))
     return `an unfinished change has put server ${other.id} at ${other.pub}; undo that with synod members remove ${other.id}, and run this again`;
   if (other?.id === id)
-    return `the member at ${other.pub} has this id; take one that was never used, such as ${Math.max(...servers.map((one) => one.id)) + 1}`;
+    return `the member at ${other.pub} already has this id; choose one that was never used, such as ${Math.max(...servers.map((one) => one.id)) + 1}`;
   if (!other && !balancers.some((one) => isShared(one.clients, one.servers))) return undefined;
   return `${other ? `server ${other.id}` : 'a balancer'} has that port or the next one; choose two free ports`;
 }
@@ -294,11 +299,14 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[]) {
   return rewrite(before, edit);
 }
 
-/** Prints how to start the new servers without `--deploy`. @param newName this host's, if it has just got one */
+/**
+ * Prints how to start the new servers without `--deploy`.
+ * @param newName the name that --this-host has just given this host
+ */
 async function printStarts(config: ClusterConfig, newcomers: readonly Newcomer[], newName?: string): Promise<void> {
   if (newName)
     print(`This host is ${newName} now. Reload Caddy, and Synod: systemctl reload synod, or kill -HUP for synod run.`);
-  else if (!isOnOneHost(config)) print('Copy each present member its folder. Restart nothing yet.');
+  else if (!isOnOneHost(config)) print('Copy each current member its updated folder. Restart nothing yet.');
   for (const { host, server } of newcomers) {
     if (isLoopbackHost(host)) print(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
     else {

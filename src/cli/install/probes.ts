@@ -1,4 +1,7 @@
-/** Runs ops/probe.js on the hosts: before a deployment for their ports, and after it to see whether they serve. */
+/**
+ * Runs ops/probe.js on the hosts: before a deployment to check their ports, and afterwards to check that they serve
+ * clients.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
@@ -15,7 +18,7 @@ import { bare } from '../hosts/host-names';
 import { localRootOf } from '../hosts/local-ca';
 import type { Shell } from './ssh';
 
-/** The Node that the unit finds, whatever the login's path has. */
+/** A shell expression for the Node that the systemd unit will use, whatever the ssh user's PATH is. */
 export const NODE = '"$(PATH=/usr/local/bin:/usr/bin:/bin; command -v node)"';
 const TIMEOUT_SECONDS = 180;
 const POLL_MS = 1000;
@@ -35,7 +38,7 @@ export async function checkPorts(config: ClusterConfig, shells: readonly Shell[]
   }
 }
 
-/** Where a host's units will listen. `outside` is the port to which other hosts connect, if they do. */
+/** The ports on which a host's services will listen. `outside` is the port to which other hosts connect, if they do. */
 function portsOn(config: ClusterConfig, shell: Shell): readonly object[] {
   const own = portsOf(config).filter(({ address }) => hostOf(address) === shell.host);
   const ofCluster = own.map(({ address }) => {
@@ -60,7 +63,7 @@ function startProbe(shell: Shell, task: object) {
   const child = shell.start(probeCommand(task));
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const ended = new Promise((resolve) => child.on('close', resolve));
-  // If the script has ended, the next read reports that.
+  // Ignore write errors. If the script has exited, the next read reports that.
   const input = child.stdin.on('error', () => {});
   const targets = async (): Promise<readonly object[]> => {
     const { done, value } = await lines.next();
@@ -77,23 +80,26 @@ function probeCommand(task: object): string {
   return `${NODE} -e ${shellWord(script)} ${shellWord(JSON.stringify(task))}`;
 }
 
-/** With another proxy on a host, its admin has masked Caddy. */
+/** Whether Caddy is the proxy on this host. An operator who uses another proxy masks Caddy's unit. */
 export function usesCaddy(config: ClusterConfig, shell: Shell): boolean {
   return sitesOf(config, shell.host) !== undefined && shell.attempt('systemctl is-enabled caddy').output !== 'masked';
 }
 
 function problemOf(shell: Shell, task: object): string | undefined {
   const { status, output, errors } = shell.attempt(probeCommand(task));
-  return status === 0 ? JSON.parse(output).problem : `cannot be asked (${errors.split('\n').at(-1)})`;
+  return status === 0 ? JSON.parse(output).problem : `cannot be checked (${errors.split('\n').at(-1)})`;
 }
 
-/** Why a host's servers do not work, if they do not. Its gateway may depend on hosts that are still to be restarted. */
+/**
+ * Why a host's servers are not ready, or undefined if they are. The gateway is ignored, because it may depend on hosts
+ * that have yet to be restarted.
+ */
 export function serverProblemOf(shell: Shell): string | undefined {
   const problem = problemOf(shell, {});
   return problem?.startsWith('not ready: gateway;') ? undefined : problem;
 }
 
-/** Waits until the hosts serve, and says so for each. @throws ExitError */
+/** Waits until all hosts serve clients, and then prints a line for each. @throws ExitError */
 export async function untilServing(config: ClusterConfig, shells: readonly Shell[], seconds?: number): Promise<void> {
   const overHttps = { url: config.url && webAppAddress(config.url), ca: localRootOf(config) };
   await untilSolved(shells, (shell) => problemOf(shell, usesCaddy(config, shell) ? overHttps : {}), seconds);

@@ -1,4 +1,7 @@
-/** The files of a release: the built program, and the libraries that the lock file names (ADR 74). A checkout has them all. */
+/**
+ * Lists the files of a release: the built program, and the libraries that the lock file names (ADR 74). They are all in
+ * a checkout, so hosts need no package registry.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -6,7 +9,10 @@ import { EXIT, ExitError } from '../../lib/exit';
 const LOCK = 'package-lock.json';
 const PROGRAM = ['package.json', LOCK, 'src/bin.js', 'dist/program', 'dist/web', 'ops'];
 const DOCUMENTS = ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'examples'];
-/** These files identify a build: the first names the others by their hashes. Checkouts between releases share a version. */
+/**
+ * The files that identify a build. main.js refers to the other built files by their hashes. The version number is not
+ * enough, because all checkouts between two releases share it.
+ */
 export const BUILD_FILES = ['dist/program/main.js', LOCK];
 
 interface Locked {
@@ -28,7 +34,7 @@ export function releaseFiles(root: string): readonly string[] {
     const found = has(`${folder}/package.json`) ? read(`${folder}/package.json`).version : 'missing';
     if (found !== version) throw refuse(`${folder} is ${found}, but ${LOCK} names ${version}; run npm ci`);
   }
-  // A nested library comes with the folder that contains it.
+  // Leave out nested libraries, because they are copied with the folder that contains them.
   const outer = libraries.map(([folder]) => folder).filter((folder) => !folder.includes('/node_modules/'));
   return [...PROGRAM, ...DOCUMENTS, ...outer];
 }

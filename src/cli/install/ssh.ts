@@ -15,7 +15,7 @@ const USER = /^(\w[\w.-]*)@/;
 /** Some systems leave /usr/local/bin out of sudo's path. */
 const PRELUDE = 'set -e; PATH=$PATH:/usr/local/bin';
 
-/** The host of `USER@HOST`. Any other word stays. */
+/** Removes the `USER@` from `USER@HOST`. Any other argument is returned unchanged. */
 export function withoutUser(word: string): string {
   return word.replace(USER, '');
 }
@@ -54,7 +54,10 @@ export class Shell {
     this.user = usersOf(config.file)[bare(host)] ?? 'root';
   }
 
-  /** @param source a local command whose output the script reads */
+  /**
+   * Runs a script as root on the host, and returns its result.
+   * @param source a local command that is piped into the script
+   */
   attempt(script: string, source = 'true') {
     const line = `${source} | ${this.commandFor(script)}`;
     const { status, stdout, stderr } = spawnSync('bash', ['-o', 'pipefail', '-c', line], { encoding: 'utf8' });
@@ -69,7 +72,7 @@ export class Shell {
     throw this.failure('a step failed, as shown above; correct that, and run this again');
   }
 
-  /** Starts a script with which this process talks. Its errors are printed. */
+  /** Starts a script on the host with its input and output piped to this process. Its errors are printed. */
   start(script: string) {
     return spawn('bash', ['-c', this.commandFor(script)], { stdio: ['pipe', 'pipe', 'inherit'] });
   }

@@ -1,4 +1,7 @@
-/** `synod acknowledge`: takes the disks' incidents off the status, and says which. */
+/**
+ * `synod acknowledge` acknowledges and prints the open disk events: data losses, reverted disks and repairs. A loss or
+ * revert stays in `synod status` until an admin has acknowledged it.
+ */
 
 import { formatIncident, INCIDENT_PREFIX } from '../../chat/values/incidents';
 import type { ClusterConfig } from '../../config/schema';
@@ -10,7 +13,7 @@ import { print, tell, transportOf } from '../common/context';
 import { statusKeys } from '../common/security';
 import { fetchFullReport } from './status';
 
-const NOT_AN_ADMIN = 'only admins may acknowledge incidents; ask one, or run this on the host of a server';
+const NOT_AN_ADMIN = 'only admins may acknowledge disk events; ask an admin, or run this on the host of a server';
 
 export function acknowledge(flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'command', async ({ session, done, inTime, query }) => {
@@ -18,26 +21,30 @@ export function acknowledge(flags: SessionFlags): Promise<void> {
       throw error.cause?.code === 'not-found' ? new ExitError(EXIT.failure, NOT_AN_ADMIN) : error;
     });
     const incidents = rows.flatMap(({ alerts }) => alerts).filter((text) => text.startsWith(INCIDENT_PREFIX));
-    if (incidents.length === 0) tell('no incident is open in the log');
+    if (incidents.length === 0) tell('there is no disk event to acknowledge');
     for (const shown of incidents) {
       const outcome = session.post({ type: 'acknowledge-incident', shown });
       const event = await inTime(outcome);
-      // Servers of 0.5.0 can only acknowledge all incidents at once.
+      // Servers of 0.5.0 can only acknowledge all disk events at once.
       const isTooNew = event.type === 'error' && event.code === 'upgrading';
       await done(isTooNew ? session.post({ type: 'acknowledge-incidents' }) : outcome);
       print(`acknowledged: ${shown.slice(INCIDENT_PREFIX.length)}`);
     }
     const { hostConfig } = targetOf(flags);
     if (hostConfig) await checkNothingIsLeft(hostConfig, incidents);
-    else tell('a server that is catching up may have another incident; run synod status on the host of a server');
+    else tell('a server that is catching up may have a disk event that is not listed yet; run synod status on its host');
   });
 }
 
-/** A server shows an incident before the log has it, but only a logged one can be acknowledged. @throws ExitError */
+/**
+ * Fails if a server still reports a loss or revert. A server reports a disk event before it is in the log, but only an
+ * event in the log can be acknowledged.
+ * @throws ExitError
+ */
 async function checkNothingIsLeft(config: ClusterConfig, acknowledged: readonly string[]): Promise<void> {
   const keys = statusKeys(config);
   const transport = transportOf(config, keys.security);
   const { incidents = [] } = await fetchFullReport(config, transport, keys).finally(() => transport.close());
   const left = incidents.find((one) => one.kind !== 'repair' && !acknowledged.includes(formatIncident(one)));
-  if (left) throw new ExitError(EXIT.failure, `still open: ${left.text}; try again once its server has caught up`);
+  if (left) throw new ExitError(EXIT.failure, `still open: ${left.text}; try again once that server has caught up`);
 }

@@ -50,12 +50,16 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   const problem = roleOf(holder) === 'server' ? await otherMembers(config) : undefined;
   return [
     `created ${keyFileOf(config, holder)}`,
-    ...(problem === undefined ? nextSteps(config, holder) : [`It does not work yet: ${problem}`]),
+    ...(problem === undefined ? nextSteps(config, holder) : [`The server cannot start yet: ${problem}`]),
     ...without.map((part) => `${part} has no key yet: ${keygenCommand(config)} --for ${part}`),
   ].join('\n');
 }
 
-/** A cluster that has no keys yet is new, so its servers may begin a chat. @throws StorageError */
+/**
+ * Permits every server's data folder to bootstrap a cluster. Called when the first keys are created, because only then
+ * is the cluster known to be new.
+ * @throws StorageError
+ */
 export async function permitAll({ storage, servers }: ClusterConfig): Promise<void> {
   const { permitFounding } = await import('../../store/journal/server-storage');
   for (const { dataDir } of storage === 'disk' ? servers : []) await permitFounding(dataDir);

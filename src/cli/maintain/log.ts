@@ -40,7 +40,10 @@ export async function log(flags: LogFlags): Promise<void> {
   }
 }
 
-/** A round as `--json` prints it. `committed`: this server had recorded that on disk. `time` is 0 for a no-op round. */
+/**
+ * A round as `--json` prints it. `committed` says whether this server had recorded the commit on disk. `time` is 0 for
+ * a no-op.
+ */
 function lineOf({ round, ballot, value }: AcceptedValue, committed: number) {
   const common = { round, ballot: showBallot(ballot), committed: round < committed, bytes: value.length };
   if (value.length === 0) return { ...common, time: 0, entries: ['nop'] };

@@ -12,7 +12,7 @@ export type BotsChoice = 'take-over' | 'rotate' | 'remove';
 const CHOICES: Readonly<Record<BotsChoice, (owner: string) => string>> = {
   'take-over': (owner) => `you become the owner, and the URL or token stays the same; ${owner} may still know it`,
   rotate: () => 'you become the owner, and get a new URL or token to give to its sender',
-  remove: () => 'it stops working, and its rooms are told',
+  remove: () => 'it stops working, and a notice is posted in its rooms',
 };
 
 const DONE: Readonly<Record<BotsChoice, string>> = {
@@ -38,7 +38,8 @@ export async function handleBotsOf(
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
-  // Only admins get a result. Anyone else will not be allowed to remove or recover `owner`, so leave the bots unchanged.
+  // Only admins get an answer to this query. Anyone else will be refused the removal or recovery, so leave the bots
+  // alone.
   if ((await inTime(session.query('account', { nick: owner }))) === undefined) return [];
   const rows = ((await inTime(session.query('owned-bots', { owner }))) ?? []).filter(({ hasToken }) => hasToken);
   if (rows.length > 0 && fold(owner) === fold(session.nick))

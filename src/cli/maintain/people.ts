@@ -36,7 +36,7 @@ interface RemovalFlags extends SessionFlags {
 
 /** How long to wait for the servers to report that the person's messages are erased. */
 const ERASE_MS = 120_000;
-/** How long to wait for each part of an export, which includes a failover. Seconds. */
+/** How many seconds to wait for each part of an export. This is long enough for a failover. */
 const PART_S = 60;
 
 async function allAccounts(user: UserSession): Promise<readonly RowOf<'accounts'>[]> {
@@ -48,7 +48,10 @@ async function allAccounts(user: UserSession): Promise<readonly RowOf<'accounts'
   }
 }
 
-/** Prints new links, in the CSV format of an import, for those who have not joined. Open links from other people are kept. */
+/**
+ * Prints a new invitation link for each person who has not joined yet, in the CSV format that an import writes. Skips
+ * people who have an open link from another inviter.
+ */
 export function inviteAll(flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'command', async (user) => {
     const { session, inTime } = user;
@@ -136,16 +139,16 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
     if (flags.json) return print(JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots }));
     if (before?.state !== 'active' || before.role === 'anonymous') return print(`${nick} is removed`);
     print(
-      `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
+      `${nick} is removed: all their devices, passwords and open invitations are revoked`,
       `their messages and their username stay; synod people recover ${nick} undoes this`,
       ...(before.invited.length > 0
-        ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in`]
+        ? [`they invited ${before.invited.join(', ')}; those who have joined keep their accounts`]
         : []),
     );
   });
 }
 
-/** Performs a removal, and says what became of each open join link. */
+/** Runs `removal`, which removes a person, and prints for each join link that was open whether it is still valid. */
 async function reportingLinks(
   { session, inTime }: UserSession,
   nick: string,
@@ -156,12 +159,12 @@ async function reportingLinks(
   const before = (await openLinks()) ?? [];
   await removal();
   const after = before.length > 0 ? await openLinks() : [];
-  // Admins who have removed themselves get no answer.
+  // An admin who has removed their own account may no longer list the links.
   if (!after) return;
   for (const { number } of before) {
     const outcome = after.some((one) => one.number === number)
-      ? `is still open; synod join-link revoke ${number} ends it`
-      : 'has ended; synod join-link add makes a new one';
+      ? `is still open; to revoke it, run synod join-link revoke ${number}`
+      : 'was revoked; to make a new one, run synod join-link add';
     tell(`join link ${number}, which ${nick} may know, ${outcome}`);
   }
 }
@@ -199,7 +202,7 @@ export function exportPerson(nick: string, flags: SessionFlags & { readonly out?
     const { position } = await done(session.post({ type: 'export-person', who: nick }));
     const zip = makeZip(exportEntries(session.client.transfers, position, (why) => problems.push(why))).values();
     const parts = { [Symbol.asyncIterator]: () => ({ next: () => inTime(zip.next(), PART_S) }) };
-    // Only a finished copy gets the real name.
+    // Write to a temporary name, so that an interrupted export is not mistaken for a complete one.
     await writeFile(`${file}.partial`, parts, { mode: 0o600, flush: true }).catch(async (error) => {
       await rm(`${file}.partial`, { force: true });
       throw error instanceof TransferError ? new ExitError(EXIT.failure, `the export failed: ${error.message}`) : error;
@@ -228,7 +231,7 @@ export function recover(nick: string, flags: RemovalFlags & { since?: string; dr
   });
 }
 
-/** Says what became of the accounts that a thief may hold, and how to undo that. */
+/** Prints what a recovery did to the other accounts that a thief of this account may control, and how to undo that. */
 async function reportSuspects(user: UserSession, nick: string, since?: number) {
   const answer = await user.inTime(user.session.sendQuery(queryOf('recovery-effect', { nick, since })));
   if (answer.type === 'error') {
@@ -238,14 +241,14 @@ async function reportSuspects(user: UserSession, nick: string, since?: number) {
   if (answer.rows.length > 0) for (const line of answerLines(answer)) tell(line);
   const rows = answer.rows as RowsOf<'recovery-effect'>;
   const ids = rows.flatMap(({ id, status }) => (status === 'suspended' ? id : []));
-  if (ids.length > 0) tell(`to let the suspended ones back in: synod people confirm ${ids.join(' ')}`);
+  if (ids.length > 0) tell(`to let the suspended accounts sign in again, run: synod people confirm ${ids.join(' ')}`);
   return rows;
 }
 
 export async function confirmAccounts(numbers: readonly string[], flags: SessionFlags): Promise<void> {
   const wrong = numbers.find((one) => !/^\d{1,15}$/.test(one));
   if (wrong !== undefined)
-    throw usageError(`${wrong}: not a number; give those that the recovery printed, or that /people waiting lists`);
+    throw usageError(`${wrong}: not a number; give the account numbers from the recovery, or from /people waiting`);
   const ids = numbers.map(Number);
   await postAsAdmin(flags, { type: 'confirm-accounts', ids, on: true });
   printResult(flags, { ids }, 'the accounts can sign in again');
@@ -259,7 +262,7 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(baseLink(), { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook renew and synod bot renew restore them`);
-  // The recovery has succeeded even if the list fails, which needs a running balancer.
+  // Listing the suspect accounts needs a running balancer. The recovery has succeeded even if the listing fails.
   const report = async (user: UserSession) => void (await reportSuspects(user, nick));
   await asHostAdmin(config, targetOf(flags), flags, report).catch(() => tell(SUSPECTS_UNKNOWN));
 }

@@ -1,4 +1,9 @@
-/** `synod verify --repair`: mends the data folder of a single-server cluster, and says what is lost. */
+/**
+ * `synod verify --repair` repairs the data folder of a stopped server, and reports what is lost.
+ *
+ * Servers of a larger cluster repair each other, but a single server has only its own files and its backups. The repair
+ * discards damaged data only if no backup is likely to have them, or if the operator passes --accept-loss.
+ */
 
 import path from 'node:path';
 import type { Entry } from '../../chat/api/commands';
@@ -33,9 +38,9 @@ import { type PointFlags, readOptionsOf, withSource } from '../common/backup-sou
 import { identityOf, isMissing, noteIncident, openFolderOf, withoutOwner } from '../common/folders';
 
 export interface RepairFlags extends PointFlags {
-  /** The folder or recovery file of a backup, from which damaged data are taken. */
+  /** The folder or recovery file of a backup that supplies intact copies of the damaged data. */
   readonly from?: string;
-  /** Whether to give up damaged messages without trying a backup. */
+  /** Whether to discard damaged messages even though a backup may have them. */
   readonly acceptLoss?: boolean;
 }
 
@@ -53,7 +58,7 @@ export async function repair(
     if (!isDamaged) throw error;
     if (!(await restoreOwner(dataDir, identityOf(config, server))))
       throw (await ownerOf(disk)) ? error : withoutOwner(dataDir, error);
-    done.push(`${dataDir}/owner.json was damaged, and is written again; nothing is lost with it`);
+    done.push(`${dataDir}/owner.json was damaged and has been rewritten; no data were lost`);
     return openFolderOf(config, server);
   });
   const repairWith = async (backup?: Backup) => {
@@ -71,14 +76,17 @@ export async function repair(
   }
 }
 
-/** In a larger cluster, mends one server's history from a backup. The others then fetch it from that server. */
+/**
+ * In a cluster of several servers, repairs one server's history from a backup. The others then fetch the repaired files
+ * from it.
+ */
 export async function mendFromBackup(
   config: ClusterConfig,
   server: ServerConfig,
   from: string,
   flags: PointFlags,
 ): Promise<readonly string[]> {
-  // The other servers may be on other hosts, or still running.
+  // Skip a server that is on another host or still running.
   if (isMissing(server.dataDir) || (await usageOf(server.dataDir, identityOf(config, server))) === 'running') return [];
   const storage = await openFolderOf(config, server);
   try {
@@ -86,13 +94,14 @@ export async function mendFromBackup(
     if (!snapshot) return [];
     return await withSource(from, readOptionsOf(flags), async (backup) => {
       const mended = await mendSegments(storage, snapshot, backup.files);
-      // All servers must have identical files, so one server cannot write a new segment with these messages.
+      // A backup may hold the damaged messages in differently divided segments. Those are only counted: all servers
+      // must have identical files, so one server cannot write a new segment on its own.
       const left = await countInBackup(storage, snapshot, await sourceOf(backup));
-      const what = `the backup has ${counted(left, 'damaged message')} in other files, which cannot repair this one`;
+      const what = `cannot restore ${counted(left, 'damaged message')} that the backup has in differently divided files`;
       return [
         ...mended.map((name) => `${name} is repaired from the backup`),
         ...(left > 0
-          ? [`${what}; unless another server has them, keep that backup, and read it with synod export`]
+          ? [`${what}; unless another server has them, keep that backup, and read them with synod export`]
           : []),
       ].map((line) => `server ${server.id}: ${line}`);
     });
@@ -109,16 +118,16 @@ function foundingEntry({ access }: ClusterConfig): Entry {
   return { type: 'log-id', id: hexOf(thisMachine.randomBytes(8)), version: PROTOCOL_VERSION, access };
 }
 
-/** @throws ExitError if the plan gives up something that a backup, or a newer one, may have */
+/** @throws ExitError if the repair would discard data that a backup, or a newer one than was given, may still have */
 function refuseNeedlessLoss(dataDir: string, plan: Repair, hasBackup: boolean): void {
   const { lost, replayed, dropsHistory, lastBackupMs } = plan;
   if (dropsHistory) {
-    const what = 'nothing was given up yet: no snapshot is intact, and the history after this backup would be lost';
-    throw new ExitError(EXIT.data, `${dataDir}: ${what}; name a newer one, or copy this folder and add --accept-loss`);
+    const what = 'no data were discarded yet. No snapshot is intact, so the history after this backup would be lost';
+    throw new ExitError(EXIT.data, `${dataDir}: ${what}; use a newer backup, or copy the folder and add --accept-loss`);
   }
   if (hasBackup || ![...lost, ...(replayed ? [replayed] : [])].some(({ sinceMs }) => sinceMs < lastBackupMs)) return;
-  const what = `nothing was given up yet, because the backup of ${momentOf(lastBackupMs)} may have what is damaged`;
-  throw new ExitError(EXIT.data, `${dataDir}: ${what}; add --from and its folder, or --accept-loss`);
+  const what = `no data were discarded yet. The backup of ${momentOf(lastBackupMs)} may have an intact copy`;
+  throw new ExitError(EXIT.data, `${dataDir}: ${what}; add --from BACKUP, or --accept-loss to repair without it`);
 }
 
 async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promise<readonly string[]> {
@@ -126,7 +135,7 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
   const disk = new FolderDisk(dataDir);
   const journal = (await disk.list(JOURNAL)).map((name) => `${JOURNAL}/${name}`);
   const losses = [
-    ...(lost.length > 0 ? [`a damaged disk has cost ${summaryOfLost(lost)}`] : []),
+    ...(lost.length > 0 ? [`disk damage has destroyed ${summaryOfLost(lost)}`] : []),
     ...(replayed ? [formatReplayed(replayed)] : []),
     ...(keptUntilMs === undefined
       ? []
@@ -138,7 +147,7 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
   // Save the messages and the report first, because a repair that is interrupted may find nothing wrong when it is run again.
   await noteIncident(disk, incidentOf([...warnings, ...losses], folder));
   const saved = replayed ? saveUnapplied(folder, replayed) : [];
-  // The events after a lost round have new positions.
+  // The events after a lost round get new positions, so the search index must be rebuilt.
   if (replayed) await disk.remove(SEARCH);
   const unneeded = await plan.apply();
   const files = [...(await storage.names('snapshots')), ...(await storage.names('history'))];
@@ -152,21 +161,24 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
       ? ['messages from the backup may lack later edits, and some that were deleted since may be back']
       : []),
     ...saved,
-    ...(old.length > 0 ? [`what was damaged is in ${folder} now${until}`] : []),
+    ...(old.length > 0 ? [`the damaged files were moved to ${folder}${until}`] : []),
     ...warnings,
   ];
 }
 
-/** A removal after the lost rounds may be undone too, because its session or its subject may have begun in them. */
+/**
+ * Warns that lost rounds may have undone the removal of people, devices or tokens. Even a later removal may be undone,
+ * if the session that sent it, or the thing that it removed, was created in the lost rounds.
+ */
 function accessWarnings({ replayed, keptUntilMs }: Repair): readonly string[] {
   const sinceMs = replayed?.sinceMs ?? keptUntilMs;
   if (sinceMs === undefined) return [];
   const removed = `people, devices and tokens that were removed ${formatSpan(sinceMs, systemClock.wallMs())}`;
   const advice = 'As soon as the server runs, repeat those removals, and check those rooms';
-  return [`WARNING: ${removed} may get in again, and rooms that were made private then may be public. ${advice}`];
+  return [`WARNING: ${removed} may have access again, and rooms made private in that time may be public. ${advice}`];
 }
 
-/** @param folder where the damaged files are set aside */
+/** The disk event that the server will report for this repair. @param folder where the damaged files are set aside */
 function incidentOf(losses: readonly string[], folder: string): Incident {
   const id = `verify ${systemClock.wallMs()}`;
   if (losses.length > 0) return lastCopyIncident(id, 'loss', losses.join('. '), folder);
@@ -179,22 +191,28 @@ function formatReplayed(replayed: Replayed): string {
   return [
     `the damaged journal has lost ${counted(lostRounds, 'round')} of the log, written ${formatSpan(sinceMs, untilMs)}`,
     lostCommands > 0 && `Messages and other commands in it: at least ${lostCommands}`,
-    unapplied.length > 0
+    lostCommands > 0 && `Messages and other commands lost: at least ${lostCommands}`,
       ? `Later messages are kept, but ${unapplied.length} only in the file ${recoveredName(replayed)}.jsonl`
-      : 'Later messages are kept',
+      ? `Later messages are kept, but ${unapplied.length} of them only in the file ${recoveredName(replayed)}.jsonl`
     dropped > 0 && `Later reactions, edits, deletions and replies that have lost their messages: ${dropped}`,
-    refusedAtMs.length > 0 && `Later commands that could not be applied: ${refusedAtMs.length}, sent ${refusedSpan}`,
+    dropped > 0 && `Later reactions, edits, deletions and replies dropped because their message is lost: ${dropped}`,
   ]
     .filter(Boolean)
     .join('. ');
 }
 
-/** The name of the file with the messages that could not be applied, and of the room for those that are not public. */
+/**
+ * Names the file that holds the messages that could not be applied, and the room in which the private ones are posted
+ * again.
+ */
 function recoveredName({ untilMs }: Replayed): string {
   return `recovered-${Math.floor(untilMs / 1000)}`;
 }
 
-/** Writes the messages as input for `synod chat --json`. @returns what to tell the operator */
+/**
+ * Saves the messages that could not be applied, as input for `synod chat --json`.
+ * @returns the advice for the operator
+ */
 function saveUnapplied(folder: string, replayed: Replayed): readonly string[] {
   const { unapplied } = replayed;
   if (unapplied.length === 0) return [];
@@ -211,7 +229,7 @@ function saveUnapplied(folder: string, replayed: Replayed): readonly string[] {
   replaceFile(file, [...joins, ...options, ...posts].map((line) => `${JSON.stringify(line)}\n`).join(''), {
     flush: true,
   });
-  const steps = `Read the file, and post them as quotes with synod chat --json < ${shellWord(file)}`;
+  const steps = `Review the saved messages, then post them as quotes with synod chat --json < ${shellWord(file)}`;
   return [`${counted(posts.length, 'later message')} could not be applied. ${steps}`];
 }
 

@@ -110,7 +110,7 @@ export async function fetchReport(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/** Like `fetchReport`, with the incidents and the backups. */
+/** Like `fetchReport`, but also fetches the disk events and the results of backups. */
 export async function fetchFullReport(
   config: ClusterConfig,
   transport: Connecting,
@@ -161,7 +161,7 @@ function requestBalancerStatus(config: ClusterConfig, address: string, transport
   });
 }
 
-/** The leader that more than half of the members follow; 0: none. */
+/** The ID of the leader that more than half of the members follow, or 0 if there is none. */
 function leaderOf(servers: readonly ServerReport[], members: readonly number[]): number {
   const followed = servers.flatMap((server) => ('leader' in server && server.leader !== 0 ? [server.leader] : []));
   return followed.find((leader) => followed.filter((id) => id === leader).length > members.length / 2) ?? 0;

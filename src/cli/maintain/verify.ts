@@ -61,15 +61,15 @@ export async function verify(flags: VerifyFlags): Promise<number> {
   return problems.length === statuses.length ? Math.min(...statuses) : EXIT.data;
 }
 
-/** What to do about damaged data. */
+/** Returns the advice on how to repair the damaged folders, if there are any. */
 function adviceOn(checked: readonly CheckedFolder[]): readonly string[] {
   const damaged = checked.filter(({ status, problems }) => status === undefined && problems.length > 0);
   if (damaged.length === 0) return [];
   if (checked.length > 1)
     return [
-      'start the servers: they repair each other. If they cannot, their logs say why, and docs/how-to/recover.md what to do',
+      'start the servers: they repair each other automatically. If that fails, read their logs and docs/how-to/recover.md',
     ];
-  return ['synod verify --repair recovers what is left; add --from and the folder of a backup, if there is one'];
+  return ['run synod verify --repair to recover the intact data; if you have a backup, add --from and its folder'];
 }
 
 /** The summary if nothing is wrong: which servers were checked, and up to which round they could be compared. */

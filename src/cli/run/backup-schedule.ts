@@ -8,14 +8,20 @@ import { logOf } from '../../lib/log';
 import { systemTimers, type Timers } from '../../lib/machine';
 import { type CommandLine, spawnBound } from '../common/supervise';
 
-/** How often the schedule looks whether a reload has changed it. */
+/** How often to check whether a backup is due. Polling picks up an interval that a reload has changed. */
 const POLL_MS = 500;
-/** A run is killed after this time, as it may hang on a network share. The next one continues with the objects that it has written. */
+/**
+ * A backup is killed after this time, as it may hang on a network share. The next run reuses the objects already
+ * written.
+ */
 const DEADLINE_MS = 3_600_000;
 
 const log = logOf('synod');
 
-/** Removes the variables for S3 from this process's environment, so that a gateway does not inherit them. @returns them */
+/**
+ * Removes the S3 variables from this process's environment, so that a gateway does not inherit them.
+ * @returns the variables
+ */
 export function takeS3Variables(): NodeJS.ProcessEnv {
   const taken = Object.entries(process.env).filter(([name]) => name.startsWith('AWS_'));
   for (const [name] of taken) delete process.env[name];
@@ -23,7 +29,7 @@ export function takeS3Variables(): NodeJS.ProcessEnv {
 }
 
 /**
- * Never resolves. A run that is under way ends with this process, and says by itself why it fails.
+ * Runs a backup at each interval, forever. A running backup exits with this process, and logs its own errors.
  * @param configNow returns undefined while no backups are wanted
  */
 export async function keepBackingUp(
@@ -39,14 +45,14 @@ export async function keepBackingUp(
   }
 }
 
-/** Resolves when the process has ended. */
+/** Runs one backup at low priority, and resolves when its process has exited. */
 export async function runBackup(commandLine: CommandLine, variables: NodeJS.ProcessEnv, timers: Timers): Promise<void> {
   const child = spawnBound(commandLine, 'inherit', variables);
   const { pid } = child;
   if (pid) attempt(() => setPriority(pid, constants.priority.PRIORITY_BELOW_NORMAL));
   const cancelDeadline = timers.after(DEADLINE_MS, () => {
     log.warn(
-      'the backup has run for an hour, and starts again; if this repeats, check the disk or bucket of backup.to',
+      'the backup has run for an hour, and is being restarted; if this repeats, check the disk or bucket of backup.to',
     );
     child.kill('SIGKILL');
   });

@@ -23,7 +23,7 @@ export async function inviteFirstAdmin(
   } catch (error) {
     if (error instanceof RescueRefused && error.refusal.reason === 'has-admin') return true;
     const { message } = error as Error;
-    log.warn(`no link for the first admin: ${message}. Get one with synod people recover USERNAME --server-key`);
+    log.warn(`cannot invite the first admin: ${message}. Get a link with synod people recover USERNAME --server-key`);
     return false;
   }
 }

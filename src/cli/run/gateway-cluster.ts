@@ -42,7 +42,7 @@ import { homeOf } from './host-parts';
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
   const { cluster, limits, config, addresses } = target;
   const signIn = config?.signIn;
-  // A gateway never connects through another gateway.
+  // Use only the balancers' addresses, because a gateway never connects through another gateway.
   const addressBook: AddressBook = {
     all: () => (target.isPinned ? target.endpoints : addresses.balancers),
     learn: (reported) => addresses.learn(reported),

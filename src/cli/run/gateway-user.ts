@@ -1,6 +1,6 @@
 /**
- * Runs the gateway as a user of its own, because strangers reach it. That user cannot enter the host's folder, and gets copies
- * of the few files that it needs. `synod run` has the capabilities for this from ops/synod.service, and passes them to no child.
+ * Runs the gateway as a separate system user, because it is exposed to the internet. That user cannot enter the host's folder, and
+ * gets copies of the few files that it needs. ops/synod.service gives `synod run` the capabilities for this; no child inherits them.
  */
 import { execFileSync } from 'node:child_process';
 import { closeSync, fchownSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -71,7 +71,7 @@ export class GatewayUser {
 
   /** Copies the files that have changed, such as a renewed certificate. */
   refresh(): void {
-    // After a failure the gateway keeps the earlier copy, or reports that there is none.
+    // Ignore failures: the gateway then keeps the earlier copy, or reports the missing file itself.
     for (const [name, original] of this.originals) attempt(() => this.write(name, readFileSync(original, 'utf8')));
   }
 
@@ -79,7 +79,8 @@ export class GatewayUser {
     if (this.copied.get(name) === text) return;
     const next = path.join(this.folder, `${name}.new`);
     rmSync(next, { force: true });
-    // A server may write to this folder too. With a new file and its descriptor, no link can redirect the change of owner.
+    // A server may write to this folder too. Change the owner through a new file's descriptor, so that no symbolic link
+    // can redirect it.
     const descriptor = openSync(next, 'wx', OWNER_ONLY);
     try {
       writeFileSync(descriptor, text);

@@ -1,4 +1,8 @@
-/** A backup in an S3-compatible bucket. Every object is an age file (age-encryption.org/v1), and its key reveals nothing of it. */
+/**
+ * Stores a backup in an S3-compatible bucket. Every object is encrypted with age (age-encryption.org/v1). Objects other
+ * than the restore points' manifests are stored under an HMAC of their name, so that a listing reveals nothing about
+ * their content.
+ */
 
 import { createHmac } from 'node:crypto';
 import {
@@ -19,7 +23,7 @@ const CONNECT_MS = 10_000;
 /** A request fails when its connection has been silent for this long. It is tried three times. */
 const SILENT_MS = 20_000;
 const MAX_QUOTED_UNITS = 200;
-/** Other keys under the prefix are not ours, and are never removed. */
+/** Matches the keys that Synod writes. Any other object under the prefix is ignored and never deleted. */
 const OWN_KEY = /^(points\/[\dTZ.-]+|objects\/[\da-f]{64})$/;
 /** An age file for one X25519 key has a header and a nonce, and then chunks of 64 KiB with a tag each. */
 const AGE_HEAD_BYTES = 184;
@@ -30,10 +34,13 @@ export function newIdentity(): Promise<string> {
   return generateX25519Identity();
 }
 
-/** @throws ExitError instead of the library's error, which would quote the secret key */
+/**
+ * Validates the secret key of a recovery file.
+ * @throws ExitError, because the library's own error would quote the key
+ */
 export async function checkIdentity({ file, identity }: Recovery): Promise<void> {
   await identityToRecipient(identity).catch(() => {
-    throw new ExitError(EXIT.config, `${file}: its key is mistyped or damaged; use another copy of this file`);
+    throw new ExitError(EXIT.config, `${file}: the secret key is mistyped or damaged; use another copy of this file`);
   });
 }
 
@@ -46,7 +53,10 @@ export class Bucket implements Destination {
   /** Where the credentials come from, for messages. */
   private readonly origin: string;
 
-  /** The environment comes before the recovery file. With credentials in neither, AWS's profiles and roles are tried. */
+  /**
+   * Credentials in the environment override those in the recovery file. If neither has any, AWS profiles and roles are
+   * tried.
+   */
   constructor(private readonly recovery: Recovery) {
     const { env } = process;
     const [bucket = '', ...folders] = recovery.to.slice('s3://'.length).split('/').filter(Boolean);
@@ -58,15 +68,16 @@ export class Bucket implements Destination {
     this.prefix = folders.map((folder) => `${folder}/`).join('');
     this.endpoint = settings.AWS_ENDPOINT_URL;
     this.origin = credentials ? recovery.file : 'the environment';
-    // Otherwise each run prints ten lines about the versions of Node that a future SDK will need.
+    // Silence the SDK's warning about future Node versions, which would print ten lines on every run.
     env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
     this.client = new S3Client({
       ...(credentials && { credentials }),
-      // Few servers other than Amazon's have a DNS name for each bucket.
+      // Put the bucket's name in the path, because few servers other than Amazon's have a DNS name for each bucket.
       ...(this.endpoint && { endpoint: this.endpoint, forcePathStyle: true }),
       region: settings.AWS_REGION ?? 'us-east-1',
       followRegionRedirects: true,
-      // The signature covers each body's SHA-256, and age authenticates it. Some servers refuse further checksums.
+      // Send no optional checksums, which some servers refuse. The signature covers each body's SHA-256, and age
+      // authenticates it.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENT_MS },
@@ -143,7 +154,8 @@ export class Bucket implements Destination {
       return [EXIT.config, `the answer (HTTP ${status}) is not that of an S3 server; check AWS_ENDPOINT_URL`];
     const answer = clipped(`HTTP ${status} ${name}: ${message}`.replace(/[^!-~]+/g, ' '), MAX_QUOTED_UNITS);
     if (name === 'NoSuchBucket') return [EXIT.config, 'there is no such bucket; create it, or correct backup.to'];
-    // Garage and MinIO name their region in the error, which AWS's library does not follow.
+    // Garage and MinIO name the correct region in their error. The AWS SDK does not use it, so pass it on to the
+    // operator.
     const region = /^[\w-]{1,64}$/.exec((error as { Region?: string }).Region ?? '')?.[0] ?? 'REGION';
     if (name === 'AuthorizationHeaderMalformed')
       return [EXIT.config, `the signature is refused (${answer}); set AWS_REGION=${region} ${where}`];

@@ -1,4 +1,10 @@
-/** Adds a point to a continuous backup (ADR 73). It copies what the destination lacks, and neither loads nor replays anything. */
+/**
+ * Adds a restore point to a continuous backup (ADR 73). A restore point consists of a server's latest snapshot, its
+ * history segments, and the log's rounds after the snapshot.
+ *
+ * Only the objects that the destination lacks are copied. The state is neither loaded nor replayed, which keeps
+ * frequent runs cheap.
+ */
 
 import { Epochs } from '../../chat/values/epochs';
 import { beganFromBackup } from '../../chat/values/log-id';
@@ -27,30 +33,33 @@ import {
   SourceError,
 } from './source';
 
-/** A restored chat writes again when the one from which it was restored has written nothing for this long. */
+/**
+ * If a restored cluster and its original share a backup, the restored one pauses until the original has been silent for
+ * this long.
+ */
 const ORIGINAL_GONE_MS = 3_600_000;
 
 export interface PointOptions extends CopyOptions {
-  /** The gateways' public key. */
+  /** The gateways' public key, which identifies the cluster even after a restore. */
   readonly owner: string | undefined;
   /** The configuration and the keys, if the destination is encrypted. */
   readonly setup: Uint8Array | undefined;
-  /** The probability with which each object that is there already is read back. */
+  /** The probability with which each existing object is read back and verified in this run. */
   readonly checkedShare: number;
   readonly progress: Progress;
 }
 
 export interface Added {
-  /** Undefined if nothing has changed since the newest point. */
+  /** The new restore point; undefined if nothing has changed since the previous one. */
   readonly point: Point | undefined;
   readonly tail: LogTail;
   /** How many objects were damaged in the destination, and were written again. */
   readonly repaired: number;
-  /** How many segments of the new point lack blocks, because no server had a whole copy. */
+  /** How many segments of the new restore point lack blocks, because no server had an intact copy. */
   readonly incomplete: number;
 }
 
-/** @throws ExitError; all earlier points then remain valid */
+/** Adds a restore point, unless nothing has changed. @throws ExitError; all earlier restore points then remain valid */
 export function addPoint(points: Points, options: PointOptions): Promise<Added> {
   const upload = new Upload(points, options);
   return fromAnyServer(options, (source, others) => upload.from(source, others));
@@ -81,7 +90,8 @@ class Upload {
     for (const [at, file] of files.entries()) {
       options.progress(`copying file ${at + 1} of ${files.length}, ${formatBytes(points.writtenBytes)} written`);
       const name = await this.putFile(file, source, others);
-      // An erasure has probably replaced the segment.
+      // If no server has the segment and there is a newer snapshot, the segment was probably rewritten to erase
+      // messages. Retry.
       if (name !== file.name && (await source.latestSnapshot()).round !== first)
         throw new SourceError('replaces its files faster than the backup can copy them');
       names.push(name);
@@ -109,7 +119,10 @@ class Upload {
     return [...this.damaged].filter((name) => this.points.has(name)).length;
   }
 
-  /** The pieces of the newest point, if it has the same snapshot and the server has reached its end. */
+  /**
+   * Returns the log pieces of the newest restore point, if it has the same snapshot and the server has applied all its
+   * rounds.
+   */
   private async piecesAfter(snapshot: KeptFile | undefined, first: number, { logId, applied }: ServerStatus) {
     const newest = this.points.all.at(-1);
     const manifest = newest && (await this.points.manifestOf(newest));
@@ -123,7 +136,10 @@ class Upload {
     }));
   }
 
-  /** The last piece is compared with the log, because a rollback that loses no message can still give rounds other values. */
+  /**
+   * Returns the stored log pieces that the new restore point can reuse. The last piece is compared with the server's
+   * log, because after a rollback the same rounds can hold other values, even if no message was lost.
+   */
   private async reusableOf(pieces: readonly Piece[], { values }: LogTail): Promise<readonly Piece[]> {
     const last = pieces.at(-1);
     if (!last || last.name !== nameOf(ROUNDS, pack(values.slice(0, last.end - last.start)))) return [];
@@ -131,14 +147,18 @@ class Upload {
     return pieces.filter((_, at) => isStored[at]);
   }
 
-  /** @returns the object's name */
+  /** Writes an object unless it is already stored. @returns the object's name */
   private async put(kind: string, content: Uint8Array): Promise<string> {
     const name = nameOf(kind, content);
     if (!(await this.isStored(name, content.length))) await this.points.write(name, content);
     return name;
   }
 
-  /** If no server has a whole copy of a segment, its intact blocks are stored under another name. @returns the object's name */
+  /**
+   * Copies a file to the backup. If no server has an intact copy of a segment, its intact blocks are stored under a
+   * name that ends in `.damaged`.
+   * @returns the object's name
+   */
   private async putFile(file: KeptFile, source: Source, others: readonly Source[]): Promise<string> {
     if (await this.isStored(file.name, file.bytes)) return file.name;
     const memory = memoryStorage();
@@ -151,7 +171,10 @@ class Upload {
     return name;
   }
 
-  /** @param bytes the expected length. A shorter object is always read back: an interrupted upload may have left it. */
+  /**
+   * Whether an object is already stored. A random sample of the objects is verified. So is every object shorter than
+   * the expected `bytes`, because an interrupted upload may have left it.
+   */
   private async isStored(name: string, bytes: number): Promise<boolean> {
     const { points, options } = this;
     const listedBytes = points.sizeOf(name);
@@ -164,7 +187,10 @@ class Upload {
   }
 }
 
-/** A snapshot's file, its parts and its segments. They come in this order, because a server keeps segments the longest. */
+/**
+ * Lists a snapshot's file, its parts and its segments, in the order for copying. Segments come last, as a server keeps
+ * them longest.
+ */
 async function listedIn(snapshot: KeptFile, source: Source): Promise<readonly KeptFile[]> {
   const memory = memoryStorage();
   await source.fetch(snapshot, memory);
@@ -173,7 +199,10 @@ async function listedIn(snapshot: KeptFile, source: Source): Promise<readonly Ke
   return [snapshot, ...files];
 }
 
-/** Divides the rounds from `first` to below `end` into pieces whose lengths are powers of two. A longer log then has mostly the same. */
+/**
+ * Divides the rounds from `first` up to `end` (exclusive) into pieces whose lengths are powers of two. Most pieces then
+ * stay the same as the log grows, so they need not be uploaded again.
+ */
 export function* piecesOf(first: number, end: number): Iterable<Rounds> {
   for (let start = first; start < end; ) {
     const length = 2 ** Math.floor(Math.log2(end - start));
@@ -182,7 +211,7 @@ export function* piecesOf(first: number, end: number): Iterable<Rounds> {
   }
 }
 
-/** Whether rounds have nothing but what backups add to the log. */
+/** Whether these rounds contain only the entries that backups themselves add to the log. */
 function isQuiet(values: readonly Uint8Array[]): boolean {
   const batches = values.map((value) => decodeBatch(value));
   const entries = batches.flatMap((batch) => ('bad' in batch ? [] : batch.entries));
@@ -190,14 +219,15 @@ function isQuiet(values: readonly Uint8Array[]): boolean {
 }
 
 /**
- * Checks that a log may add to a backup, whose old points then expire.
- * @returns the log's generation, and the newest point if it is of this log
- * @throws ExitError if the backup has messages that the log lacks, unless the log was restored on purpose
+ * Checks that this cluster may add to the backup. Adding makes older restore points expire, which must not destroy the
+ * only copy of any messages.
+ * @returns the log's generation (see `Manifest`), and the newest restore point if it belongs to this log
+ * @throws ExitError if the backup has messages that the log lacks, unless the cluster was deliberately restored
  */
 async function placeAmong(points: Points, tail: LogTail, owner: string | undefined) {
   const { logId } = tail.status;
   const refusal = (what: string) =>
-    new ExitError(EXIT.data, `${points.destination.place}: ${what}; keep it, and set backup.to to another place`);
+    new ExitError(EXIT.data, `${points.destination.place}: ${what}; keep that backup, and point backup.to elsewhere`);
   let newest: Manifest | undefined;
   for (const point of points.all.toReversed()) {
     const manifest = await points.manifestOf(point);
@@ -207,17 +237,17 @@ async function placeAmong(points: Points, tail: LogTail, owner: string | undefin
     if (manifest.generation > newest.generation && isRecent)
       throw new ExitError(
         EXIT.data,
-        `${points.destination.place}: the chat from which this one was restored still runs, and writes there; stop it and wait an hour, or set backup.to to another place`,
+        `${points.destination.place}: the cluster from which this one was restored still runs, and writes to this backup; stop it and wait an hour, or point backup.to elsewhere`,
       );
     if (isRolledBack(tail, manifest))
-      throw refusal('the backup there has messages that the chat has lost in a rollback');
+      throw refusal('the backup there has messages that the cluster has lost in a rollback');
     const isNewest = point.name === points.all.at(-1)?.name;
     return { newest: isNewest ? manifest : undefined, generation: manifest.generation };
   }
   if (points.all.length === 0) return { newest: undefined, generation: 0 };
   if (!newest)
-    throw refusal("its points cannot be read: they are damaged, or need another chat's or an earlier recovery file");
-  if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another chat's backup");
+    throw refusal('the restore points cannot be read: they are damaged, or encrypted for another recovery file');
+    if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another cluster's backup");
   const generations = (await points.withManifests()).map(({ manifest }) => manifest.generation);
   return { newest: undefined, generation: Math.max(...generations) + 1 };
 }

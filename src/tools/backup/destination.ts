@@ -24,13 +24,15 @@ export interface Listed {
 export interface Destination {
   /** The address, for messages. */
   readonly place: string;
-  /** The key under which an object is stored. That of a point is its name. */
+  /** The key under which an object is stored. A restore point's manifest is stored under its plain name. */
   keyOf(name: string): string;
   /** All objects, by their keys. */
   list(): Promise<Map<string, Listed>>;
   /** @returns undefined if the object is missing or unreadable */
   read(name: string): Promise<Uint8Array | undefined>;
-  /** Writes an object, and resolves once it is durable. If it fails, some S3 servers keep a part of it. */
+  /**
+   * Writes an object, and resolves once it is durable. After a failed write, some S3 servers keep a truncated object.
+   */
   write(name: string, content: Uint8Array): Promise<void>;
   remove(key: string): Promise<void>;
 }
@@ -38,11 +40,14 @@ export interface Destination {
 export class FolderDestination implements Destination {
   constructor(readonly place: string) {}
 
-  /** Keeps a continuous backup from deleting files that are not its own, such as those of a server. @throws ExitError */
+  /**
+   * Refuses a folder that holds unrelated files, such as a server's, because pruning could delete them.
+   * @throws ExitError
+   */
   async refuseOtherContent(): Promise<void> {
     const entries = await this.trying('cannot be read', () => entriesOf(this.place));
     const other = entries.find((entry) => !FOLDERS.includes(entry) && entry !== 'lost+found' && !entry.startsWith('.'));
-    if (other) throw new ExitError(EXIT.data, `${this.place}: holds ${other}; set backup.to to a folder of its own`);
+    if (other) throw new ExitError(EXIT.data, `${this.place}: holds ${other}; set backup.to to an empty folder`);
   }
 
   keyOf(name: string): string {

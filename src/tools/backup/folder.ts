@@ -105,7 +105,8 @@ export async function withBackup<Result>(
 
 /** @throws StorageError if the folder is a backup or a data folder that is too old for this version */
 export async function refuseOldFolder(folder: string): Promise<void> {
-  // A backup with restore points was written by 0.5.0 or later, and is read even if its chat had not switched to that version yet.
+  // Only 0.5.0 and later write restore points, so a backup that has any is readable whatever format its backup.json
+  // states.
   const names = existsSync(path.join(folder, POINTS)) ? [OWNER] : [LABEL, OWNER];
   for (const name of names) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
 }
@@ -149,7 +150,10 @@ export class Backup {
     return (await this.check(file)).snapshot;
   }
 
-  /** The backup's snapshot, without a look at its segments; undefined if there is none, or it is damaged. */
+  /**
+   * Opens the backup's snapshot without verifying its segments.
+   * @returns undefined if the snapshot is missing or damaged
+   */
   async openSnapshot(): Promise<Snapshot | undefined> {
     const file = this.chosen ?? this.label()?.snapshot;
     const snapshot = file && (await openStored(this.files, file));
@@ -177,7 +181,7 @@ export class Backup {
     if (events) history.onKept(await finish(writeSegment(events), this.files));
   }
 
-  /** Puts placeholders in place of the messages in damaged segments. @returns what is lost, in words */
+  /** Replaces the messages in damaged segments with placeholders. @returns a description of what is lost */
   async giveUpDamaged(chat: ChatMachine, history: History): Promise<string> {
     await this.flush(history);
     const check = await finish(checkSegments({ chat, segments: history.segments }), this.files);
@@ -217,7 +221,7 @@ export class Backup {
     }
   }
 
-  /** @throws ExitError if the present backup has messages for which the next one would have only these placeholders */
+  /** @throws ExitError if the existing backup has intact messages that the new one would replace with placeholders */
   private async refuseNewLoss(lost: HistoryCheck['lost']): Promise<void> {
     const earlier = await this.openSnapshot();
     if (!earlier) return;
@@ -283,6 +287,6 @@ export function inFolder<Result>(place: string, failure: string, act: () => Resu
 function noBackup(folder: string): ExitError {
   return new ExitError(
     EXIT.data,
-    `${folder}: holds no complete backup; name a folder that synod backup or import made`,
+    `${folder}: holds no complete backup; name a folder that synod backup or synod import has written`,
   );
 }

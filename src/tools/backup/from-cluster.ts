@@ -20,7 +20,9 @@ export interface Copied {
   readonly server: number;
   /** The total size of the fetched files and rounds. */
   readonly fetchedBytes: number;
-  /** What the backup lacks because no server has a good copy, in words; undefined if it lacks nothing. */
+  /**
+   * A description of the data that the backup lacks because no server has an intact copy; undefined if it is complete.
+   */
   readonly lost: string | undefined;
 }
 
@@ -30,7 +32,7 @@ export function copyCluster(backup: Backup, options: CopyOptions): Promise<Copie
   return fromAnyServer(options, (source, others) => copy.from(source, others));
 }
 
-/** The state and the history after a snapshot, if any, and the rounds that follow it. */
+/** Applies the rounds in `values` to a snapshot, or to an empty chat. @returns the resulting state and history */
 export function replay(start: Snapshot | undefined, values: readonly Uint8Array[]): [ChatMachine, History] {
   const { chat = new ChatMachine(), round: first = 0 } = start ?? {};
   const history = historyOf(start);
@@ -45,7 +47,10 @@ export function replay(start: Snapshot | undefined, values: readonly Uint8Array[
 class Copy {
   /** The segments already verified, so that a retry need not read them again. */
   private readonly verified = new Set<string>();
-  /** Each server and segment that it has failed to supply. A segment is given up when all have, and one is asked again. */
+  /**
+   * The pairs of server and segment for which a fetch has failed. A segment counts as lost once every server has failed
+   * to supply it and one further attempt has failed too.
+   */
   private readonly failed = new Set<string>();
 
   constructor(private readonly backup: Backup) {}

@@ -1,5 +1,6 @@
 /**
- * The points in time to which a backup can be restored (ADR 73):
+ * A restore point is a moment to which a backup can be restored (ADR 73). Restore points share the objects that they have
+ * in common, so a new one adds only what has changed. A backup's folder or bucket holds:
  *
  *   points/TIME     a manifest, which names the following objects. It is written last and removed first
  *   indexes/HASH    the list of a snapshot's files, which changes only with the snapshot
@@ -18,14 +19,17 @@ import { FORMAT, OLDEST_FORMAT } from '../../store/journal/folder';
 import { type Destination, INDEXES, type Listed, POINTS } from './destination';
 
 const HOUR_MS = 3_600_000;
-/** For this long a point stays after the next one, and an object that no point names. A copy of the backup may take as long. */
+/**
+ * How long a superseded restore point, or an object that no restore point needs, is kept. Somebody who is copying the
+ * backup elsewhere has this long to finish.
+ */
 const GRACE_MS = DAY_MS;
 const POINT_NAME = /^points\/(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
 
-/** Ends the name of a segment of which no server had a whole copy. */
+/** The suffix of a segment's name if no server had an intact copy of it. */
 export const DAMAGED = '.damaged';
 
-/** An object's name, which becomes part of a path. */
+/** An object's name. It becomes part of a file path, so the pattern allows nothing that could leave the folder. */
 const Name = z.string().regex(/^[a-z]+\/[\w-]+(\.damaged)?$/);
 
 const Index = z.object({ snapshot: z.object({ name: Name, bytes: z.int() }).optional(), files: z.array(Name) });
@@ -34,19 +38,19 @@ export type Index = z.infer<typeof Index>;
 const Manifest = z.object({
   format: z.int(),
   logId: z.string(),
-  /** How many logs have written here before this one. Each restore begins another. */
+  /** How many other logs wrote to this backup before this one. Each restore of the cluster starts a new log. */
   generation: z.int(),
-  /** The gateways' public key, which a restore does not change. It tells this chat from others. */
+  /** The gateways' public key. It identifies the cluster, because unlike the log ID it survives a restore. */
   owner: z.string().optional(),
-  /** The point has all rounds below this one. */
+  /** The restore point includes all rounds below this one. */
   round: z.int(),
   tip: z.object({ position: z.int(), epoch: z.object({ id: z.string(), from: z.int() }) }).optional(),
   index: Name,
-  /** Empty in a full backup, whose snapshot is at `round`. */
+  /** The objects that hold the log after the snapshot. Empty in a full backup, whose snapshot is at `round`. */
   rounds: z.array(Name),
-  /** The length of each of these pieces, by which the next writer notices a truncated one. */
+  /** The length of each object in `rounds`, so that the next run can detect a truncated one. */
   roundBytes: z.array(z.int()).optional(),
-  /** The digest of the state after these rounds. */
+  /** The digest of the chat's state after all of `rounds` are applied. */
   digest: z.string().optional(),
   setup: Name.optional(),
 });
@@ -58,8 +62,8 @@ export interface Point {
 }
 
 /**
- * The points that are no longer needed. One stays if it was the newest at any time in the last day, or at a midnight (UTC) in the
- * last `keepDays`. The result changes only once an hour, because removing a point means reading all others.
+ * Returns the restore points that may be deleted. One is kept if it was the newest at any time in the last day, or at a midnight
+ * (UTC) in the last `keepDays`. The result changes only once an hour, because pruning has to read all remaining manifests.
  * @param points oldest first
  */
 export function expiredOf(points: readonly Point[], nowMs: number, keepDays: number): readonly Point[] {
@@ -76,7 +80,7 @@ export function nameOf(kind: string, content: Uint8Array): string {
   return `${kind}/${hashOfContent(content)}`;
 }
 
-/** The names of all objects that a point needs. */
+/** The names of all objects that a restore point needs. */
 export function objectsOf({ index, rounds, setup }: Manifest, listed: Index | undefined): readonly string[] {
   const { snapshot, files = [] } = listed ?? {};
   return [index, ...rounds, ...(setup ? [setup] : []), ...(snapshot ? [snapshot.name] : []), ...files];
@@ -90,7 +94,7 @@ export function backupFormatOf(version: number): number {
   return version >= PROTOCOL_VERSION ? FORMAT : OLDEST_FORMAT;
 }
 
-/** The content of a destination. Each method throws what the destination throws. */
+/** Reads and writes the restore points and objects of one backup. Errors of the destination are passed on. */
 export class Points {
   /** The size of all objects that were written through this instance. */
   writtenBytes = 0;
@@ -106,13 +110,13 @@ export class Points {
     return new Points(destination, await destination.list());
   }
 
-  /** Oldest first. */
+  /** All restore points, oldest first. */
   get all(): readonly Point[] {
     const names = [...this.stored.keys()].filter((key) => POINT_NAME.test(key)).sort();
     return names.map((name) => ({ name, timeMs: Date.parse(name.replace(POINT_NAME, '$1:$2:$3')) }));
   }
 
-  /** Takes a damaged object for missing, so that it is written again. */
+  /** Treats a damaged object as missing, so that it is written again. */
   forget(name: string): void {
     this.stored.delete(this.destination.keyOf(name));
   }
@@ -126,7 +130,7 @@ export class Points {
     return this.stored.get(this.destination.keyOf(name))?.bytes;
   }
 
-  /** @returns undefined if the object is missing, or does not match its name */
+  /** Reads an object. @returns undefined if it is missing, or its content does not match the hash in its name */
   async read(name: string): Promise<Uint8Array | undefined> {
     const content = await this.destination.read(name);
     return content && isContentOf(name, content) ? content : undefined;
@@ -138,7 +142,11 @@ export class Points {
     this.writtenBytes += content.length;
   }
 
-  /** @returns undefined if it is damaged, or encrypted for somebody else @throws ExitError if it is of a later version */
+  /**
+   * Reads a restore point's manifest.
+   * @returns undefined if it is damaged, or encrypted with another key
+   * @throws ExitError if a later version of Synod wrote it
+   */
   async manifestOf({ name }: Point): Promise<Manifest | undefined> {
     if (!this.manifests.has(name)) this.manifests.set(name, await this.readManifest(name));
     return this.manifests.get(name);
@@ -151,10 +159,10 @@ export class Points {
     if (hash !== hashOfContent(Buffer.from(name + text))) return undefined;
     const { data } = Manifest.safeParse(JSON.parse(text));
     if (data && data.format <= FORMAT) return data;
-    throw new ExitError(EXIT.data, `${this.destination.place}: is of a later version of Synod; use that version`);
+    throw new ExitError(EXIT.data, `${this.destination.place}: written by a later version of Synod; use that version`);
   }
 
-  /** The readable points with their manifests, oldest first. */
+  /** The readable restore points with their manifests, oldest first. */
   async withManifests(): Promise<readonly { readonly point: Point; readonly manifest: Manifest }[]> {
     const found = [];
     for (const point of this.all) {
@@ -164,7 +172,7 @@ export class Points {
     return found;
   }
 
-  /** @returns undefined if it is missing or damaged */
+  /** Reads the list of a restore point's files. @returns undefined if the list is missing or damaged */
   async indexOf({ index }: Manifest): Promise<Index | undefined> {
     if (!this.indexes.has(index)) {
       const text = Buffer.from((await this.read(index)) ?? []).toString();
@@ -181,7 +189,10 @@ export class Points {
     return name;
   }
 
-  /** Adds a point, whose objects must be written. It becomes the newest even if the clock has gone back. */
+  /**
+   * Adds a restore point, whose objects must already be written. It sorts as the newest even if the clock has gone
+   * back.
+   */
   async add(nowMs: number, manifest: Manifest): Promise<Point> {
     const timeMs = Math.max(Math.floor(nowMs), (this.all.at(-1)?.timeMs ?? 0) + 1);
     const name = `${POINTS}/${new Date(timeMs).toISOString().replaceAll(':', '-')}`;
@@ -190,7 +201,10 @@ export class Points {
     return { name, timeMs };
   }
 
-  /** Removes the expired points, and then the old objects that no point needs. @returns the keys of those that are needed */
+  /**
+   * Deletes the expired restore points, and then the old objects that no remaining one needs.
+   * @returns the keys of the objects that are still needed
+   */
   async prune(nowMs: number, keepDays: number): Promise<ReadonlySet<string>> {
     const { destination, stored } = this;
     for (const { name } of expiredOf(this.all, nowMs, keepDays)) {
@@ -206,9 +220,9 @@ export class Points {
       const names = manifest ? objectsOf(manifest, index) : [];
       for (const name of [point.name, ...names]) needed.add(destination.keyOf(name));
     }
-    // A point that cannot be read right now may need any object.
+    // Delete no objects if a restore point is unreadable, because it may need any of them.
     if (!isAllKnown) return needed;
-    // A younger object may belong to a point that another host is writing.
+    // Keep recent objects: they may belong to a restore point that another host is still writing.
     for (const [key, { writtenMs }] of stored)
       if (!needed.has(key) && writtenMs < nowMs - GRACE_MS) await destination.remove(key);
     return needed;

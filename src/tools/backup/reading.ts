@@ -1,4 +1,7 @@
-/** Opens any backup for reading: a full one, or a point of a continuous one, which becomes a full one in a temporary folder. */
+/**
+ * Opens any backup for reading. A restore point of a continuous backup is first downloaded and replayed into a full
+ * backup in a temporary folder, so that callers handle only one format.
+ */
 
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,12 +17,14 @@ import { replay } from './from-cluster';
 import { DAMAGED, type Index, type Manifest, objectsOf, type Point, Points } from './points';
 
 export interface ReadOptions {
-  /** Use no point after this time, in milliseconds since 1970. */
+  /** Ignore restore points after this time, in milliseconds since 1970. */
   readonly atMs?: number | undefined;
-  /** The IDs of the logs that are wanted, if that is known. */
+  /**
+   * The log IDs of the running cluster, if known. A restore point with one of them needs no check for a competing log.
+   */
   readonly logIds?: readonly string[];
   readonly progress: Progress;
-  /** Called with what the user must know: that a point was skipped, or lacks messages. */
+  /** Called with a warning for the user if a restore point was skipped, or lacks messages. */
   readonly warn: (text: string) => void;
 }
 
@@ -29,14 +34,18 @@ export interface Chosen {
   readonly index: Index;
 }
 
-/** The newest point whose objects are all there. Newer ones are incomplete in a copy that overlapped a run. @throws ExitError */
+/**
+ * Chooses the newest restore point whose objects all exist. Newer ones can be incomplete if the backup was copied while
+ * it was being written.
+ * @throws ExitError
+ */
 export async function choosePoint(points: Points, options: ReadOptions): Promise<Chosen | undefined> {
   const { atMs = Infinity, logIds, warn } = options;
   const candidates = points.all.filter(({ timeMs }) => timeMs <= atMs).toReversed();
   for (const [skipped, point] of candidates.entries()) {
     const chosen = await ifComplete(points, point);
     if (!chosen) continue;
-    if (skipped > 0) warn(`${points.destination.place}: the points after ${timeOf(point)} are incomplete`);
+    if (skipped > 0) warn(`${points.destination.place}: the restore points after ${timeOf(point)} are incomplete`);
     if (point.timeMs !== atMs && !logIds?.includes(chosen.manifest.logId)) await refuseFork(points, chosen, candidates);
     return chosen;
   }
@@ -50,26 +59,32 @@ async function ifComplete(points: Points, point: Point): Promise<Chosen | undefi
   return isComplete ? { point, manifest, index } : undefined;
 }
 
-/** An old host may write after a restore, and so may the original after a rehearsal. Only the operator knows which chat counts. */
+/**
+ * Fails if a cluster kept writing to the backup after a restored copy of it had begun to. That happens if an old host
+ * comes back, or after a restore rehearsal. Only the operator can decide which of the two is wanted.
+ */
 async function refuseFork(points: Points, chosen: Chosen, newestFirst: readonly Point[]): Promise<void> {
   for (const point of newestFirst) {
     const { generation = 0 } = (await points.manifestOf(point)) ?? {};
     if (generation <= chosen.manifest.generation || !(await ifComplete(points, point))) continue;
-    const choice = `--at ${timeOf(point)} for the restored one, or --at ${timeOf(chosen.point)} for the earlier one`;
-    const what = 'a restored chat and the one before it have both written here, and each may have messages of its own';
+    const choice = `--at ${timeOf(point)} for the restored one, or --at ${timeOf(chosen.point)} for the original`;
+    const what = 'a restored cluster and its original have both written to this backup, and their messages may differ';
     throw new ExitError(EXIT.data, `${points.destination.place}: ${what}; give ${choice}`);
   }
 }
 
-/** Says why `choosePoint` has found nothing. */
+/** Creates the error that explains why `choosePoint` found no usable restore point. */
 export function noPoint({ all: [first], destination }: Points, { atMs = Infinity }: ReadOptions): ExitError {
   const refusal = (why: string) => new ExitError(EXIT.data, `${destination.place}: ${why}`);
   if (!first) return refusal('holds no backup; check its address');
-  if (atMs < first.timeMs) return refusal(`its oldest point is of ${timeOf(first)}; give --at a later time`);
-  return refusal('its points are incomplete, damaged, or encrypted for another recovery file; use another backup');
+  if (atMs < first.timeMs) return refusal(`the oldest restore point is from ${timeOf(first)}; give --at a later time`);
+  return refusal('all restore points are incomplete, damaged, or need another recovery file; use another backup');
 }
 
-/** Opens a backup for the duration of `use`. A writer may go on meanwhile. @throws ExitError, StorageError */
+/**
+ * Opens a backup for the duration of `use`. Another process may add to it meanwhile.
+ * @throws ExitError, StorageError
+ */
 export async function withPoint<Result>(
   destination: Destination,
   options: ReadOptions,
@@ -79,7 +94,7 @@ export async function withPoint<Result>(
   const { atMs, progress } = options;
   const points = await Points.open(destination);
   const chosen = await choosePoint(points, options);
-  // `withBackup` says best what is wrong with a folder that has no usable restore point.
+  // For a full backup without a usable restore point, `withBackup` gives the more precise error.
   const isFull = destination instanceof FolderDestination && !existsSync(path.join(place, ROUNDS));
   if (!chosen && isFull && atMs === undefined) return withBackup(place, 'read', use, progress);
   if (!chosen) throw noPoint(points, options);
@@ -100,7 +115,7 @@ export async function withPoint<Result>(
 
 /** Gives `use` a private temporary folder. @throws ExitError */
 export async function withScratch<Result>(use: (folder: string) => Promise<Result>): Promise<Result> {
-  // /tmp is often in memory.
+  // Prefer /var/tmp, because /tmp is often in memory and may be too small.
   const parent = !process.env.TMPDIR && existsSync('/var/tmp') ? '/var/tmp' : tmpdir();
   const folder = inScratch(parent, () => mkdtempSync(path.join(parent, 'synod-backup-')));
   const remove = () => rmSync(folder, { recursive: true, force: true });
@@ -120,7 +135,10 @@ export async function withScratch<Result>(use: (folder: string) => Promise<Resul
   }
 }
 
-/** Leaves out what is damaged. `Backup.load` reports that, and a repair can use the rest. */
+/**
+ * Downloads a restore point's files, and skips unreadable ones. `Backup.load` reports those, and a repair can use the
+ * rest.
+ */
 async function download({ destination }: Points, { files }: Index, folder: string, progress: Progress) {
   for (const [at, name] of files.entries()) {
     progress(`reading file ${at + 1} of ${files.length}`);
@@ -138,14 +156,16 @@ function inScratch<Result>(folder: string, act: () => Result): Result {
   }
 }
 
-/** Makes the state after the point's rounds the snapshot of `backup`, which has the point's files. */
+/**
+ * Replays a restore point's rounds, and saves the result as the snapshot of `backup`, which already holds its files.
+ */
 async function replayPoint(points: Points, chosen: Chosen, backup: Backup, options: ReadOptions): Promise<void> {
   const { point, manifest, index } = chosen;
   const { place } = points.destination;
   const damage = (what: string) =>
     new ExitError(
       EXIT.data,
-      `${place}: in the point of ${timeOf(point)}, ${what}; run synod backup, or restore an earlier one with --at`,
+      `${place}: cannot use the restore point of ${timeOf(point)}: ${what}; run synod backup, or choose an earlier one with --at`,
     );
   options.progress('replaying the log');
   const start = index.snapshot && (await openStored(backup.files, index.snapshot));
@@ -158,10 +178,10 @@ async function replayPoint(points: Points, chosen: Chosen, backup: Backup, optio
     values.push(...piece);
   }
   const [chat, history] = replay(start, values);
-  if (chat.digest() !== manifest.digest) throw damage('the log leads to another state than it did on the server');
+  if (chat.digest() !== manifest.digest) throw damage('replaying its log gives a different state than the server had');
   if (index.files.some((name) => name.endsWith(DAMAGED)))
     options.warn(
-      `${place}: has only placeholders for what no server had: ${await backup.giveUpDamaged(chat, history)}`,
+      `${place}: no server had an intact copy of these data, so the backup has only placeholders: ${await backup.giveUpDamaged(chat, history)}`,
     );
   await backup.writeLabel(chat, manifest.round, await backup.keep(chat, history, manifest.round));
 }

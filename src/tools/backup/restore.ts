@@ -95,7 +95,7 @@ export function restoreCluster(
 
 /**
  * @param snapshot the backup's snapshot, whose chat state is mutated @param files the backup's files
- * @param amend may change the snapshot's chat, after its sign-in codes have ended
+ * @param amend may change the chat's state; it is called after the backup's sign-in codes have been revoked
  */
 export async function restoreInto(
   storages: readonly Storage[],
@@ -128,7 +128,8 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const row of chat.table(Credentials).rows()) if (row.usesLeft !== undefined) chat.revoke(row);
   chat.table(Terminals).deleteAll(chat.table(Terminals).rows());
-  // The identity provider may have replaced any refresh token since the backup, and its refusal must not suspend anybody.
+  // The backup's refresh tokens may be outdated. Mark the identity provider as suspect, so that its refusal of them
+  // suspends nobody.
   if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).merge({ suspectedAt: chat.monotonicTime + 1 });
   // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {

@@ -113,20 +113,20 @@ export function isMarker(entry: Entry): boolean {
   return entry.type === 'unassign' && entry.session === NO_SESSION;
 }
 
-/** The rounds from `start` to below `end`. */
+/** A range of rounds, from `start` up to but not including `end`. */
 export interface Rounds {
   readonly start: number;
   readonly end: number;
 }
 
-/** The end of a server's log. */
+/** The most recent rounds of a server's log, and the server's status after them. */
 export interface LogTail {
   readonly first: number;
   /** The values of all rounds from `first` up to `status.applied`. */
   readonly values: readonly Buffer[];
   readonly status: ServerStatus;
   readonly tip: Tip | undefined;
-  /** The time by the majority of the servers, in milliseconds since 1970. */
+  /** The current time according to the majority of the servers, in milliseconds since 1970. */
   readonly wallMs: number;
 }
 
@@ -174,18 +174,24 @@ export class Source {
     return { first, values: [...values, ...rest], status, tip, wallMs };
   }
 
-  /** The values of these rounds. Only those before `tail` are fetched. */
+  /**
+   * Returns the values of a range of rounds. Those already in the log's tail are reused, and only earlier ones are
+   * fetched.
+   */
   async valuesIn({ start, end }: Rounds, { first, values }: LogTail): Promise<readonly Buffer[]> {
     const earlier = await this.valuesBetween(start, Math.min(end, first));
     return [...earlier, ...values.slice(Math.max(start - first, 0), Math.max(end - first, 0))];
   }
 
-  /** Like `fetchIfIntact`. @throws SourceError if the file is not whole */
+  /** Like `fetchIfIntact`, but throws a SourceError if the server has no intact copy. */
   async fetch(file: KeptFile, into: Storage): Promise<void> {
     if (!(await this.fetchIfIntact(file, into))) throw new SourceError(`has no good copy of the file ${file.name}`);
   }
 
-  /** Fetches a file unless `into` has an intact copy. The server sets the delay between chunks. @returns whether it is whole */
+  /**
+   * Fetches a file unless `into` has an intact copy. The server sets the delay between chunks.
+   * @returns whether it is intact
+   */
   async fetchIfIntact(file: KeptFile, into: Storage): Promise<boolean> {
     const { name } = file;
     if (await into.complete(file)) return true;

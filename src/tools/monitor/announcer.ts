@@ -1,6 +1,9 @@
 /**
- * Decides when the admins are told that checks fail, and when that is over (ADR 63). Each host has one health notice, and so have the disks,
- * the certificates and the backup. Every server counts results, so that a new leader need not start again.
+ * Decides when to tell the admins that checks are failing, and when they pass again (ADR 63).
+ *
+ * Related checks are grouped into one health notice: there is one for each host, and one each for the disks, the
+ * certificates and the backup. Every server keeps count of the results, so that a new leader need not start counting
+ * again.
  */
 import { type AnnounceAlerts, type HealthNotice, MAX_ANNOUNCED } from '../../chat/features/alerts/health-notices';
 import { type AlertEvent, MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS } from '../../chat/values/alerts';
@@ -15,8 +18,8 @@ export const CHECK_MS = 10_000;
 const FAILING_MS = 90_000;
 const WINDOW_MS = 300_000;
 /**
- * How long a health notice's checks must pass until it is over, for the first incident and for each repetition. A flapping check thus
- * keeps its health notice open, and only the good news is delayed.
+ * How long a health notice's checks must pass before it is resolved: for the first failure, and for each recurrence. A flapping
+ * check thus keeps one notice open instead of raising many. Only the resolution is delayed, never the warning.
  */
 const RECOVERY_MS = [1, 4, 60, 720].map((minutes) => minutes * 60_000);
 
@@ -27,10 +30,10 @@ export class Announcer {
   private passingMs = new Map<string, number>();
 
   /**
-   * Takes the results of one run, every `CHECK_MS` while the cluster has a leader.
-   * @param notices what the admins were told, according to the log
-   * @param health says how many servers may still fail
-   * @returns the messages that are due. They are returned again until `notices` has them
+   * Processes the results of one run of the checks. Called every `CHECK_MS` while the cluster has a leader.
+   * @param notices the health notices that the log has recorded
+   * @param health a text that says how many more servers may fail
+   * @returns the announcements that are due. They are returned again until they appear in `notices`
    */
   onChecks(checks: readonly Check[], notices: readonly HealthNotice[], health: string): readonly AnnounceAlerts[] {
     const failing = checks.filter(fails);
@@ -39,7 +42,7 @@ export class Announcer {
     const passing = open.filter((notice) => isPassing(notice, checks));
     this.passingMs = new Map(passing.map(({ key }) => [key, (this.passingMs.get(key) ?? 0) + CHECK_MS]));
     const over = passing.filter(({ key, incidents }) => (this.passingMs.get(key) ?? 0) >= recoveryMsOf(incidents));
-    // The failures of an incident that is over must not count towards the next one.
+    // Forget the failures of a resolved notice, so that they do not count towards the next one.
     const ended = over.flatMap(({ announced }) => announced.map(({ name }) => name));
     for (const names of this.recent) for (const name of ended) names.delete(name);
     const noticeOf = (key: string) => notices.find((notice) => notice.key === key);
@@ -56,7 +59,10 @@ export class Announcer {
   }
 }
 
-/** The key of a check's health notice. Checks under `cluster` have none, because they take no redundancy away. */
+/**
+ * The key of the health notice that a check belongs to. The key `cluster` is never announced: those checks, such as
+ * that of a server that does not vote, cost no redundancy.
+ */
 function keyOf({ host, subject }: Check): string {
   if (host !== undefined) return `host ${host}`;
   return subject === 'servers' ? 'cluster' : subject;
@@ -70,19 +76,25 @@ function recoveryMsOf(incidents: number): number {
   return RECOVERY_MS[Math.min(incidents, RECOVERY_MS.length) - 1] as number;
 }
 
-/** Whether the admins do not know that the check fails, or know of it only as a warning. */
+/** Whether a failing check still has to be announced: it is new, or has worsened from a warning to a problem. */
 function isNews({ name, level }: Check, notice: HealthNotice | undefined): boolean {
   return !notice?.announced.some((one) => one.name === name && (one.isProblem || level === 'warning'));
 }
 
-/** While a host is missing, a check that is not in the list may be one of that host's, so it does not count as passed. */
+/**
+ * Whether all checks of a health notice pass. While a server is down, its checks are absent from the results, so an
+ * absent check does not count as passed.
+ */
 function isPassing({ key, announced }: HealthNotice, checks: readonly Check[]): boolean {
   const isUnknown = announced.some(({ name }) => !checks.some((check) => check.name === name));
   const isHostMissing = checks.some((check) => check.subject === 'servers' && check.host && fails(check));
   return !ofNotice(key, checks).some(fails) && !(isUnknown && isHostMissing);
 }
 
-/** Lists all failing checks of the health notice, also those that began a little later, so that a dead host is one message. */
+/**
+ * Builds the announcement for a failing health notice. It includes checks that began to fail a little later, so that a
+ * dead host causes only one message.
+ */
 function announceFailure(
   key: string,
   failing: readonly Check[],
@@ -99,7 +111,7 @@ function announceFailure(
     ...(subject === 'servers' ? [`Now ${health}`] : []),
     `What to do: ${advice}`,
     ...(incidents > 0 && before.length === 0
-      ? [`It has happened before, so it is over only after ${delay} without a fault`]
+      ? [`This has happened before, so it will be resolved only after ${delay} without a fault`]
       : []),
   ];
   const announced = [...before, ...added].slice(-MAX_ANNOUNCED);
@@ -116,7 +128,7 @@ function announceRecovery({ key, announced, changedAt }: HealthNotice, checks: r
   return { ...reportOf(key, passed), after: changedAt, announced: [], text };
 }
 
-/** A health notice is one card, and each of its checks one alert. */
+/** Converts check results to an alert report: the health notice is one card, and each of its checks is one alert. */
 function reportOf(key: string, checks: readonly Pick<Check, 'name' | 'level' | 'text'>[]) {
   const alerts = checks.map(({ name, level, text }): AlertEvent => {
     const [state, severity] = [

@@ -1,6 +1,6 @@
 /**
- * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
- * and the health notices to the admins all show its results.
+ * Defines all health checks (ADR 63), which evaluate what the servers and balancers report. `synod status`, `synod doctor`, the
+ * metrics and the admins' health notices all use this one list, so that they cannot disagree.
  */
 import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../chat/values/backup-report';
 import { adviceOn, INCIDENT_KINDS, type Incident } from '../../chat/values/incidents';
@@ -18,16 +18,19 @@ import type { BalancerInfo } from '../../protocol/wire/frames';
 import type { Probe, ServerStatus } from '../../protocol/wire/peer';
 import { type Finding, ok, problem, type Verdict, warning } from './findings';
 
-/** A disk is nearly full below this share of free space, and it is a problem if that is also below `MIN_FREE_BYTES`. */
+/**
+ * A disk with less than this share free gets a warning. It is a problem if the free space is also below
+ * `MIN_FREE_BYTES`.
+ */
 const LOW_SHARE = 0.1;
 const MIN_FREE_BYTES = 1024 ** 3;
 /**
- * A certificate runs out when less than this time, and less than this share of its lifetime, remain. Automatic renewal (ACME)
+ * A certificate gets a warning when less than this time, and less than this share of its lifetime, remain. Automatic renewal (ACME)
  * happens with a third left, so it is overdue by then. A number of days alone would not suit certificates that last only hours.
  */
 const SOON_MS = 14 * 86_400_000;
 const SOON_SHARE = 1 / 5;
-/** A continuous backup is late after this many intervals without a success, and the time that a slow run takes. */
+/** A continuous backup is overdue after this many intervals without a success, plus `SLOW_RUN_MS` for a slow run. */
 const MISSED_BACKUPS = 3;
 const SLOW_RUN_MS = 60_000;
 
@@ -52,21 +55,24 @@ export interface ClusterReport {
   readonly balancers: readonly (BalancerReport & { readonly id: number })[];
   /** The healthiest entry of `balancers`: one that serves clients, or failing that, one that answers. */
   readonly balancer: BalancerReport;
-  /** What has happened to the disks, and is not acknowledged. Undefined if no server has said. */
+  /** The disk events (losses, reverts and repairs) that are not acknowledged. Undefined if no server has answered. */
   readonly incidents?: readonly Incident[] | undefined;
-  /** The latest results of the backups. Undefined if no server has said. */
+  /** The latest results of the backups. Undefined if no server has answered. */
   readonly backups?: readonly BackupHealth[] | undefined;
 }
 
 export interface Check extends Finding {
   readonly subject: 'cluster' | 'servers' | 'balancers' | 'gateways' | 'disks' | 'data' | 'tls' | 'backup';
-  /** What was checked. It is unique in the list, and the same whatever the result. */
+  /** The check's name, which is unique and does not depend on the result. */
   readonly name: string;
-  /** For a server that votes, a balancer or a gateway: its host. */
+  /** The host of the checked process, if that is a voting server, a balancer or a gateway. */
   readonly host?: string;
 }
 
-/** Runs all checks. One whose facts are unknown, such as the disk of a dead server, is left out. @param nowMs since 1970 */
+/**
+ * Runs all checks. A check without data, such as that of a dead server's disk, is left out.
+ * @param nowMs ms since 1970
+ */
 export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: number): readonly Check[] {
   const probes = usableProbes(report, config);
   return [
@@ -81,7 +87,7 @@ export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: nu
   ];
 }
 
-/** The hosts with a gateway, and its public address. A single host has no address but the chat's. */
+/** The hosts that run a gateway, each with its public URL. In a cluster on one host, that is the chat's URL. */
 export function gatewaysOf(config: ClusterConfig): readonly { readonly host: string; readonly url: string }[] {
   const own = config.balancers.flatMap((balancer) => {
     const url = hostUrlOf(config, balancer);
@@ -153,7 +159,10 @@ const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
   leader: '',
 };
 
-/** @param problems the ends of sentences about the process; '' for each thing that is in order */
+/**
+ * The verdict on one process.
+ * @param problems phrases that follow its name, such as "does not answer"; '' for each passed test
+ */
 function ofProcess(name: string, problems: readonly string[]): Verdict {
   const found = problems.filter((text) => text !== '');
   return found.length === 0 ? ok(`${name} is up`) : problem(`${name} ${found.join(', and ')}`);
@@ -223,7 +232,7 @@ function usableProbes({ servers }: ClusterReport, config: ClusterConfig): readon
   return all.some(({ isLocal, status }) => !isLocal && status === 200) ? all : all.filter(({ isLocal }) => isLocal);
 }
 
-/** A gateway is up if it is ready for any server, so one server's bad route raises no alarm. */
+/** A gateway counts as up if any server finds it ready, so that one server's broken route causes no false warning. */
 function ofGateway({ host, url }: { host: string; url: string }, probes: readonly HostProbe[]): readonly Check[] {
   const isLocal = probes.every((probe) => probe.isLocal);
   const tries = probes.filter((probe) => probe.url === url && probe.isLocal === isLocal);
@@ -240,7 +249,8 @@ function ofGateway({ host, url }: { host: string; url: string }, probes: readonl
 function ofCertificates(probes: readonly HostProbe[], config: ClusterConfig, nowMs: number): readonly Check[] {
   const seen = probes.flatMap(({ certificate, ...probe }) => (certificate ? { ...probe, ...certificate } : []));
   const checks = new Map<string, Check>();
-  // A host's own probe tells where a certificate is, so it replaces the others that saw the same one.
+  // If a host has seen a certificate locally, ignore remote probes of the same one: only the local probe shows which
+  // host has it.
   const isSeenLocally = (one: (typeof seen)[number]) =>
     seen.some(({ isLocal, url, untilMs }) => isLocal && url === one.url && untilMs === one.untilMs);
   for (const one of seen.toSorted((a, b) => a.untilMs - b.untilMs)) {
@@ -290,7 +300,7 @@ function ofIncidents({ incidents }: ClusterReport): readonly Check[] {
 
 // ---- Backups --------------------------------------------------------------------------------------------------------
 
-/** The subject under which a host reports its continuous backup. All hosts share a bucket, but each has its own folder. */
+/** The name under which a host reports its continuous backup. All hosts share a bucket, but each has its own folder. */
 export function backupSubjectOf({ to }: BackupConfig, host: string): string {
   return isBucket(to) ? to : placed(to, host);
 }

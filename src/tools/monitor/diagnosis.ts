@@ -13,8 +13,8 @@ const CLOCK_MS = 1000;
 /** An fsync slower than this is reported, because users notice the delay. */
 const SLOW_SYNC_MS = 50;
 /**
- * The shortest election timeout, in round trips between hosts, that outlasts TCP's repair of lost packets. The advice is longer, so
- * that the next measurement does not ask for another change.
+ * The election timeout, in round trips between hosts, that leaves TCP time to retransmit lost packets. The advised value is above
+ * the minimum, so that the next measurement does not ask for another change.
  */
 const TIMEOUT_ROUND_TRIPS = { least: 8, advised: 10 };
 const PROCESSES: readonly Check['subject'][] = ['cluster', 'servers', 'balancers'];
@@ -35,10 +35,10 @@ export interface Examination {
   readonly hosts: readonly Host[];
   readonly ports: readonly Port[];
   readonly checks: readonly Check[];
-  /** For each address of the chat's name, the host that has it, or `ELSEWHERE`. */
+  /** For each IP address that the chat's DNS name resolves to, the host with that address, or `ELSEWHERE`. */
   readonly chatHosts: readonly string[];
   readonly electionTimeoutMs: number;
-  /** What this host gets at the chat's URL. */
+  /** The result of probing the chat's URL from this host. */
   readonly webApp?: WebProbe | undefined;
   readonly signIn?: readonly Verdict[] | undefined;
   readonly notifications?: readonly Verdict[] | undefined;
@@ -68,7 +68,7 @@ export function diagnose(examination: Examination): readonly Finding[] {
     cluster: ofProcesses(checks, hosts),
     gateways: about('gateways'),
     web: webApp ? [ofWebApp(webApp)] : [],
-    // The first certificate is the next to expire.
+    // Certificates are sorted by expiry. Show the first to expire, and all that fail.
     tls: about('tls').filter((check, at) => at === 0 || fails(check)),
     backup: about('backup'),
     redundancy: ofRedundancy(examination),
@@ -168,7 +168,7 @@ function ofDistance(hosts: readonly Host[], electionTimeoutMs: number): readonly
   const trips = hosts.flatMap(({ name, roundTrips = [] }) =>
     roundTrips.map(({ server, ms }) => ({ pair: listed([name, `server ${server}`].sort()), ms })),
   );
-  // Both ends measure. A busy process makes a round trip look longer, and nothing makes it look shorter.
+  // Both servers of a pair measure. Use the shorter time, because load can only make a round trip look longer.
   const pairs = grouped(trips, ({ pair }) => pair).map((same) => same.sort((one, other) => one.ms - other.ms)[0]);
   if (pairs.length === 0) return [];
   const text = `round trips: ${pairs.map(({ pair, ms }) => `${ms} ms between ${pair}`).join(', ')}`;
@@ -194,7 +194,7 @@ function ofDisk(name: string, disk: DiskCheck | undefined, electionTimeoutMs: nu
   return [(syncMs > electionTimeoutMs ? problem : warning)(text, advice)];
 }
 
-/** The checks that fail. If none does, one line stands for all. */
+/** The failing checks of the cluster, its servers and its balancers, or a single "ok" line if none fails. */
 function ofProcesses(checks: readonly Check[], hosts: readonly Host[]): readonly Verdict[] {
   const failing = checks.filter(({ subject }) => PROCESSES.includes(subject)).filter(fails);
   const isNamed = ({ name }: Host) => failing.some((check) => check.name === name);
@@ -207,7 +207,7 @@ function ofProcesses(checks: readonly Check[], hosts: readonly Host[]): readonly
   );
 }
 
-/** Names each host that the chat cannot do without, given what is already down. */
+/** Warns about each host that is a single point of failure, given what is already down. */
 function ofRedundancy({ checks, chatHosts }: Examination): readonly Verdict[] {
   const working = (subject: Check['subject']) =>
     checks.flatMap((check) => (check.subject === subject && check.host && !fails(check) ? check.host : []));

@@ -16,7 +16,7 @@ const BLOCK = new Uint8Array(4096).fill(1);
 const IN_MEMORY = [0x01021994, 0x858458f6];
 
 export class DiskProbe {
-  /** The result of the latest call of `space`. */
+  /** The disk's free and total space, as last measured by `space`. */
   known: DiskSpace | undefined;
   // At most one of each operation is in progress, so that a hung disk cannot occupy Node's whole thread pool.
   private measuring: Promise<void> | undefined;

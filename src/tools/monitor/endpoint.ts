@@ -38,7 +38,7 @@ export async function openEndpoint(address: string, token: string | undefined, w
     const why = `cannot listen there (${cause.code}); choose a free port, and an address of this host`;
     throw new ExitError(EXIT.system, `--metrics ${address}: ${why}`, { cause });
   });
-  // A connection that cannot be accepted must not end the process.
+  // Ignore later errors, such as a failed accept, because they must not end the process.
   return server.on('error', () => {});
 }
 

@@ -1,6 +1,6 @@
 /** The results of checks, and how `synod status` and `synod doctor` print them. */
 
-/** In the order of severity. */
+/** The possible results of a check, from the least to the most severe. */
 export const LEVELS = ['ok', 'warning', 'problem'] as const;
 
 export interface Verdict {
@@ -28,7 +28,7 @@ export function fails({ level }: Verdict): boolean {
   return level !== 'ok';
 }
 
-/** Formats findings as lines for a terminal. Consecutive findings with the same advice get it once. */
+/** Formats findings as lines for a terminal. Advice that consecutive findings share is printed only once. */
 export function showFindings(findings: readonly Finding[]): readonly string[] {
   return findings.flatMap(({ level, subject, text, advice }, at) => {
     const head = `${level.padEnd(9)}${subject.padEnd(11)}`;

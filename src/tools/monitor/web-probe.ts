@@ -1,4 +1,7 @@
-/** Probes gateways as their users reach them, and thus through any reverse proxy. It sends no secret, so it accepts any certificate. */
+/**
+ * Probes the gateways at the URLs that users use, and thus through any reverse proxy. A probe sends no secret, so it
+ * can accept any certificate, and report on it.
+ */
 import { randomBytes } from 'node:crypto';
 import { request as overHttp, type RequestOptions } from 'node:http';
 import { request as overHttps } from 'node:https';
@@ -13,7 +16,10 @@ import { gatewaysOf } from './checks';
 
 const TIMEOUT_MS = 5000;
 const LOOKUP_MS = 3000;
-/** Addresses that work are kept for this long, because each lookup keeps a helper process alive (ADR 30). */
+/**
+ * How long to cache addresses that work. Each DNS lookup keeps a helper process alive, so lookups should be rare (ADR
+ * 30).
+ */
 const ADDRESSES_MS = 3_600_000;
 
 export type WebProbe = Omit<Probe, 'isLocal'> & {
@@ -40,16 +46,18 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
   return found && 'addresses' in found ? found.addresses : [];
 }
 
-/** The probes of one server: `/readyz` at every public address, and what its own host serves. */
+/**
+ * Runs one server's probes: `/readyz` at every gateway's public URL, and the gateway on its own host through loopback.
+ */
 export class GatewayProbes {
   latest: readonly Probe[] = [];
   private readonly working = new Map<string, { readonly addresses: readonly string[]; readonly untilMs: number }>();
 
-  /** Updates `latest`. @param host the server's host */
+  /** Runs all probes, and stores the results in `latest`. @param host the host of this server */
   async run(config: ClusterConfig, host: string): Promise<void> {
     const gateways = gatewaysOf(config);
     const own = gateways.filter((gateway) => gateway.host === host);
-    // Each host has a certificate of its own for the chat's name.
+    // Probe the chat's shared URL too, because each host has a separate certificate for that name.
     const urlsOf = (some: typeof gateways) => [
       ...new Set([...some.map(({ url }) => url), ...(config.url ? [baseUrlOf(config.url)] : [])]),
     ];
