@@ -1,4 +1,4 @@
-/** The limits of the balancer. */
+/** The balancer's timeouts, and its limits on the number of clients, their queues and their rates. */
 export function balancerLimits(clients: number, electionTimeoutMs: number) {
   return {
     /** A server that was silent for this long counts as dead. */

@@ -50,11 +50,14 @@ export const MAX_SAVED_BYTES = 8 * 1024 * 1024;
 export const MAX_LISTED_COMMANDS = 2 * MAX_SAVED_COMMANDS;
 /** Interval between batches of read markers, in milliseconds. */
 export const READ_MARKER_MS = 15_000;
-/** For how long after the user's last input a client takes the messages that it shows as read. */
+/** For this long after the user's last input, a client marks the messages that it shows as read. */
 export const ATTENDED_MS = 45_000;
 /** Max read markers per batch. Markers count against the rate limit for posts, so a large batch would delay messages. */
 export const READ_MARKERS_AT_ONCE = 64;
-/** Max rooms whose read markers the client remembers: more than the rooms and conversations of a `welcome`. */
+/**
+ * Max rooms whose read markers the client remembers. It exceeds the number of rooms and conversations that a login can
+ * list.
+ */
 export const MAX_READ_MARKERS = 1024;
 /** Max delay before the session's read progress is saved, in milliseconds. New commands are saved at once, before sending. */
 export const SAVE_MS = 5000;

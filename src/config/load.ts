@@ -1,4 +1,4 @@
-/** Loads a configuration: reads the file, and checks everything. */
+/** Reads a configuration file, validates it, and resolves its defaults and relative paths. */
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -89,7 +89,7 @@ function signInOf(file: string, oidc: OidcConfig): ClusterConfig['signIn'] {
   }
   return {
     oidc: { ...oidc, clientSecretFile: path.resolve(path.dirname(file), oidc.clientSecretFile) },
-    // A slash at the end does not make it another issuer, whose people would all be strangers.
+    // Ignore a trailing slash. Otherwise adding one would change the issuer, and no linked account would be recognised.
     rules: {
       issuer: issuer.replace(/\/$/, ''),
       isRequired: required,

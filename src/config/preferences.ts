@@ -1,4 +1,7 @@
-/** The preferences of one device, the same for all clusters. What follows a person is in chat/features/settings/settings.ts. */
+/**
+ * The preferences of one device, which apply to all clusters. Settings that follow a person across devices are in
+ * chat/features/settings/settings.ts.
+ */
 
 /** The allowed values of each preference. */
 export const PREFERENCE_CHOICES = {

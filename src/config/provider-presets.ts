@@ -1,21 +1,34 @@
-/** How identity providers depart from standard OpenID Connect. docs/how-to/sign-in.md says which of them were tried. */
+/**
+ * The ways in which identity providers deviate from standard OpenID Connect. docs/how-to/sign-in.md says which were
+ * tested.
+ */
 
 export interface Preset {
   /** Recognizes the provider by its issuer, its authorization endpoint or the address of its keys. */
   readonly address?: RegExp;
   /** The parameters that ask for a refresh token, instead of the standard's `prompt=consent`. */
   readonly offline?: Readonly<Record<string, string>>;
-  /** Whether `offline_access` ends the browser's session if it is requested where the password is typed. */
+  /**
+   * Whether requesting `offline_access` at the password login ends the browser's session, so that it takes a second
+   * redirect.
+   */
   readonly needsTwoVisits?: true;
-  /** Whether a client is registered for HTTP Basic by default, whatever else the metadata lists. */
+  /**
+   * Whether clients must authenticate with HTTP Basic by default, even if the provider's metadata lists other methods.
+   */
   readonly needsBasic?: true;
-  /** Replaces `email_verified`. */
+  /** The claim that this provider uses instead of `email_verified`. */
   readonly verifiedClaim?: string;
-  /** The claim with the domain that manages an account, and the domain of the provider's own private accounts. */
+  /**
+   * The claim that names the domain managing an account, and the domain of the provider's consumer accounts, which lack
+   * it.
+   */
   readonly manager?: { readonly claim: string; readonly otherwise: string };
-  /** Error descriptions that mean a disabled person, and thus rule out an expired token. */
+  /**
+   * Matches the error descriptions which mean that the account is disabled, and not merely that a token has expired.
+   */
   readonly disabled?: RegExp;
-  /** Error descriptions that mean a bad code or token, although the error code blames the client. */
+  /** Matches the error descriptions which mean an invalid code or token, although the error code blames the client. */
   readonly badGrant?: RegExp;
 }
 

@@ -139,7 +139,7 @@ const TEXTS = { error: 'a list of at least one text' };
 const A_DOMAIN = { error: 'a domain like example.org' };
 const shortText = z.string(A_TEXT).min(1, A_TEXT).max(256, A_TEXT);
 const listOf = (item: z.ZodString) => z.array(item, TEXTS).min(1, TEXTS).optional();
-/** A suspension takes up to three checks, and must follow within an hour. */
+/** A person who is disabled at the provider must be suspended within an hour, and that takes up to three checks. */
 const MAX_CHECK_INTERVAL_MS = 15 * 60_000;
 
 /** Single sign-on. docs/reference/settings.md explains the keys. */
@@ -162,7 +162,7 @@ const oidc = object('an object with issuer, clientId and clientSecretFile', {
 });
 export type OidcConfig = Readonly<z.output<typeof oidc>>;
 
-/** Where the identity provider sends the browser back to. @param url of the web app */
+/** The URL to which the identity provider redirects the browser after a sign-in. @param url the web app's URL */
 export function redirectUriOf(url: string): string {
   return `${baseUrlOf(url)}sign-in/callback`;
 }
@@ -364,7 +364,7 @@ export function addressesOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' 
   return { url: config.url, balancers: endpointsOf(config), gateways };
 }
 
-/** All URLs of the chat: the present one, the hosts' own, and the former one. */
+/** All URLs at which clients may log in: the chat's current URL, each host's own, and the former one. */
 export function loginUrlsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url' | 'formerHost'>) {
   const { url, formerHost: hostname } = config;
   const former = url && hostname && Object.assign(new URL(url), { hostname }).href;

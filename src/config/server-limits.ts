@@ -30,7 +30,10 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
      */
     answerBytesPerSec: 16 * MIB,
     answerBytesAtOnce: 2 * MIB,
-    /** Once everybody's queries have cost this much, which takes some tens of milliseconds, further ones wait for the next tick. */
+    /**
+     * The budget for all queries in one tick, which takes some tens of milliseconds to spend. Further queries wait for
+     * the next tick.
+     */
     answerBytesPerTick: 4 * MIB,
     /** The fraction of its time that this server may spend reading files for peers that catch up by copying its data. */
     restoreShare: 3 / 4,
@@ -58,7 +61,10 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     touchMs: 10_000,
     /** How long after a client has left its session is marked offline, milliseconds. */
     unassignGraceMs: 2000,
-    /** Another gateway sends the notifications once the sender, or its server, was silent for this long. Milliseconds. */
+    /**
+     * Another gateway takes over the notifications once the sending gateway, or its server, is silent for this many
+     * milliseconds.
+     */
     senderSilenceMs: Math.max(3000, 2 * deadAfterMs),
     /** How long there may be no majority before clients are told, milliseconds. */
     noMajorityAfterMs: Math.max(1000, 2 * paxos.electionTimeoutMs),

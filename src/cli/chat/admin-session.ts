@@ -62,7 +62,7 @@ export async function withRole(
     });
   if (hasRole) return;
   await asHostAdmin(hostConfig, target, flags, (user) => {
-    tell('using the key of the server on this host');
+    tell('acting as an admin, using the key of the server on this host');
     return work(user);
   });
 }

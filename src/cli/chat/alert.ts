@@ -1,4 +1,4 @@
-/** `synod post --alert` and `--resolve`: a script's report about one alert (ADR 84). */
+/** `synod post --alert` and `--resolve`, with which a script fires or resolves an alert (ADR 84). */
 
 import type { CommandOf } from '../../chat/api/commands';
 import { queryOf } from '../../chat/api/queries';
@@ -29,7 +29,10 @@ export function keyAndWords(words: readonly string[], { alert, resolve, severity
   return { key, words: rest as readonly string[] };
 }
 
-/** An alert without a text has its key as the title, because a failing command may have printed nothing. */
+/**
+ * Builds the command that fires or resolves an alert. Without a text, the key is the title, because a failing command
+ * may have printed nothing.
+ */
 export function reportOf(
   room: string,
   key: string,
@@ -55,18 +58,21 @@ export function reportOf(
   };
 }
 
-/** The position of an urgent alert's card, which may be an earlier message. @throws ExitError unless the alert has begun to call */
+/**
+ * The position of an urgent alert's card, which may be an earlier message.
+ * @throws ExitError unless the alert has started to page
+ */
 export async function positionOfCall({ session, inTime }: UserSession, room: string, key: string): Promise<number> {
-  const unknown = (why: string) => new ExitError(EXIT.failure, `reported, but its state is unknown: ${why}`);
+  const unknown = (why: string) => new ExitError(EXIT.failure, `alert reported, but its state is unknown: ${why}`);
   const nobodyCalled = (why: string) =>
-    new ExitError(EXIT.nobodyCalled, `reported, but it called nobody, as ${why}; reach somebody in another way`);
+    new ExitError(EXIT.nobodyCalled, `alert reported, but it paged nobody, as ${why}; reach somebody in another way`);
   const answer = await inTime(session.sendQuery(queryOf('alerts', { room, key })));
   if (answer.type === 'error') throw unknown(answer.message);
   const open = (answer as AnswerEvent<'alerts'>).rows.find(({ sender }) => sender === session.nick);
   if (!open) throw nobodyCalled('it is resolved already, or too many alerts are open');
   const card = await inTime(session.messageAt(room, open.index));
   if (card?.type === 'error') throw unknown(card.message);
-  // A card keeps the urgency of an earlier outage.
+  // A reused card may still show the urgency of an earlier outage, so check that it dates from this one.
   if (!card?.urgency || card.urgency.time < open.since) throw nobodyCalled('its card was firing already');
   return card.position;
 }

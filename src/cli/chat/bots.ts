@@ -19,7 +19,7 @@ import { type SessionFlags, type UserSession, withUserSession } from './user-ses
 type Kind = 'bot' | 'webhook';
 type BotFlags = SessionFlags & { readonly room?: string; readonly slack?: boolean };
 
-/** `false` is from --no-group and --no-heartbeat. */
+/** A value is `false` if --no-group or --no-heartbeat is given. */
 interface AlertFlags extends SessionFlags {
   readonly group?: string | false;
   readonly severity?: Severity;
@@ -97,7 +97,7 @@ export async function setBudget(nick: string, budget: 'own' | 'owner', flags: Se
   printResult(flags, { nick, budget }, `${nick} ${text}`);
 }
 
-/** Changes the settings that the options name, and prints all. */
+/** Changes the alert settings of a bot or webhook that the flags name, and prints all of them. */
 export function setAlerts(nick: string, flags: AlertFlags): Promise<void> {
   const seconds = flags.heartbeat === undefined ? undefined : secondsOf(flags.heartbeat);
   return asMember(targetOf(flags), flags, 'command', async ({ session, done, query }) => {
@@ -139,7 +139,10 @@ async function asOwner(target: Target, flags: SessionFlags, room: string, work: 
   if (hasNoAccount) await withUserSession(target, flags, 'chat', inRoom);
 }
 
-/** Prints the variables that Bolt reads, and adds the bot's consumer, so that it gets the events from before its first start. */
+/**
+ * Prints the environment variables for Slack's Bolt library. Also registers the bot's event consumer now, so that the
+ * bot gets the events that happen before its first start.
+ */
 async function setUpForSlack({ nick, token = '' }: InvitedEvent, target: Target, flags: SessionFlags): Promise<void> {
   const { secret } = parseToken(token) as Token;
   const variables = {

@@ -76,7 +76,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
   const keeping: Promise<string>[] = [];
   const connect: Omit<ConnectOptions, 'onEvent'> = {
     ...connection,
-    // A gateway relays no anonymous login.
+    // Anonymous users must connect to a balancer directly, because gateways do not relay anonymous logins.
     ...(flags.anonymous && { addressBook: undefined }),
     nick,
     spareNicks,
@@ -138,7 +138,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
     });
     return status;
   } finally {
-    // The link was refused. The replaced key may be that of a first admin who has no account yet.
+    // If the link was refused, go back to the previous key: it may be that of a first admin who has no account yet.
     const wasRefused = status === EXIT.failure && keeping.length === 0;
     if (wasRefused) for (const identity of replaced) dropIdentityForLink(target, identity);
     await connection.transport.close(100);
@@ -149,13 +149,14 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
 /** Takes over the outbox and the drafts that an earlier window of this user left. */
 function openSavedState(target: Target, flags: ChatFlags, nick: string) {
   const files = identityFilesOf(flags);
-  // The files' names must outlast an added balancer and a link, so they depend on the first endpoint and the key for all chats.
+  // Name the files after the first endpoint and the default key, which stay the same when a balancer is added or a link
+  // is used.
   const where = target.isUnconfirmed ? chatIdOf(target) : (target.endpoints[0] ?? '');
   const owner = ownerOf(target.cluster, where, signerFor({ identity: files.at(-1) as string }).key);
   const devices = files.map((identity) => keyText(signerFor({ identity }, target).key));
   // People may share this device, so with --nick, resume a saved session and its unsent messages only if the nick matches.
   const isOwn = ({ nick: left }: { nick: string }) => flags.nick === undefined || fold(left) === fold(nick);
-  // An invitation may be for another account.
+  // Do not restore the saved rooms when joining by invitation, which may be for another account.
   const roomsFile = openRoomsFile(stateFolder(), owner, (saved) => flags.join === undefined && isOwn(saved));
   return { ...openWindowFiles(stateFolder(), owner, devices, isOwn), roomsFile };
 }
@@ -172,7 +173,7 @@ async function resolveLink(
     return { flags: invited, key: await (await import('./confirm-link')).confirmLink(invitation.key, invited) };
   }
   if (anonymous || join !== undefined || process.env.SYNOD_TOKEN)
-    throw usageError(`${link}: signing in does not go with --anonymous, --join or SYNOD_TOKEN`);
+    throw usageError(`${link}: signing in cannot be combined with --anonymous, --join or SYNOD_TOKEN`);
   const { key, nick } = await (await import('./sign-in')).signIn(link, flags);
   if (nick === undefined) return { flags: { ...flags, link: undefined }, key };
   return { flags: { ...flags, link: undefined, nick }, key, greeting: [`you are signed in as ${nick}`] };
@@ -198,7 +199,7 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
   const file = joinedKeyFile();
   try {
     makeFolder(path.dirname(file));
-    // Anybody's link can replace the file, so the way back to the previous chat is kept.
+    // Keep a copy of the previous chat's key file, because anybody's link can replace it.
     const previous = readJoinedKey() ?? key;
     const [before, now] = [previous, key].map((one) => chatIdOf(targetOfKey(file, one))) as [string, string];
     if (before !== now) await writeKeyFile(beside(file, before), previous);

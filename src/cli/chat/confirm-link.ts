@@ -1,6 +1,7 @@
 /**
- * Decides which chat a link leads to (ADR 69). Anybody can write a link with the balancer key of another chat, so its URL and its
- * addresses count only as far as that chat confirms them.
+ * Decides which chat an invitation link really leads to (ADR 69). Anybody can write a link that combines one chat's balancer key
+ * with their own URL. A link's URL and addresses are therefore trusted only if a balancer that proves this key reports them too.
+ * Otherwise the chat counts as "unconfirmed", and shares no keys or files with the chat that it claims to be.
  */
 
 import { isGatewayUrl } from '../../client/session/balancers';
@@ -28,7 +29,8 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const saved = joined?.balancer?.publicKey === link.balancer.publicKey ? joined : undefined;
   const known = saved?.isUnconfirmed ? undefined : saved;
   const linked = { ...link, isUnconfirmed: true };
-  // The account of an earlier link to this URL must not depend on whether a balancer can be reached today.
+  // If this URL was used as an unconfirmed chat before, keep it so. Its account must not depend on whether a balancer
+  // answers today.
   if (!known && !targetOf(flags, linked).addresses.isNew) return saved?.url === link.url ? saved : linked;
 
   const withoutUrl = { ...link, url: known?.url };
@@ -39,13 +41,13 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const unconfirmed = { ...linked, url: await presentUrlOf(link) };
   const claimed = targetOf(flags, unconfirmed);
   const urls = claimed.addresses.all().filter(isGatewayUrl);
-  // A link without a gateway's URL passes, because CURVE proves the balancer's key.
+  // This is true for a link without any gateway URL, which is safe: ZeroMQ's CURVE handshake proves the balancer's key.
   const hasGivenUrl = (key: KeyFile) => urls.every((url) => targetOf(flags, key).addresses.all().includes(url));
   const isSavedCurrent = saved && (hasGivenUrl(saved) || (await answers(targetOf(flags, saved), flags)));
   if (isSavedCurrent && (known || saved.url === unconfirmed.url)) return saved;
   const lender = [withoutUrl, saved].find((key) => key && hasGivenUrl(key));
   if (!lender && isSavedCurrent) {
-    // Either of the two may be the stranger, so the saved one must not get this link's code.
+    // Either the link or the saved chat may be an impostor, so do not send this link's code to the saved chat.
     const problem = `${unconfirmed.url} claims to be your chat at ${saved.url}, which does not have that address`;
     throw new ExitError(
       EXIT.failure,
@@ -57,8 +59,8 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
 }
 
 /**
- * Whether the URL is that of a saved chat, or claims the key of a confirmed one. A false claim only opens that chat at its own addresses.
- * A stranger's chat can call any URL its own, so a gateway with another key overrules the saved one.
+ * Whether `url` leads to the saved chat: it is the saved URL, or its gateway claims the key of a confirmed chat. A false claim is
+ * harmless, as it only opens that chat at its own addresses. If the saved URL's gateway has another key, the answer is no.
  */
 export async function leadsTo(url: string, saved: KeyFile): Promise<boolean> {
   const { chatUrl, hasOtherKey } = await claimAt(url, saved);
@@ -66,7 +68,10 @@ export async function leadsTo(url: string, saved: KeyFile): Promise<boolean> {
   return !saved.isUnconfirmed && chatUrl !== undefined;
 }
 
-/** The URL that the link's gateway gives as its chat's, if a gateway answers there too. The link may have a former one, or a relay's. */
+/**
+ * The chat's current URL according to the link's gateway, if a gateway answers there too. Otherwise the link's own URL,
+ * which may be a former one or a relay's.
+ */
 async function presentUrlOf(link: KeyFile): Promise<string | undefined> {
   const named = link.url && (await claimAt(link.url, link)).chatUrl;
   const isOther = named && isWebAppUrl(named) && webAppAddress(named) !== webAppAddress(link.url ?? named);
@@ -98,9 +103,9 @@ async function claimAt(url: string, key: KeyFile): Promise<Claim> {
 }
 
 /**
- * Asks the balancers for the chat's addresses, and stores these. A device names files after a chat's endpoints, so they must be
- * neither copied from another chat, nor those of a stranger who forwards the connection.
- * @returns the endpoints that the chat has as its own, beginning with one that has proved its key; none if there is no such one
+ * Asks the balancers for the chat's addresses, and stores them. This device names files after a chat's endpoints, so it must not
+ * accept endpoints that were copied from another chat, or that belong to an attacker who forwards the connection.
+ * @returns the link's endpoints that the chat reports as its own, beginning with one that has proved its key; empty if none has
  */
 async function confirmedEndpoints(target: Target): Promise<readonly string[]> {
   const { endpoints, addresses } = target;
@@ -124,7 +129,10 @@ async function confirmedEndpoints(target: Target): Promise<readonly string[]> {
   return first ? [...new Set([first, ...own()])] : [];
 }
 
-/** Whether the chat welcomes or refuses this device. With a welcome, the chat reports its present addresses. */
+/**
+ * Whether the chat answers this device's login, even with a refusal. A successful login also updates the chat's
+ * addresses.
+ */
 function answers(target: Target, { identity, connectTimeout }: SessionFlags): Promise<boolean> {
   const flags = { ...(identity !== undefined && { identity }), connectTimeout };
   return withUserSession(target, flags, 'reading', async () => true).catch(({ cause }) => cause?.type === 'error');

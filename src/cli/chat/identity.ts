@@ -24,7 +24,11 @@ export interface IdentityFlags {
   readonly identity?: string;
 }
 
-/** The key of the user, created now if there is none. @param chat undefined for one that is being created @throws ConfigError */
+/**
+ * Returns the user's signing key, and creates it if necessary.
+ * @param chat undefined for a chat that is still being created
+ * @throws ConfigError
+ */
 export function signerFor({ identity = identityFile() }: IdentityFlags, chat?: KeyTarget): Signer {
   return readOrMakeIdentity(chat ? identityIn(chat, identity) : identity);
 }

@@ -23,7 +23,7 @@ export interface InviteFlags extends SessionFlags {
 }
 
 const POLL_MS = 250;
-/** Longer than a gateway waits for its mail server. */
+/** How many times to poll for a mail's result. In total that is longer than a gateway waits for its mail server. */
 const POLLS = 360;
 
 export async function invite(nick: string, flags: InviteFlags): Promise<void> {
@@ -57,7 +57,10 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   });
 }
 
-/** Replaces an invitee's link with one that a gateway mails, and waits until the mail server has that. @throws ExitError */
+/**
+ * Replaces an invitee's link with one that a gateway mails, and waits until the mail server has accepted it.
+ * @throws ExitError
+ */
 async function mailLink(
   user: UserSession,
   nick: string,
@@ -77,7 +80,7 @@ async function mailLink(
   throw new ExitError(EXIT.unconfirmed, 'the invitation has not been sent yet; run synod doctor');
 }
 
-/** Says which role and private rooms a link gives. */
+/** Prints which role and which private rooms an invitation link will grant. */
 export async function tellEffect({ session, inTime }: UserSession, args: ArgsOf<'invitation-effect'>): Promise<void> {
   const answer = await inTime(session.sendQuery(queryOf('invitation-effect', args)));
   if (answer.type === 'answer') tell(answerLines(answer).join());

@@ -28,5 +28,5 @@ export function list(flags: SessionFlags): Promise<void> {
 
 export async function revoke(number: number, flags: SessionFlags): Promise<void> {
   await postAsAdmin(flags, { type: 'revoke-join-link', number });
-  tell(`join link ${number} no longer works; those who came by it stay`);
+  tell(`join link ${number} no longer works; those who joined with it keep their accounts`);
 }

@@ -68,7 +68,7 @@ class LockedRun {
   private readonly waiting = deferred();
   private child: ChildProcess | undefined;
   private lost: ErrorEvent | undefined;
-  /** The last signal that has asked this process to end. */
+  /** The last termination signal that this process has received. */
   private ending: NodeJS.Signals | undefined;
 
   constructor(

@@ -34,7 +34,7 @@ const NOT_UTF8 = 'the text is not UTF-8, so nothing was posted; convert it with 
 
 /** @param args the text; without any, it is read from standard input */
 export async function post(args: readonly string[], flags: PostFlags): Promise<void> {
-  // Node has already replaced the invalid bytes of arguments.
+  // Node has already replaced invalid UTF-8 in the arguments with U+FFFD, so look for that character.
   if (args.some((word) => word.includes('\ufffd'))) throw new ExitError(EXIT.data, NOT_UTF8);
   const { key, words } = keyAndWords(args, flags);
   if (key && flags.file !== undefined) throw usageError('an alert cannot have a file; post it separately');
@@ -54,7 +54,7 @@ export async function post(args: readonly string[], flags: PostFlags): Promise<v
   const convert = flags.urgent ? urgentMessageOf : messageOf;
   const text = input.trim() === '' ? '' : convert(input, flags.code === true, textBytes);
   const isEmpty = text === '' && !file && !key;
-  if (isEmpty && flags.urgent) throw new ExitError(EXIT.nobodyCalled, 'the input is empty, so nobody was called');
+  if (isEmpty && flags.urgent) throw new ExitError(EXIT.nobodyCalled, 'the input is empty, so nobody was paged');
   if (isEmpty) return tell('the input is empty, so nothing was posted');
   const room = bareRoom(flags.room);
   const commands: Command[] = isConversation(room) ? [] : [{ type: 'join', room }];
@@ -62,7 +62,7 @@ export async function post(args: readonly string[], flags: PostFlags): Promise<v
   else if (!file) commands.push({ type: 'say', room, text, kind: flags.urgent ? 'urgent' : 'message' });
   const work = async (user: UserSession) => {
     const outcomes = await user.inTime(Promise.all(user.outcomes));
-    // If the join has failed too, its error says why.
+    // If the post has failed, report the first error, because a failed join explains it better.
     const last = outcomes.at(-1);
     const refusal = last?.type === 'error' && outcomes.find((outcome) => outcome.type === 'error');
     if (refusal) throw new ExitError(EXIT.failure, refusal.message);
@@ -122,7 +122,10 @@ export async function readInput(input: AsyncIterable<Buffer>): Promise<string> {
   return text;
 }
 
-/** Like `messageOf`, but a first line with a mention stays as it is. Cut off or shown as code, it would call nobody. */
+/**
+ * Like `messageOf`, but keeps a first line with a mention unchanged. If it were cut off or shown as code, it would page
+ * nobody.
+ */
 export function urgentMessageOf(printed: string, isCode: boolean, maxBytes: number): string {
   const [first = ''] = printed.split('\n', 1);
   if (!first.includes('@') || isLongerThan(first, maxBytes / 2)) return messageOf(printed, isCode, maxBytes);

@@ -20,7 +20,10 @@ import { type SessionFlags, withUserSession } from './user-session';
 const POLL_MS = 1000;
 const ANSWER_MS = 30_000;
 const GIVE_UP_MINUTES = 10;
-/** After this many polls in a row that no longer find the code, it was declined. A single poll may reach a server that lags behind. */
+/**
+ * The sign-in counts as declined after this many polls in a row no longer find the code. One poll could reach a lagging
+ * server.
+ */
 const DECLINED_POLLS = 3;
 
 interface Progress {
@@ -41,7 +44,7 @@ export async function signIn(given: string, flags: SessionFlags): Promise<{ key:
   if (saved && (await leadsTo(url, saved)) && (await hasAccount(targetOf(flags, saved), flags).catch(() => false)))
     return { key: saved };
   const { code, key: linked, nick = '' } = await approval(url);
-  // The address that has just answered is the way in if no balancer can be reached.
+  // Save the URL that has just answered, as the fallback for when no balancer can be reached.
   const key = await confirmLink(linked && { ...linked, url }, { ...flags, nick });
   const target = targetOf(flags, key);
   await prepareKeys(target, { ...flags, nick }, code);
@@ -54,8 +57,8 @@ function hasAccount(target: Target, flags: SessionFlags): Promise<boolean> {
 }
 
 /**
- * Call before using a link's code. Replaces, in this chat only, each key that has no account there: it may have been revoked, or
- * copied. A key that has an account stays, so that a wrong link signs nobody out.
+ * Call this before using a link's code. Each key without an account in this chat is replaced, for this chat only, because it may
+ * have been revoked or copied. A key that has an account is kept, so that opening a wrong link signs nobody out.
  * @returns the key files that were replaced @throws ExitError
  */
 export async function prepareKeys(target: Target, flags: SessionFlags, code: string): Promise<readonly string[]> {
@@ -84,7 +87,7 @@ export async function approval(url: string): Promise<Invitation> {
   let pollsLeft = Number.POSITIVE_INFINITY;
   while (thisMachine.clock.monotonicMs() < deadlineMs) {
     await sleep(POLL_MS);
-    // The code stays valid while a gateway restarts or the servers elect a leader.
+    // Ignore a failed poll: the code stays valid while a gateway restarts or the servers elect a leader.
     const progress = await poll(url, secret).catch(() => undefined);
     if (!progress) continue;
     const invitation = parseInvitation(String(progress.link));

@@ -46,7 +46,7 @@ export interface Target extends KeyTarget {
   baseLink(): string;
   /** The cluster's configuration. Set only if this host has a server key, and --key is not given. */
   readonly hostConfig?: ClusterConfig | undefined;
-  /** The configuration in which the cluster was found, if it was. */
+  /** The cluster's configuration, if the target was found through one. */
   readonly config?: ClusterConfig;
   /** The bot's identity, if SYNOD_TOKEN is set. */
   readonly byToken?: ReturnType<typeof identityOfToken>;
@@ -70,7 +70,8 @@ export function chatTargetOf(
   if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy the whole output of synod bot add');
-  // A balancer can ask for the token's secret, and the last link that was opened may have been anybody's.
+  // Never use a token with the chat saved from the last link. Anybody may have written that link, and its balancer
+  // could ask for the token's secret.
   const { SYNOD_CONFIG, SYNOD_KEY } = process.env;
   if (!(token.clientKey || flags.config || flags.key || SYNOD_CONFIG || SYNOD_KEY) && joinedKey())
     throw new ExitError(EXIT.config, 'SYNOD_TOKEN: it lacks the address of its chat; copy all of it, or add --key');

@@ -1,4 +1,6 @@
-/** What `synod post --urgent` does once its message is posted: it says whom that has reached, and can wait for an acknowledgement. */
+/**
+ * Follows a message of `synod post --urgent`: prints who is being paged, and with --wait, waits for an acknowledgement.
+ */
 
 import type { RowsOf } from '../../chat/api/queries';
 import { mentionedName } from '../../chat/values/mentions';
@@ -12,7 +14,10 @@ import { settledWithin } from '../../lib/machine';
 import { tell } from '../common/context';
 import type { UserSession } from './user-session';
 
-/** How often the message is fetched without an event. None comes if it expires, or if the user has left its room. */
+/**
+ * How often to fetch the message even without an event. No event arrives if the message expires, or the user has left
+ * its room.
+ */
 const RECHECK_MS = 30_000;
 
 export interface UrgentOutcome {
@@ -32,7 +37,7 @@ export async function followUrgent(
   user.listen((event) => {
     if (event.type === 'ended' || (event.type === 'room-event' && /^(urgency|delete)$/.test(event.event)))
       changed.resolve();
-    // The session itself looks for names that fit nobody.
+    // The session queries on its own for mentioned names that match nobody. Print those.
     if (event.type === 'answer' && event.what === 'absent')
       answerLines({ ...event, rows: event.rows.filter(({ typed }) => typed) }).forEach(tell);
   });
@@ -49,7 +54,7 @@ export async function followUrgent(
   const unreachable = await user.query('unreachable', { room, nicks, urgent: true });
   answerLines(unreachable).forEach(tell);
   let told = '';
-  // If nobody is called at first, the script should try another way now, and not in an hour.
+  // Do not wait if nobody was paged at first: the script should try another way now, and not in an hour.
   const hasCalled = Boolean(message?.urgency?.called?.length);
   while (waits && hasCalled && message?.urgency?.state === 'waiting') {
     const state = formatUrgency(message.urgency);
@@ -57,13 +62,16 @@ export async function followUrgent(
     told = state;
     await settledWithin(RECHECK_MS, changed.promise);
     changed = deferred();
-    // No timeout: the calls go on after an outage.
+    // Fetch without a timeout, because the escalation continues after an outage of the cluster.
     message = await fetch(roomId);
   }
   return { index, urgency: message?.urgency, unreachable: unreachable.rows };
 }
 
-/** The line that reports success. @throws ExitError unless somebody is being called, or the message is acknowledged or resolved */
+/**
+ * The line that reports success.
+ * @throws ExitError unless somebody is being paged, or the message is acknowledged or resolved
+ */
 export function verdictOf({ urgency }: UrgentOutcome): string {
   if (!urgency) throw new ExitError(EXIT.unanswered, 'the urgent message was deleted');
   const state = sanitizeLine(formatUrgency(urgency));

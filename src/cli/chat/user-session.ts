@@ -17,7 +17,9 @@ import { connectionTo, type Target, type TargetFlags } from './target';
 const ANSWER_S = 10;
 /** How long to wait until the session has ended, if commands are still unconfirmed. Milliseconds. */
 const CLOSE_MS = 2000;
-/** Otherwise `close` only has to leave this host. If it is lost, the session expires. */
+/**
+ * With nothing unconfirmed, wait only this long for the `close` message to be sent. If it is lost, the session expires.
+ */
 const SEND_MS = 10;
 /** The error for a user who has no account but is on a server's host, where they can create their own invitation. */
 const NO_ACCOUNT =

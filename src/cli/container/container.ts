@@ -74,7 +74,9 @@ async function begin(folder: string, entries: readonly string[], url: string | u
     throw new ConfigError([`${folder}: has ${used} but no ${FILE}; put that file back, or use an empty volume`]);
   if (url === undefined) throw new ConfigError([`SYNOD_URL: not set; a new chat needs ${A_URL.error}`]);
   if (folder === HOME && !readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${HOME} `))
-    throw new ConfigError([`${HOME}: not a volume, so the data would be deleted with the container; add --volume synod:${HOME}`]);
+    throw new ConfigError([
+      `${HOME}: not a volume, so the data would be deleted with the container; add --volume synod:${HOME}`,
+    ]);
   const content = { ...containerConfiguration(url, ['127.0.0.1']), ...(to !== undefined && { backup: { to } }) };
   await refuseSecondChat(checkConfig(path.join(folder, FILE), content));
   await writeAtomically(path.join(folder, UNFINISHED), content, 0o644);

@@ -54,7 +54,9 @@ export async function preparePod(flags: ConfigFlags & { secret: string; host: st
   const mounted = configOf({ config: secret });
   const isHere = ({ pub }: ServerConfig) => hostOf(pub) === host;
   if (!mounted.servers.some(isHere))
-    throw usageError(`--host ${host}: has no server, allowed: ${hostsIn(mounted).join(', ')}; undo the change of replicas`);
+    throw usageError(
+      `--host ${host}: has no server, allowed: ${hostsIn(mounted).join(', ')}; undo the change of replicas`,
+    );
   const othersKeys = mounted.servers.filter((one) => !isHere(one)).map(({ id }) => `${serverHolder(id)}.key`);
   await nameHost(folder, host);
   // The kubelet's own entries in a mounted Secret begin with two dots.

@@ -78,6 +78,9 @@ export async function grantPermit(config: ClusterConfig): Promise<void> {
   const server = config.servers.find(({ pub }) => belongsHere(config)(pub));
   if (!server) throw new ExitError(EXIT.config, `${config.file}: lists no server for this host; run this in a pod`);
   if (!(await isFree(server.dataDir)))
-    throw new ExitError(EXIT.failure, `cannot bootstrap a new cluster: ${server.dataDir} already has data; see synod status`);
+    throw new ExitError(
+      EXIT.failure,
+      `cannot bootstrap a new cluster: ${server.dataDir} already has data; see synod status`,
+    );
   await permitFounding(server.dataDir);
 }

@@ -32,7 +32,8 @@ export function acknowledge(flags: SessionFlags): Promise<void> {
     }
     const { hostConfig } = targetOf(flags);
     if (hostConfig) await checkNothingIsLeft(hostConfig, incidents);
-    else tell('a server that is catching up may have a disk event that is not listed yet; run synod status on its host');
+    else
+      tell('a server that is catching up may have a disk event that is not listed yet; run synod status on its host');
   });
 }
 

@@ -41,7 +41,7 @@ const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
 const RETRY_MS = 3000;
 /** The time for in-flight work to finish at shutdown. Closing sockets takes up to 2 s more; a supervisor sends SIGKILL after 10 s. */
 const SHUTDOWN_MS = 7500;
-/** The part of that time in which clients may finish their requests. */
+/** The part of `SHUTDOWN_MS` in which clients may finish their requests. */
 const DRAIN_MS = 6000;
 
 /** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
@@ -85,7 +85,7 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
 function tlsOf({ tlsCert: cert, tlsKey: key }: GatewayFlags, log: Logger): GatewayTls | undefined {
   if (cert === undefined || key === undefined) return undefined;
   const tls = new GatewayTls({ cert, key }, (text) => log.warn(text));
-  tls.onRenewed(() => log.info(`${cert} has a new certificate, which new connections get`));
+  tls.onRenewed(() => log.info(`${cert} has a new certificate, which is used for new connections`));
   return tls;
 }
 

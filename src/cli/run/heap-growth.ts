@@ -1,10 +1,13 @@
-/** A server starts with a flag that lets its heap quadruple between full garbage collections. That suits only a small heap. */
+/**
+ * Limits the growth of a server's heap. A server starts with a V8 flag that lets the heap quadruple between full
+ * garbage collections. That saves time while the heap is small, but would waste memory once it is large.
+ */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** Must equal the value in `NODE_FLAGS` (supervise.ts), or the growth is never limited. */
 const MAX_PERCENT = 300;
 const MIN_PERCENT = 40;
-/** The heap may grow by about this much, within the two percentages. */
+/** The growth to aim for between two full collections. The resulting percentage is clamped to the bounds above. */
 const GROWTH_BYTES = 96 * 2 ** 20;
 const CHECK_MS = 1000;
 

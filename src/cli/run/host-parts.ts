@@ -24,7 +24,10 @@ export type HostPart = { readonly name: string } & (
 /** Metrics ports are assigned in this order, counting up from `--metrics`. Further servers or balancers get the next ports. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
 
-/** The balancer and the servers that a gateway on this host prefers; undefined if there is no choice, or no single balancer. */
+/**
+ * The local balancer and servers, which this host's gateway prefers. Undefined if the cluster has only one host, or if
+ * this host does not have exactly one balancer.
+ */
 export function homeOf(config: ClusterConfig): Home | undefined {
   const isHere = belongsHere(config);
   const [balancer, another] = config.balancers.filter(({ servers }) => isHere(servers));

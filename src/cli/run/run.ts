@@ -54,11 +54,14 @@ export async function run(flags: HostFlags): Promise<number> {
   return watchOver(new Host(flags));
 }
 
-/** Kubernetes opens all files of a volume to the pod's `fsGroup` at each mount. This undoes that for the keys (ADR 75). */
+/**
+ * Removes the group's access to the key files. Kubernetes grants it to the pod's `fsGroup` whenever it mounts a volume
+ * (ADR 75).
+ */
 function closeSecrets({ keys }: ClusterConfig, { metricsTokenFile }: HostFlags): void {
   const inFolder = attempt(() => readdirSync(keys).map((name) => path.join(keys, name))) ?? [];
   const closed = [keys, ...inFolder, metricsTokenFile].filter((file) => file && closeToOwnGroup(file));
-  if (closed.length > 0) log.warn(`the group could read and write ${closed.join(', ')}; now it cannot`);
+  if (closed.length > 0) log.warn(`removed the group's permission to read and write ${closed.join(', ')}`);
 }
 
 /** The command line of a process. An option `webPort` becomes `--web-port`. */
@@ -102,7 +105,8 @@ class Host {
       for (const part of this.parts.values()) part.checkForHang();
       this.gatewayUser?.refresh();
     });
-    // `synod deploy` makes its invitation once this host serves. Made any later, this host's own would replace it.
+    // Report readiness only after `welcome` has finished. `synod deploy` then creates its own invitation for the first
+    // admin, and a later one from this host would invalidate it.
     let isWelcomed = false;
     const health = () => (isWelcomed || !this.health().isReady ? this.health() : { isReady: false, state: 'starting' });
     const welcomed = this.welcome().then(() => {
@@ -176,7 +180,10 @@ class Host {
     for (const [name, command] of this.commandsOf(config, wanted)) this.add(name, command);
   }
 
-  /** The command of each part, by its name. A gateway with a user of its own gets its files here. */
+  /**
+   * The command line of each part, by its name. If the gateway runs as a separate user, this also copies its files for
+   * it.
+   */
   private commandsOf(config: ClusterConfig, wanted: readonly HostPart[]): ReadonlyMap<string, readonly string[]> {
     const flagsOf = ({ kind, flags }: HostPart) =>
       kind === 'gateway' && this.gatewayUser ? this.gatewayUser.handOver(config, flags) : flags;
@@ -236,7 +243,7 @@ class Host {
     await this.until(() => !this.isEnding && this.health().isReady);
     const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
     log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config)}`);
-    // Each link replaces the one before, so with several hosts none of them prints one.
+    // Each new link invalidates the previous one, so in a cluster of several hosts no host prints one.
     if (!hasGateway || config.firstNick === undefined || hostsIn(config).length > 1) return;
     const { inviteFirstAdmin } = await import('./first-admin');
     await inviteFirstAdmin(config, config.firstNick, this.flags.log === 'json', log);
@@ -275,7 +282,7 @@ class Part {
     if (this.silentPolls === undefined) return;
     this.silentPolls += 1;
     if (this.silentPolls <= STUCK_POLLS) return;
-    log.error(`${this.name} is stuck, and is killed`);
+    log.error(`${this.name} is stuck: it no longer reports its health; killing it so that it restarts`);
     this.process.signal('SIGKILL');
   }
 

@@ -77,7 +77,8 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   let loginUrls = loginUrlsOf(config);
   followServers(config, security, log, (next, loaded) => {
     config = next;
-    // Clients can log in at a new host only by signing its URL.
+    // Update the accepted URLs: a client signs the URL at which it logs in, so logins at a new host would be refused
+    // otherwise.
     loginUrls = loginUrlsOf(loaded);
     running?.setServers(next.servers);
   });
@@ -122,13 +123,19 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   });
 }
 
-/** Old or missing data have the same exit status as damaged data, which a later start may repair. */
+/**
+ * Rethrows an error, and tells the supervisor not to restart this process if it is a storage error. Outdated or missing
+ * data have the same exit status as damaged data, but a restart can repair only the latter.
+ */
 async function failForGood(error: unknown): Promise<never> {
   if (error instanceof StorageError) await preventRestart();
   throw error;
 }
 
-/** Stops a single server before it writes to a folder on which its volume is not mounted. @throws StorageError */
+/**
+ * Refuses to start a single server on an empty data folder, whose volume is probably not mounted.
+ * @throws StorageError
+ */
 async function refuseEmpty(dataDir: string): Promise<void> {
   const entries = await new FolderDisk(dataDir).list('').catch(() => undefined);
   if (entries && !entries.includes(PERMIT) && !entries.some(isOfServer)) throw failure('empty', dataDir, 'has no data');
@@ -216,13 +223,14 @@ async function repair(
     const needed = Math.floor(report.members.length / 2) + 1;
     const when = `this server can repair itself once ${needed} other servers are up and voting; now ${healthy} are`;
     const otherwise =
-      'If they cannot be, continue from an intact one with synod backup --without-majority (docs/how-to/recover.md)';
+      'If that is impossible, copy an intact server with synod backup --without-majority (docs/how-to/recover.md)';
     const problem = damage instanceof StorageError ? damage.problem : damage.message;
     throw new ExitError(EXIT.data, `${problem}; ${when}. ${otherwise}`, { cause: damage });
   }
   const code = damage instanceof StorageError && damage.code;
   const moveData = async () => {
-    // The incident comes first, so that no crash leaves the data of a fork to the next erasure.
+    // Record the disk event before moving the data. It keeps the next erasure from deleting them, even after a crash in
+    // between.
     if (code === 'differs') await noteFork(disk, id, path.join(dataDir, await nextAside(disk, dataDir)));
     return setAside(disk, dataDir, code !== 'corrupt');
   };
@@ -234,6 +242,6 @@ async function repair(
 }
 
 function noteFork(disk: FolderDisk, id: number, folder: string): Promise<void> {
-  const text = `server ${id} had another history than the majority, as after a revert. What only it had is not in the chat`;
+  const text = `server ${id} had another history than the majority, as after a revert. The messages that only this server had are not in the chat`;
   return noteIncident(disk, lastCopyIncident(`${id} ${systemClock.wallMs()}`, 'revert', text, folder));
 }

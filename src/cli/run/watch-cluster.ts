@@ -1,4 +1,7 @@
-/** Runs the list of checks in each server, on the same report as `synod status`. The leader tells the admins what fails. */
+/**
+ * Runs the health checks periodically in each server, on the same data as `synod status`. The leader notifies the
+ * admins of the checks that fail.
+ */
 import { healthFacts } from '../../client/text/cluster';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
@@ -27,13 +30,13 @@ export class ClusterWatch {
     private readonly log: Logger,
   ) {}
 
-  /** Watches until the server has ended. @param transport the server's own */
+  /** Runs the checks until the server has stopped. @param transport the server's own transport */
   start(server: RunningServer, transport: Transport): void {
     const keeping = keepingRequesters(transport);
     const cancel = systemTimers.every(CHECK_MS, () => {
       if (server.hasEnded()) return cancel();
       const config = this.configNow();
-      // A run can fail, as when no file descriptor is left. That must not end the server.
+      // The checks can fail, for example when no file descriptor is left. That must not stop the server.
       Promise.all([this.probes.run(config, hostOfServer(config, this.id)), this.run(config, server, keeping)]).catch(
         (error: Error) => this.log.warn(`the checks could not run: ${error.message}`),
       );
@@ -44,16 +47,17 @@ export class ClusterWatch {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
     const { healthNotices, admins, status, incidents, backups } = server.figures();
     this.checks = checksOf({ ...report, incidents, backups }, config, systemClock.wallMs());
-    // Without a leader nothing can be said, and this server may be the one that is cut off.
+    // Ignore the results while there is no leader: nothing can be committed, and this server may be the one that is cut
+    // off.
     if (report.leader === 0) return;
     const health = healthFacts(votersOf(report).length, report.members.length, report.leader).join('; ');
     const isNew = !status.backup?.round && (status.backup?.ageMs ?? 0) < SETUP_MS;
-    // An incident is told when the log records it.
+    // Leave out disk events, which are announced when the log records them, and the missing backup of a new cluster.
     const announced = this.checks.filter(({ subject, name }) => subject !== 'data' && !(isNew && name === 'backup'));
     const due = this.announcer.onChecks(announced, healthNotices, health);
     if (report.leader !== this.id) return;
     if (!status.backup) server.propose({ type: 'backed-up', round: 0 });
-    // Health notices wait for the first admin.
+    // Hold back health notices until there is an admin to receive them.
     for (const entry of admins > 0 ? due : []) {
       this.log.warn(`telling the admins: ${entry.text}`);
       server.propose(entry);

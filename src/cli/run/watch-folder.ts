@@ -1,4 +1,7 @@
-/** Stops a server whose data folder is deleted or moved while it runs. Writes to its open journal would still succeed, and count as durable. */
+/**
+ * Stops a server whose data folder is deleted or moved while it runs. Writes to its open journal would still succeed,
+ * so the server would confirm data that it cannot find after a restart.
+ */
 import { type Stats, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,7 +15,7 @@ import { preventRestart } from '../common/supervise';
 const POLL_MS = 1000;
 
 /**
- * @param hasPeers false for a single server, which has nobody to get its data from
+ * @param hasPeers whether there are other servers from which this one can fetch its data again
  * @returns the server, which now also fails when the lock file of its data folder is removed or replaced
  */
 export function watchFolder(server: Running, dataDir: string, hasPeers: () => boolean): Running {
@@ -25,14 +28,14 @@ export function watchFolder(server: Running, dataDir: string, hasPeers: () => bo
   };
   const onGone = async (): Promise<Error> => {
     const text = `${dataDir}: was deleted or replaced while the server ran`;
-    if (hasPeers()) return new ExitError(EXIT.disk, `${text}; start the server while the others run`);
+    if (hasPeers()) return new ExitError(EXIT.disk, `${text}; start it again, and it fetches its data from the others`);
     await preventRestart();
     return new ExitError(EXIT.data, `${text}; put it back, or restore a backup`);
   };
   const end = () => {
     hasEnded = true;
   };
-  // A write may fail for the lack of the folder before the next poll.
+  // If the server fails, check the folder at once: its loss may have made a write fail before the next poll.
   const failed = server.failed.finally(end).then(async (error) => ((await isGone(lock, opened)) ? onGone() : error));
   return { failed: Promise.race([failed, untilGone()]), close: () => server.close().finally(end) };
 }

@@ -21,7 +21,10 @@ export function gatewaySecretFile({ keys }: Pick<ClusterConfig, 'keys'>): string
   return file;
 }
 
-/** Keeps a secret that exists under its other name from counting as missing, and being replaced by a new one. */
+/**
+ * Fails if the secret exists only under its old (or new) file name. It would otherwise count as missing, and be
+ * replaced.
+ */
 function refuseOldName(file: string): void {
   if (existsSync(file)) return;
   const beside = (name: string) => path.join(path.dirname(file), name);
@@ -58,7 +61,7 @@ export function readGatewaySecret(file: string): Uint8Array {
 
 /** The key with which a gateway authenticates to the servers. */
 export function gatewaySigner(secret: Uint8Array): Signer {
-  // The label has an old word for the gateway. Changing it would change `people.gatewayKey`.
+  // "door" is the gateway's former name. The label must stay, because changing it would change `people.gatewayKey`.
   return signerOfKey(keyOfSeed(derived(secret, 'synod door')));
 }
 
@@ -82,7 +85,7 @@ export function sealingKeyOf(secret: Uint8Array): Uint8Array {
   return derived(secret, 'synod single sign-on');
 }
 
-/** Reads the secret of the chat's client at the identity provider. Only gateways need it. @throws ConfigError */
+/** Reads the OpenID Connect client secret. Only gateways need it. @throws ConfigError */
 export function readClientSecret({ clientSecretFile: file }: OidcConfig): string {
   const remedy = 'put the client secret from the identity provider into it';
   const secret = textOf(file, remedy).trim();
@@ -90,12 +93,15 @@ export function readClientSecret({ clientSecretFile: file }: OidcConfig): string
   return secret;
 }
 
-/** The key from which gateways derive the codes that they mail. */
+/** The key from which gateways derive the codes in transactional mails. */
 export function letterKeyOf(secret: Uint8Array): Uint8Array {
   return derived(secret, 'synod letters');
 }
 
-/** The file with the mail server's password, as a list of one. It is empty if `mail.url` has no user, or has the password itself. */
+/**
+ * The path of the mail password file, as a list of one. The list is empty if `mail.url` has no user, or includes the
+ * password.
+ */
 export function mailPasswordFiles({ keys, mail }: Pick<ClusterConfig, 'keys' | 'mail'>): readonly string[] {
   const url = mail && new URL(mail.url);
   return url?.username && !url.password ? [path.join(keys, 'mail.password')] : [];

@@ -74,7 +74,7 @@ export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void
     const needed = holdersOf(config);
     if (needed.includes(holder) || !known.delete(holder)) {
       const others = [...known.keys()].filter((each) => !needed.includes(each));
-      const what = `cannot remove ${holder}, only ${others.join(', ') || 'servers that have left, and there are none'}`;
+      const what = `cannot remove ${holder}; only the keys of servers that have left can be removed: ${others.join(', ') || 'there are none'}`;
       throw new ConfigError([`${publicKeysFile(config)}: ${what}`]);
     }
     await writePublicKeys(config, known);

@@ -2,7 +2,9 @@
  * The key of a person: an Ed25519 key pair in a file that only its owner can read. It is created on first use. The
  * format is PKCS#8 in PEM, as `openssl genpkey -algorithm ed25519` writes it.
  *
- * One file serves all chats. A key that was made for a link is kept beside that file, and takes its place in that chat only.
+ * By default, one key file is used for all chats. Accepting an invitation link may create a key for that chat alone, which is stored
+ * beside the default file. A chat is "unconfirmed" if only a link says that its URL and its balancer key belong together (ADR 69).
+ * Anybody can write such a link, so an unconfirmed chat never gets the default key.
  */
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, linkSync, rmSync } from 'node:fs';
@@ -31,25 +33,28 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
 }
 
 /**
- * The two paths of the key that takes the place of `file` in one chat. Chats may have the same name, so one path depends on
- * the balancers' key, and one on the chat's name and addresses. The key is then still found after either has changed.
- * An unconfirmed chat has only the first path, because it may have copied its name and addresses.
+ * The paths of the chat-specific key that replaces `file` in one chat. One path is derived from the balancers' public key, and one
+ * from the chat's name and addresses, so that the key is still found after either has changed. An unconfirmed chat gets only the
+ * first path, because it may have copied another chat's name and addresses.
  */
 export function chatKeyFiles(file: string, chat: KeyTarget): readonly string[] {
   const byAddresses = chat.isUnconfirmed ? [] : [`${chat.cluster} ${chat.endpoints.toSorted().join()}`];
   return [chatIdOf(chat), ...byAddresses].map((one) => beside(file, one));
 }
 
-/** The path of a variant of `file`. */
+/** The path of a file next to `file`, whose name ends in a hash of `purpose`. */
 export function beside(file: string, purpose: string): string {
   return `${file}.${createHash('sha256').update(purpose).digest('hex').slice(0, 16)}`;
 }
 
-/** The path of the key to use in a chat: the one made for its latest link, or else `file`, which no unconfirmed chat gets. */
+/**
+ * The path of the key to use in a chat: the chat-specific key if there is one, and otherwise the default `file`. An
+ * unconfirmed chat always gets a key of its own.
+ */
 export function identityIn(chat: KeyTarget, file: string): string {
   const paths = chatKeyFiles(file, chat);
   if (chat.isUnconfirmed) {
-    // Later links and windows find a person's keys by `file`.
+    // Create the default key anyway, because later commands find a person's chat-specific keys through that file.
     readOrMakeIdentity(file);
     return paths[0] as string;
   }
@@ -58,24 +63,31 @@ export function identityIn(chat: KeyTarget, file: string): string {
   return found ?? file;
 }
 
-/** Lets an unconfirmed chat that has no key yet use that of the chat which has given its URL. */
+/**
+ * Lets an unconfirmed chat without a key use the key of `lender`, a known chat that has reported the same URL as its
+ * own.
+ */
 export function lendIdentity(lender: KeyTarget, chat: KeyTarget, file: string): void {
   const own = beside(file, chatIdOf(lender));
   shareIdentity(lender.isUnconfirmed || existsSync(own) ? own : file, beside(file, chatIdOf(chat)));
 }
 
-/** Makes `file` the key to use in a new chat, if an earlier chat with the same name and addresses had one of its own. */
+/**
+ * Makes a newly created chat use the default key `file`, even if an earlier chat with the same name and addresses had
+ * its own.
+ */
 export function resetIdentityIn(chat: KeyTarget, file: string): void {
   const [byKey = '', byAddresses = ''] = chatKeyFiles(file, chat);
   if (existsSync(byAddresses)) shareIdentity(file, byKey);
 }
 
 /**
- * Saves a new key for a link, and makes it the one to use in its chat. The key also stays under a path that depends on the code.
- * So a retry after a crash, or a second process, gets the same key, and no later link deletes it.
+ * Creates a new key for an invitation link, and makes it the key for that chat. The key is also kept under a path derived from the
+ * link's code, so that a retry after a crash, or a second process, gets the same key, and no later link deletes it.
  */
 export function makeIdentityForLink(chat: KeyTarget, file: string, code: string): void {
-  // Others may know the code, as that of a join link. Their link must not lead to this key, nor to any other path of a chat.
+  // Others may know the code, for example of a join link. Include the chat in the path, so that a link forged with the
+  // same code cannot reach this key or any other.
   const made = beside(file, `${chat.isUnconfirmed ? chatIdOf(chat) : chat.cluster} ${encodeURIComponent(code)}`);
   readOrMakeIdentity(made);
   dropIdentityForLink(chat, file);

@@ -22,7 +22,7 @@ const schema = z.strictObject({
   balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
   /** Only for clients: the public URL of the web app. */
   url: z.string().refine(isWebAppUrl).optional(),
-  /** Set if only a link says that the chat at `url` has this balancer key (ADR 69). */
+  /** Set if the chat at `url` has not confirmed this balancer key, so that only a link vouches for it (ADR 69). */
   isUnconfirmed: z.boolean().optional(),
 });
 
@@ -60,7 +60,10 @@ export interface KeyTarget {
   readonly isUnconfirmed?: boolean | undefined;
 }
 
-/** What a chat's files on this device are named after. An unconfirmed chat shares none with the chat whose balancer key it claims. */
+/**
+ * The ID after which a chat's files on this device are named. For an unconfirmed chat it includes the URL, so that a
+ * forged link cannot reach the files of the chat whose balancer key it claims.
+ */
 export function chatIdOf({ security, endpoints, url = '', isUnconfirmed }: KeyTarget): string {
   const balancerKey = security.connecting(endpoints[0] ?? '').theirs;
   return isUnconfirmed ? `${balancerKey} ${baseUrlOf(url)}` : balancerKey;

@@ -62,7 +62,7 @@ export class Keyring implements Security {
   }
 
   connecting(address: string): { readonly own: KeyPair; readonly theirs: string } {
-    // A client also connects to the balancers that it has learned of, or was told of with --connect.
+    // A client may connect to balancers outside the configuration, which it learned from the cluster or from --connect.
     const { domain, holder } = this.keyPairs.servers ? this.portAt(address) : ANY_BALANCER;
     const theirs = this.known.get(holder);
     invariant(theirs !== undefined, `the public key of ${holder} is not known`);

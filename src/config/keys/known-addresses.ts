@@ -1,7 +1,7 @@
 /**
- * The addresses at which a client can reach its cluster (ADR 60): those that it was given in a key file, link, token or
- * configuration, and those that the cluster last reported. The given balancers are kept, as they may be the only way through a NAT.
- * A given URL that the cluster does not report may have been given up, and its next owner could pose as the chat.
+ * The addresses at which a client can reach its cluster (ADR 60). The "given" ones come from a key file, link, token or
+ * configuration, and the "reported" ones from the cluster itself. Given balancers are always kept, as they may be the only route
+ * through a NAT. A given URL is dropped once the cluster reports another, because its next owner could impersonate the chat.
  */
 
 import { createHash } from 'node:crypto';
@@ -25,12 +25,12 @@ const schema = z.object({
 });
 
 export class KnownAddresses {
-  /** What the cluster last reported; the given addresses until it has. */
+  /** The addresses that the cluster last reported, or the given ones until its first report. */
   reported: Addresses;
 
   /**
-   * @param file keeps the reported addresses for the next process
-   * @param source whether the given addresses are those of an unconfirmed chat, or of a token
+   * @param file where the reported addresses are saved for the next process
+   * @param source whether the given addresses come from an unconfirmed link, or from a token
    */
   constructor(
     private readonly given: Addresses,
@@ -41,7 +41,10 @@ export class KnownAddresses {
     this.reported = stored ?? given;
   }
 
-  /** Whether this is an unconfirmed chat that has never reported its addresses, as a gateway does after a login. */
+  /**
+   * Whether this is an unconfirmed chat that has never reported its addresses, which means that no login there has
+   * succeeded.
+   */
   get isNew(): boolean {
     return this.source === 'unconfirmed' && this.reported === this.given;
   }
@@ -50,7 +53,7 @@ export class KnownAddresses {
     return this.reported.url ?? this.given.url;
   }
 
-  /** The balancers among which to choose at the start: the given ones, unless the cluster has others by now. */
+  /** The balancers to try first: the given ones, unless the cluster has since reported others. */
   get firstChoice(): readonly string[] {
     const { given, reported } = this;
     return reported.balancers.every((one) => given.balancers.includes(one)) ? given.balancers : reported.balancers;
@@ -63,11 +66,15 @@ export class KnownAddresses {
   /** The balancers, the chat's URL and the hosts' own URLs. */
   all(): readonly string[] {
     const urls = [this.url, ...this.reported.gateways].flatMap((one) => one ?? []);
-    // Links of a chat without a URL have the default one, at which anything may listen on this machine.
+    // Leave out the default localhost URL, which links carry if a chat has no URL. Any local program could be listening
+    // there.
     return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => one !== baseUrlOf(DEFAULT_URL)))];
   }
 
-  /** Whether the cluster has reported this balancer, or a URL on its host, under whose name links list it (`linkedEndpointsOf`). */
+  /**
+   * Whether the cluster has reported this balancer, or a URL on the same host. Links may list a balancer under the
+   * URL's host name (`linkedEndpointsOf`).
+   */
   isReported(balancer: string): boolean {
     const [{ url, balancers }, host] = [this.reported, hostOf(balancer)];
     return balancers.includes(balancer) || (url !== undefined && host === hostOf(url) && !isLoopbackHost(host));
@@ -83,14 +90,18 @@ export class KnownAddresses {
   private save(): void {
     const { file, given, reported } = this;
     const isOutdated = ![baseUrlOf(DEFAULT_URL), ...this.all()].includes(baseUrlOf(given.url ?? DEFAULT_URL));
-    // A token needs a file only once its URL is outdated. The next process would otherwise send its posts there in an outage.
+    // For a token, save a file only once the token's URL is outdated. In an outage, the next process would otherwise
+    // post to that URL.
     if (this.source === 'token' && !isOutdated) return;
-    // With a read-only home folder, each process learns the addresses anew.
+    // Ignore write errors: with a read-only home folder, each process simply learns the addresses again.
     if (file) attempt(() => replaceFile(file, JSON.stringify(reported)));
   }
 }
 
-/** The addresses of a chat, with what earlier processes have learned. A token proves no balancer key, so it has a file of its own. */
+/**
+ * A chat's addresses, including those that earlier processes have saved. Tokens use a separate file, because the
+ * balancer key in a token is not verified.
+ */
 export function knownAddressesOf(given: Addresses, chat: KeyTarget, isByToken: boolean): KnownAddresses {
   if (isByToken) return new KnownAddresses(given, addressesFile(`token ${chatIdOf(chat)} ${given.url}`), 'token');
   return new KnownAddresses(given, addressesFile(chatIdOf(chat)), chat.isUnconfirmed ? 'unconfirmed' : undefined);

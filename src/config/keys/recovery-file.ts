@@ -1,6 +1,6 @@
 /**
- * The recovery file has all that is needed to read a backup in a bucket. It is an age identity file, so `age --decrypt --identity`
- * takes it too. Its comments have the bucket's address and credentials.
+ * The recovery file contains everything needed to read a backup in a bucket. It is an identity file of the encryption tool age, so
+ * `age --decrypt --identity` accepts it too. The bucket's address and credentials are stored in its comment lines.
  */
 import path from 'node:path';
 import { ConfigError } from '../problems';
@@ -18,7 +18,10 @@ export interface Recovery {
   readonly settings: { readonly [Name in (typeof S3_SETTINGS)[number]]?: string | undefined };
 }
 
-/** The settings that are not empty. Two have a second name, as in AWS's own tools. */
+/**
+ * The S3 settings that are set in the environment. The endpoint and the region have a second variable name, as in AWS's
+ * tools.
+ */
 export function settingsInEnvironment(): Recovery['settings'] {
   const { env } = process;
   const all: NodeJS.ProcessEnv = {
@@ -35,7 +38,7 @@ export function recoveryFileOf({ keys }: Pick<ClusterConfig, 'keys'>): string {
 
 /** @throws ConfigError */
 export function readRecovery(file: string): Recovery {
-  const text = textOf(file, 'run synod keygen where all keys are, and copy it from there');
+  const text = textOf(file, 'run synod keygen in the folder that synod init made, and copy this file from there');
   const settingOf = (name: string) => new RegExp(`^# *${name} *= *(\\S+)`, 'm').exec(text)?.[1];
   const [to = '', identity] = [settingOf('to'), /^AGE-SECRET-KEY-1[0-9A-Z]{58}(?=\s*$)/m.exec(text)?.[0]];
   if (!isBucket(to) || !identity)

@@ -60,12 +60,15 @@ export function forbiddenFor(owner: number | undefined, reader: number | undefin
   return owner === 0 && reader !== 0 ? { bits: 0o037, fix: '640' } : { bits: 0o077, fix: '600' };
 }
 
-/** Closes a file of this user that one of the user's own groups may write to. @returns whether its mode was changed */
+/**
+ * Removes the group's permissions from a file, if this user owns it and one of the user's groups may write to it.
+ * @returns whether the mode was changed
+ */
 export function closeToOwnGroup(file: string): boolean {
   const stats = attempt(() => lstatSync(file));
   if (!stats || stats.isSymbolicLink() || stats.uid !== process.getuid?.()) return false;
   if ((stats.mode & GROUP_WRITES) === 0 || !process.getgroups?.().includes(stats.gid)) return false;
-  // On a read-only volume this fails, and the checks then name the file.
+  // On a read-only volume this fails, and the later permission checks report the file.
   attempt(() => chmodSync(file, stats.mode & ~0o070));
   return lstatSync(file).mode !== stats.mode;
 }

@@ -18,7 +18,10 @@ export interface Token {
   readonly clientKey: KeyFile | undefined;
 }
 
-/** The secrets of 0.3.0 have 24 characters. @returns undefined if the text is not a well-formed token */
+/**
+ * Parses a token. Secrets have 26 characters, or 24 if 0.3.0 issued them.
+ * @returns undefined if the text is malformed
+ */
 export function parseToken(token: string): Token | undefined {
   const [, secret, encoded] =
     /^(?:synod_|xoxb-|xapp-)?([2-9a-z]{26}|[2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];

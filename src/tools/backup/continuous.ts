@@ -247,7 +247,7 @@ async function placeAmong(points: Points, tail: LogTail, owner: string | undefin
   if (points.all.length === 0) return { newest: undefined, generation: 0 };
   if (!newest)
     throw refusal('the restore points cannot be read: they are damaged, or encrypted for another recovery file');
-    if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another cluster's backup");
+  if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another cluster's backup");
   const generations = (await points.withManifests()).map(({ manifest }) => manifest.generation);
   return { newest: undefined, generation: Math.max(...generations) + 1 };
 }

@@ -50,7 +50,9 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   const linked = await linkedPositions(chat, segments, backup);
   const calling = chat.table(UrgentMessages).find('state', 'waiting');
   const waitingSince = new Map(calling.map((row) => [messageKey(row), row.postedAt]));
-  /** The first reply of each thread whose root has expired. It becomes the root. */
+  /**
+   * For each thread whose first message has expired, the earliest reply, which becomes the thread's root in the export.
+   */
   const newRoots = new Map<string, number>();
   for (const segment of segments) {
     for (const run of await runsIn(segment, backup)) {
@@ -65,11 +67,13 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const decoded = { ...decodeDetails(run.kind, run.details) };
         const { cards, alert }: CardDetails = decoded;
         const content = { ...(cards && { cards }), ...(alert && { alert }) };
-        // The other details of an edit are its mentions. People get new numbers in an import, so it finds the mentions again.
+        // Export only an edit's cards. Its other details are mentions, which an import resolves again because people
+        // get new numbers.
         const details: object = run.kind === 'edit' ? content : decoded;
         if (run.kind === 'urgency') {
           const { state, byPerson = 0 } = details as UrgencyDetails;
-          // Steps name people by number, and are left out. One stands for a message that still waits, though an alert may have called before.
+          // Escalation steps refer to people by number, and are left out. For a message that still waits, export one
+          // step of its current escalation.
           const key = messageKey({ room: run.room, index: target });
           if (state === 'waiting' && (run.time < (waitingSince.get(key) ?? 0) || !waitingSince.delete(key))) continue;
           const nick = chat.personNumbered(byPerson)?.nick ?? run.nick;
@@ -127,7 +131,10 @@ async function runsIn(segment: SegmentInfo, backup: Backup): Promise<readonly Ev
     .sort((a, b) => a.position - b.position);
 }
 
-/** The positions that links name. An import gives new positions, and needs these to correct the links. */
+/**
+ * The log positions that `synod://` links point to. An import assigns new positions, and needs the old ones to correct
+ * the links.
+ */
 async function linkedPositions(chat: ChatMachine, segments: readonly SegmentInfo[], backup: Backup) {
   const linked = new Set<number>();
   const scan = (text: string) => {
@@ -227,7 +234,9 @@ function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }:
   return { ...row, kind: kind as (typeof LASTING_KINDS)[number], ...spent, since: iso(since), lastUse: iso(lastUse) };
 }
 
-/** The refresh token is a secret, and is left out. */
+/**
+ * The export fields for a person's e-mail address and single sign-on. The refresh token is a secret, and is left out.
+ */
 function signOnOf(chat: ChatMachine, key: PersonKey) {
   const [address, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
   const email = emailOf(chat, key) ? { email: address } : { emailHash: address };

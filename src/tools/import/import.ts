@@ -38,14 +38,14 @@ interface Source {
   readonly records: Iterable<ChatRecord>;
   /** The time in milliseconds by which a record is sorted. */
   readonly keyOf: (record: RoomRecord) => number;
-  /** Has the photos and the contents of files, which otherwise come as records. */
+  /** The Slack export, which supplies photos and file contents. In JSON Lines, those come as records. */
   readonly slack?: SlackExport;
   readonly links: SlackLinks | ExportedLinks;
 }
 
 /** A record that goes into the history: a message, an event or a chunk of a file. */
 type RoomRecord = RecordOf<'message' | 'event' | 'chunk'>;
-/** Pictures wait on disk too, until the people exist. */
+/** A record that is sorted on disk. Pictures are included, because they can be imported only once all people exist. */
 type SortedRecord = RoomRecord | RecordOf<'photo' | 'chat'>;
 /** By room and ID, the new index and author of each message that others refer to; undefined until it is imported. */
 type Targets = Map<string, Map<number | undefined, ImportedMessage | undefined>>;
@@ -91,7 +91,7 @@ async function withSource<Result>(
     const slack = new SlackExport(input, archive, options);
     const catalogue = new Catalogue(limits, slack.origin);
     for (const record of slack.directory()) catalogue.add(record, input);
-    // This checks --me before the downloads, which can take hours.
+    // Create the chat now, because that validates --me before the downloads, which can take hours.
     const chat = new NewChat(catalogue, options);
     // The ID of a Slack message is its time in microseconds, and its events directly follow it.
     const keyOf = (record: RoomRecord & Pick<RecordOf<'message'>, 'id' | 'target'>) =>
@@ -181,7 +181,8 @@ async function writeHistory(
     const [first] = parts;
     links.place(record, first?.position);
     if (slack && hasSlackLink(record.text)) for (const part of parts) withSlackLinks.push([record, part]);
-    // The further files of a Slack message have its ID, which goes on naming the first.
+    // A Slack message with several files becomes several records with one ID. Keep that ID pointing to the first of
+    // them.
     const message =
       known?.get(record.id) ??
       (first && { index: first.index, author: first.author, root: target?.root ?? target?.index });
@@ -203,7 +204,8 @@ async function writeHistory(
     await backup.flush(history);
     bytes = 0;
   }
-  // A link to a later message was added by an edit at Slack, and so it is here.
+  // A link to a later message could not be rewritten above. It must have been added by an edit at Slack, so import it
+  // as an edit.
   for (const [{ room, nick }, part] of withSlackLinks) {
     const text = links.rewrite(part.texts.at(0), room, chat);
     const edit = { type: 'event', kind: 'edit', room, nick, time: latestMs, target: part.index, text } as const;
@@ -215,7 +217,10 @@ async function writeHistory(
   return history;
 }
 
-/** The time from which retention counts a message's age. Old ones are rounded up to a day, which saves recomputing the room's marks. */
+/**
+ * The time from which retention counts a message's age. Times older than 90 days are rounded up to a whole day, so that
+ * the room's retention marks need to be recomputed less often.
+ */
 function retentionTimeOf(time: number, nowMs: number): number {
   const endOfDay = Math.ceil(time / DAY_MS) * DAY_MS;
   return endOfDay < nowMs - 90 * DAY_MS ? endOfDay : time;

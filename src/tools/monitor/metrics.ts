@@ -45,7 +45,9 @@ export type Part = 'server' | 'balancer' | 'gateway';
 /** The metrics that every kind of process exports. */
 export function commonMetrics(part: Part, version: string, protocol: number, { isReady }: Health): readonly Metric[] {
   return [
-    gauge('build_info', 'The kind and version of this process. Always 1', [{ labels: { part, version, protocol }, value: 1 }]),
+    gauge('build_info', 'The kind and version of this process. Always 1', [
+      { labels: { part, version, protocol }, value: 1 },
+    ]),
     gauge('ready', 'Whether this process can serve clients now', [{ labels: { part }, value: Number(isReady) }]),
   ];
 }

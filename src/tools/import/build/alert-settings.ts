@@ -1,4 +1,4 @@
-/** Imports whom the alerts of a bot or webhook call, and the heartbeat that it expects. */
+/** Imports a bot's or webhook's alert settings: the group that its alerts page, and the heartbeat that it expects. */
 
 import { expectHeartbeat, Heartbeats, MAX_HEARTBEATS } from '../../../chat/features/alerts/heartbeats';
 import type { ChatMachine } from '../../../chat/machine';
@@ -25,7 +25,8 @@ export function addAlertSettings(
   }
   if (heartbeatSeconds) {
     if (person.role !== 'webhook') throw invalid('only a webhook has heartbeatSeconds; remove them');
-    // The limit for one owner is not checked: a valid chat exceeds it after a webhook has lost its own budget.
+    // Do not check the limit per owner: a valid chat can exceed it, if a webhook has gone back to sharing its owner's
+    // budget.
     if (state.table(Heartbeats).size >= MAX_HEARTBEATS.ofAll)
       throw invalid(`a chat has at most ${MAX_HEARTBEATS.ofAll} heartbeats; remove some`);
     expectHeartbeat(state.newApplication(IMPORT_ROUND, state.time, state.monotonicTime), person, heartbeatSeconds);

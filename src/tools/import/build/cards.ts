@@ -1,4 +1,7 @@
-/** The cards of imported messages and edits. An import bypasses the commands, so it checks their rules itself. */
+/**
+ * Validates the cards of imported messages and edits. An import bypasses the chat's commands, so it must apply their
+ * rules itself.
+ */
 
 import { CARD_DETAILS, type CardDetails, textOfAlert } from '../../../chat/values/alerts';
 import { refuseCards, textOfCards } from '../../../chat/values/cards';
@@ -7,13 +10,16 @@ import { toDate } from '../../../lib/format';
 import { fromJson } from '../../../lib/schema';
 
 const UNTRACKED = 'This alert was imported while it was firing, and is no longer tracked.';
-/** The longest state of an alert as JSON, in UTF-16 units. It keeps an event's details within the limit of a string. */
+/**
+ * The maximum length of an alert's status as JSON, in UTF-16 units. It keeps an event's details within the limit for a
+ * string.
+ */
 const MAX_STATUS_UNITS = 8192;
 
 /**
  * The content of a message or edit. Nothing could resolve an imported alert, so a firing one becomes an ordinary card.
- * @param source has `cards` and `alert`, if any, whose shape is validated
- * @returns only the text if the cards are invalid, or say something else than the text
+ * @param source the record with the fields `cards` and `alert`, if any. Their shape is already validated
+ * @returns only the text if the cards are invalid, or do not match the text
  */
 export function contentOf(text: string, source: object, limits: ChatLimits): CardDetails & { readonly text: string } {
   const { cards, alert } = fromJson(CARD_DETAILS, source);
@@ -24,7 +30,7 @@ export function contentOf(text: string, source: object, limits: ChatLimits): Car
     others.length === 0 &&
     JSON.stringify(alert).length <= MAX_STATUS_UNITS &&
     toDate(Math.max(alert.since, alert.until ?? 0)).getTime() >= 0 &&
-    // An alert's first text may end with the group that it calls.
+    // An alert's first text may end with a mention of the group that it pages.
     [text, text.replace(/\n@\S+$/, '')].includes(textOfAlert(alert, card));
   if (!isSound) return { text };
   if (alert.state === 'resolved') return { text, cards, alert };

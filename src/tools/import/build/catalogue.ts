@@ -31,11 +31,14 @@ export interface Entry<Record> {
   record: Record | undefined;
 }
 export interface PersonEntry extends Entry<RecordOf<'person'>> {
-  /** Whether the entry is described, or belongs to a room or conversation. */
+  /** Whether the entry has a person record, or is listed as a member of a group, room or conversation. */
   isPerson?: boolean;
   /** Whether the entry wrote a message or an event, and so needs at least a removed account. */
   isAuthor?: boolean;
-  /** Whether all its messages are a bot's. One is not enough, as an app can post for a person. */
+  /**
+   * Whether all of this author's messages are marked as a bot's. One is not enough, because an app can post for a
+   * person.
+   */
   isBot?: boolean;
 }
 export type RoomEntry = Entry<RecordOf<'room'>>;
@@ -80,7 +83,7 @@ export class Catalogue {
     } else if (record.type === 'message' || record.type === 'event') {
       const author = this.people.add(record.nick);
       if (record.type === 'message') author.isBot = record.bot === true && author.isBot !== false;
-      // The chat itself writes these kinds, under names such as `sign-in`.
+      // These kinds of messages are written by the chat itself, under names such as `sign-in`, which need no account.
       const isSystem = this.isExport && !author.isBot && ['audit', 'notice', 'invitation'].includes(record.kind);
       if (!isSystem && !(this.isExport && record.nick === NOTICE_SENDER_NICK)) author.isAuthor = true;
       if (typeof record.room !== 'string') this.mention(record.room);

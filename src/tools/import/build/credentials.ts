@@ -9,7 +9,10 @@ import { badInput, clean, type RecordOf, shown } from '../../export/records';
 
 type PersonRecord = Partial<RecordOf<'person'>>;
 
-/** Call for everybody before the first `addCredentials`, so that new rows get other IDs than the exported ones and their parents. */
+/**
+ * Reserves the IDs of a person's exported credentials and their parents, so that new credentials get other IDs. Call it
+ * for everybody before the first `addCredentials`.
+ */
 export function reserveCredentialIds(state: ChatState, { credentials = [] }: PersonRecord = {}): void {
   const last = state.table(LastCredential);
   for (const { id, parent } of credentials) last.put({ id: Math.max(id, parent, last.of().id) });
@@ -31,7 +34,7 @@ export function addCredentials(state: ChatState, person: EditablePerson, record:
     state.updatePerson(person, { state: 'active' });
 }
 
-/** An export of 0.3.0 marks only the owner as suspended. */
+/** Suspends the tokens of bots whose owner is suspended. An export of 0.3.0 marks only the owner. */
 export function suspendBots(state: ChatState): void {
   for (const { key, role, inviter } of state.people.values()) {
     const [token] = role === 'bot' && isSuspended(state, inviter) ? state.credentialsOf(key) : [];
@@ -39,7 +42,10 @@ export function suspendBots(state: ChatState): void {
   }
 }
 
-/** Converts the fields of 0.3.0, where a suffix marks a key that is really a hash. A token that was used looks like a device there. */
+/**
+ * Converts the `devices` of a 0.3.0 export to credentials. There, a key that ends in `-password-0` is really a token's
+ * hash, and a token that has been used looks like a device.
+ */
 function* fromDevices(person: Person, record: PersonRecord): Iterable<Omit<NewCredential, 'owner'>> {
   const { devices = [], removedDevices = [], identity } = record;
   for (const key of removedDevices) yield { kind: 'device', key, isRevoked: true };

@@ -1,4 +1,7 @@
-/** Gives every imported person a way in: single sign-on by their address, or else a personal link. */
+/**
+ * Gives every imported person a way to sign in: single sign-on by their e-mail address, or else a personal invitation
+ * link.
+ */
 
 import { endedGuests } from '../../../chat/features/accounts/guest-end-dates';
 import { LINK_MS } from '../../../chat/features/accounts/invitations';
@@ -87,7 +90,10 @@ export function csvLine(...cells: readonly string[]): string {
   return cells.map(csvCell).join();
 }
 
-/** People chose their own names, and a spreadsheet would run one that starts like a formula, also after a `;` in some locales. */
+/**
+ * Quotes a CSV cell, and defuses formulas. People choose their own names, and a spreadsheet would execute one that
+ * starts like a formula, in some locales even after a `;`.
+ */
 function csvCell(text: string): string {
   const sanitized = text.replace(/(^|;)(?=[\s"]*[=+@-])/g, "$1'");
   return /[",;]/.test(sanitized) ? `"${sanitized.replaceAll('"', '""')}"` : sanitized;

@@ -1,11 +1,14 @@
-/** Keeps the `synod://` links of an export on their messages, which get new positions in an import. Pure. */
+/**
+ * Rewrites the `synod://` links in an export, so that they point to the same messages after an import gives those new
+ * positions.
+ */
 import { fold } from '../../../chat/values/names';
 import { parseLink } from '../../../client/text/history-location';
 import { type ChatRecord, MESSAGE_LINK, type RecordOf, shown } from '../../export/records';
 import type { NewChat, RoomRef } from './new-chat';
 import type { ImportReport } from './report';
 
-/** Where a record is. An import writes records by `time`, and those of the same time by `ordinal`. */
+/** A record's room and its place in the import's order, which is by `time`, and then by `ordinal`. */
 interface Location {
   readonly room: string;
   readonly time: number;
@@ -53,18 +56,22 @@ export function* reportingLostLinks(
 }
 
 export class ExportedLinks {
-  /** The linked messages that are written so far, by their earlier positions. */
+  /** The new room and position of each linked message that is written so far, keyed by its position in the export. */
   private readonly targets = new Map<number, { readonly room: RoomRef; readonly position: number }>();
 
   place({ room, position: earlier }: RecordOf<'message'>, position?: number): void {
     if (earlier && position) this.targets.set(earlier, { room, position });
   }
 
-  /** A link without a target is made invalid, because its position would lead to another message. */
+  /**
+   * Rewrites the links in a text. A link whose target is missing is made invalid, as its old position would lead to
+   * another message.
+   */
   rewrite(text: string, from: RoomRef, chat: NewChat): string {
     return text.replace(MESSAGE_LINK, (_, name, earlier) => {
       const target = this.targets.get(Number(earlier));
-      // The link may have a former name, which an export lacks. The present one is for those who can see the room.
+      // The link may use a former room name, which exports omit. Use the current name only where readers may see that
+      // room.
       const isVisible = target && (String(target.room) === String(from) || chat.isPublic(target.room));
       if (isVisible) return chat.linkTo(target.room, target.position, from);
       return `synod://${name}/${target?.position ?? `lost-${earlier}`}`;

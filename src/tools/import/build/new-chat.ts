@@ -137,7 +137,8 @@ export class NewChat {
     this.naming = new Naming(limits, catalogue.origin, options.tell);
     const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
     const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
-    // A removed person yields their name to an active one. A Synod export has no such conflicts, and keeps its order.
+    // If two people have the same name, an active one gets it before a removed one. A Synod export has no such
+    // conflicts.
     const yields = ({ record }: PersonEntry) => record?.removed && !catalogue.isExport;
     const rank = (one: PersonEntry) => (one === importer ? 0 : !one.isPerson ? 3 : yields(one) ? 2 : 1);
     const byClaim = (a: PersonEntry, b: PersonEntry) => rank(a) - rank(b);
@@ -163,11 +164,14 @@ export class NewChat {
     state.setAccess(access);
   }
 
-  /** Gives an author who is not among the people a removed account, because erasing and ignoring need one. */
+  /**
+   * Gives an author who is not among the people a removed account, because erasing or ignoring an author requires an
+   * account.
+   */
   addAuthor(entry: PersonEntry): void {
     if (this.people.has(entry)) return;
     const role = entry.isBot ? 'bot' : 'guest';
-    // An account would reserve the nick under which an anonymous user returns.
+    // Anonymous authors get no account, because it would reserve the nick that they may want to use again.
     const isAnonymous = role === 'guest' && this.catalogue.isExport && this.options.access.anonymousUsers;
     if (!entry.isAuthor || isAnonymous) return void this.nickOf(entry.id);
     this.addPerson(entry, { role, removed: true });
@@ -178,7 +182,10 @@ export class NewChat {
     return typeof room === 'string' && !this.roomOf(room).options.includes('invite-only');
   }
 
-  /** A link to a message. Elsewhere, a private room goes by its ID in the source, so that its name is not disclosed. */
+  /**
+   * Builds a link to a message. From other rooms, a private room is named by its ID in the source, so that its name
+   * stays secret.
+   */
   linkTo(to: RoomRef, position: number, from: RoomRef): string {
     if (typeof to !== 'string') {
       const [own, ...others] = to.map((one) => this.nickOf(one));
@@ -192,15 +199,15 @@ export class NewChat {
     return linkTo(alias, position);
   }
 
-  /** The nick in the new chat, also of somebody who is not known yet. */
+  /** The nick that an author has in the new chat. Assigns one if the author has not been seen before. */
   nickOf(written: string): string {
     const entry = this.catalogue.people.add(written);
-    // The chat's own notices must not get a name that a person can take.
+    // Built-in senders keep their reserved nicks, so that no person can take the name on the chat's own notices.
     const isBuiltIn = this.catalogue.isExport && [NOTICE_SENDER_NICK, HOST_ADMIN_NICK].includes(written);
     return this.nicks.get(entry) ?? (isBuiltIn ? written : this.giveNick(entry));
   }
 
-  /** The group in the new chat; undefined if the import has none that is written like this. */
+  /** Finds a group in the new chat by its name in the import; undefined if there is none. */
   groupOf(written: string): UserGroup | undefined {
     const entry = this.catalogue.groups.get(written);
     return entry && groupNamed(this.state, this.nicks.get(entry) ?? '');
@@ -216,7 +223,7 @@ export class NewChat {
    * Imports a message. A text that is too long is split into several messages, and an empty one is dropped.
    * @param monotonicTime the monotonic time from which the message's age counts; never below that of the previous message
    * @param target the message that this one replies to
-   * @param content of the message's file, if that did not come in chunks
+   * @param content the content of the attached file, unless it was imported from chunk records
    */
   addMessage(
     record: RecordOf<'message'>,
@@ -378,7 +385,7 @@ export class NewChat {
     const fits = person.rooms.size < state.limits.roomsPerPerson;
     if (fits) person.rooms = new Map(person.rooms).set(room.key, state.position + 1);
     else this.options.tell(`${person.nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
-    // An invitation lets the person into a private room once they have left another.
+    // Invite the person to a private room instead, so that they can join it after leaving another room.
     if (!fits && room.options.includes('invite-only')) room.invited = [...new Set([...room.invited, key])];
     return fits;
   }
@@ -392,7 +399,7 @@ export class NewChat {
     }
     const nick = this.nicks.get(entry) ?? this.giveNick(entry, (one) => !refuseNick(state, one, key));
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
-    // The export format, which is stable, has both facts in one text.
+    // The export format, which must stay stable, stores who muted the person and why as one text: "NICK: REASON".
     const [by = '', reason = ''] = this.fitText(record.muted ?? '', `why ${nick} is muted`).split(/: (.*)/s);
     const muted = record.muted ? { by, reason } : undefined;
     const status = { away: this.fitText(record.status ?? '', `the status of ${nick}`), awayUntil: record.statusUntil };
@@ -442,7 +449,10 @@ export class NewChat {
     }
   }
 
-  /** An export of 0.3.0 has no allowances. There, `ownBudget` marks the invitees of a former admin. */
+  /**
+   * Sets how many people a person may invite. An export of 0.3.0 has no such field; there, `ownBudget` marks those whom
+   * a former admin invited.
+   */
   private setAllowance(person: EditablePerson, { allowance, ownBudget }: Partial<RecordOf<'person'>>): void {
     const inviter = this.state.people.get(person.inviter);
     if (allowance !== undefined) person.allowance = allowance === 'default' ? undefined : allowance;
@@ -453,7 +463,10 @@ export class NewChat {
     }
   }
 
-  /** An export has no refresh tokens, so the first check asks each linked person to sign in again. */
+  /**
+   * Imports a person's e-mail address and single sign-on identity. An export has no refresh tokens, so the first check
+   * with the provider asks each linked person to sign in again.
+   */
   private addSignOn(person: EditablePerson, record: Partial<RecordOf<'person'>>): void {
     const { emailHash, email = emailHash, identity, removed } = record;
     if (isBot(person)) return;
@@ -574,7 +587,10 @@ export class NewChat {
   }
 }
 
-/** An imported message calls nobody, so it must not wait. @param person the number of the person whom the event names */
+/**
+ * The final urgency of an imported message. It pages nobody, so "waiting" becomes "unanswered".
+ * @param person the number of the person whom the event names
+ */
 function finalUrgency(target: number, { state }: UrgencyDetails, person: number): Happening {
   const byPerson = (state === 'acknowledged' && person) || undefined;
   return { kind: 'urgency', target, state: state === 'waiting' ? 'unanswered' : state, byPerson };

@@ -1,4 +1,4 @@
-/** Accounts for the records of an import: each one is either imported, or skipped for a reason. Pure. */
+/** Counts the records of an import for its final report. Each record is either imported, or skipped with a reason. */
 import { getOrInsert } from '../../../lib/multimap';
 
 const OF_PEOPLE = ['people', 'authors', 'addresses', 'photos'] as const;
@@ -9,17 +9,20 @@ export class ImportReport {
   /** For each kind of record: how many were imported in each way, and skipped for each reason. */
   private readonly outcomes = new Map<Kind, Map<string, { count: number; readonly first?: string | undefined }>>();
 
-  /** @param how such as "as guests" */
+  /** Counts an imported record. @param how a remark for the report, such as "as guests" */
   imported(kind: Kind, how = ''): void {
     this.outcome(kind, how).count += 1;
   }
 
-  /** @param first the place of the record, which is shown if it is the first with this reason */
+  /** Counts skipped records. @param first the record's location, which is shown if it is the first with this reason */
   skipped(kind: Kind, why: string, first: string, count = 1): undefined {
     if (count > 0) this.outcome(kind, why, first).count += count;
   }
 
-  /** Counts the parts of an imported record that are lost. @param parts by their descriptions: how many, or whether any */
+  /**
+   * Counts the parts of an imported record that are lost.
+   * @param parts maps each description to a count, or to a truthy value for 1
+   */
   lost(first: string, parts: Readonly<Record<string, unknown>>): void {
     for (const [what, some] of Object.entries(parts))
       if (some) this.skipped('other', what, first, typeof some === 'number' ? some : 1);

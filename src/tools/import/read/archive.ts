@@ -52,7 +52,7 @@ function* filesBelow(root: string, folder: string): Iterable<ArchiveFile> {
     const file = path.join(root, name);
     if (entry.isDirectory()) yield* entry.name.startsWith('.') ? [] : filesBelow(root, `${name}/`);
     else if (entry.isFile()) yield fileOnDisk(file, name);
-    // Following a link could publish any file of this host in the chat.
+    // Refuse symbolic links, because following one could publish any file of this host in the chat.
     else throw badInput(clean(file), 'is a link or a special file; remove it, or replace it with a copy');
   }
 }

@@ -6,7 +6,7 @@ import { makeFolder } from '../../../lib/directories';
 import { inFolder } from '../../backup/folder';
 import { type ArchiveFile, fileOnDisk } from './archive';
 
-/** Only these origins get the token. */
+/** The origins of Slack's file servers. SLACK_TOKEN is sent only to these. */
 const FILE_ORIGIN = /^https:\/\/files(?:-origin|-edge)?\.slack(?:-gov)?\.com$/;
 /** Slack serves photos, and some files after a redirect, from these origins. */
 const PUBLIC_ORIGIN = /^https:\/\/(?:[a-z]+\.slack-edge|slack-files)\.com$/;
@@ -14,7 +14,9 @@ const MAX_REDIRECTS = 5;
 const MAX_ATTEMPTS = 4;
 const MAX_PAUSE_MS = 5 * 60_000;
 const TIMEOUT_MS = 10 * 60_000;
-/** A host is given up after this many failed downloads in a row, so that an import without a network ends soon. */
+/**
+ * After this many failed downloads in a row, a host is no longer tried, so that an import without a network ends soon.
+ */
 const MAX_FAILURES = 4;
 
 export const TOO_LARGE = 'too large; for files, raise limits.fileBytes';

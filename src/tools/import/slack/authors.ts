@@ -107,7 +107,10 @@ export class Authors {
     return !this.humans.has(user) && (this.bots.has(user) || bot_id !== undefined || subtype === 'bot_message');
   }
 
-  /** Who stands for a user in direct messages. A bot gets a second account there, which `synod bot add` cannot continue. */
+  /**
+   * The author ID to use for a user in direct messages. A bot gets a separate account there, so that whoever revives it
+   * with `synod bot add` cannot read them.
+   */
   inConversation(id: string): string {
     return this.bots.has(id) ? `${id}${AS}${this.nameOf(id) ?? id}-slack` : id;
   }

@@ -87,9 +87,11 @@ export class SlackExport {
     const local = folders.flatMap((folder) => [...take(`${folder}users`, User)]);
     const all = take('org_users', User);
     const localIds = new Set(local.map(({ id }) => id));
-    // The first entry counts. With several workspaces, the admins are those of the organization.
+    // If a user is listed twice, the first entry wins. With several workspaces the organization's list comes first, so
+    // it decides who is an admin.
     for (const user of this.workspaces.length > 1 ? [...all, ...local] : [...local, ...all]) {
-      // Colleagues from a workspace that was not exported saw only the channels that were shared with them.
+      // Treat users from a workspace that was not exported as guests: they saw only the channels that were shared with
+      // them.
       if (local.length > 0 && !localIds.has(user.id)) user.is_stranger = true;
       if (this.users.has(user.id)) options.report.skipped('people', 'listed twice', shown(user.id));
       else this.users.set(user.id, user);
@@ -111,7 +113,8 @@ export class SlackExport {
   *directory(): Iterable<ChatRecord> {
     yield* this.people.values();
     yield* this.groups.records((id) => this.people.has(id), this.options);
-    // People start in their first room. Archived rooms come last, so that they are left out for somebody who is in too many.
+    // The general channel comes first, as people start in their first room. Archived ones come last, so that they are
+    // the ones left out for somebody who is in too many.
     const rank = ({ is_general, is_archived }: Channel) => (is_general ? 0 : is_archived ? 2 : 1);
     const channels = [...this.channels.values()].sort((a, b) => rank(a) - rank(b));
     for (const channel of channels) {
@@ -124,12 +127,16 @@ export class SlackExport {
       const why = channel.isDirect ? `, since a direct conversation has 1 to ${MAX_IN_CONVERSATION} people` : grid;
       this.options.report.imported('channels', people ? 'as direct conversations' : `as ${kind}${why}`);
     }
-    // A conversation needs an account for each participant. Those who are not among the users must not get a way in.
+    // A conversation needs an account for each participant. Participants who are not listed as users get removed
+    // accounts, which cannot sign in.
     for (const nick of new Set(channels.flatMap((channel) => participantsOf(channel) ?? [])))
       if (!this.people.has(nick)) yield { type: 'person', nick, role: 'guest', removed: true };
   }
 
-  /** Makes the second pass, for topics, messages and events. Their mentions get the names that `chat` has given. @throws ExitError */
+  /**
+   * Makes the second pass, which yields topics, messages and events. Mentions use the names that `chat` has assigned.
+   * @throws ExitError
+   */
   *records(chat: NewChat): Iterable<ChatRecord> {
     const { authors, files, links } = this;
     let done = 0;
@@ -194,7 +201,8 @@ export class SlackExport {
       if (url || this.files.stored.has(user.id))
         this.files.want(user.id, { url: url ?? '', maxBytes: MAX_PICTURE_BYTES });
     }
-    // Parsing is slow, and only a message with a file, a bot, a group or an unlisted user has anything for this pass.
+    // Parsing is slow, so skip the messages that this pass does not need: those without a file, a bot, a group or an
+    // unlisted user.
     const isWanted = (json: string) => {
       this.messages += 1;
       this.links.scan(json);
@@ -235,7 +243,7 @@ export class SlackExport {
     const { isOpen, is_archived, is_general } = channel;
     const members = (channel.members ?? []).filter((id) => this.people.get(id)?.removed === false);
     const isGuest = (id: string) => this.people.get(id)?.role === 'guest';
-    // An archived room stays in the sidebars of only those who could not read it otherwise.
+    // An archived public room keeps only its guests as members, because everybody else can read it without joining.
     const kept = is_archived && isOpen ? members.filter(isGuest) : members;
     this.options.report.lost(shown(channel.name ?? channel.id), {
       'the membership of a bot, or of a deactivated or unlisted user': (channel.members?.length ?? 0) - members.length,

@@ -14,7 +14,7 @@ const WEB_PAGE = /^\s*(?:<!--.*?-->\s*)?<(?:!doctype html|html|head)\b/is;
 export class SlackFiles {
   /** The export's copies of each file or photo. */
   readonly stored = new Map<string, ArchiveFile[]>();
-  /** By the ID of a file or a user: the content, why there is none, or a download that is still to do. */
+  /** For each file ID, or user ID for a photo: the content, the reason why it is missing, or a pending download. */
   private readonly wanted = new Map<string, ArchiveFile | string | Download>();
 
   constructor(private readonly downloads: Downloads) {}
@@ -56,7 +56,7 @@ export class SlackFiles {
     await Promise.all(Array.from({ length: PARALLEL_DOWNLOADS }, work));
   }
 
-  /** `missing` is the reason why a file does not arrive. `how` is a remark for the report on one that does. */
+  /** A file's status for the report. `missing` is the reason why it is not imported; `how` is a remark if it is. */
   statusOf(id: string, expectedBytes = 0): { readonly missing?: string; readonly how?: string } {
     const found = this.wanted.get(id) ?? 'without an ID';
     if (typeof found === 'string') return { missing: found };
@@ -64,7 +64,7 @@ export class SlackFiles {
     return found.bytes < expectedBytes ? { how: 'smaller than at Slack, so perhaps cut off' } : {};
   }
 
-  /** The content of a file. A photo loses its location, as it does in an upload. @throws ExitError */
+  /** Reads a file's content, and removes the GPS location from a photo, as an upload does. @throws ExitError */
   async contentOf(id: string): Promise<Uint8Array | undefined> {
     const found = this.wanted.get(id);
     if (typeof found !== 'object' || 'url' in found) return undefined;
@@ -75,7 +75,10 @@ export class SlackFiles {
   }
 }
 
-/** When a download fails, slackdump leaves an empty file behind, or Slack's sign-in page. */
+/**
+ * Why a file's copy in the export is unusable, if it is. When a download fails, slackdump saves an empty file or
+ * Slack's sign-in page.
+ */
 function refuseCopy(copy: ArchiveFile, { bytes, maxBytes }: Download, type: string): string | undefined {
   if (copy.bytes > maxBytes) return TOO_LARGE;
   if (copy.bytes === 0) return 'empty in the export';

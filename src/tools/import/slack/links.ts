@@ -1,12 +1,18 @@
-/** Turns Slack's links to imported messages into `synod://` links. These name a log position, which a message gets only when it is written. Pure. */
+/**
+ * Turns Slack's links to imported messages into `synod://` links. Those contain a log position, which a message gets
+ * only when it is written, so the links are rewritten during the writing.
+ */
 import type { NewChat, RoomRef } from '../build/new-chat';
 import type { ImportReport } from '../build/report';
 
-/** Captures a channel's ID, or in old links its name, and a message's ID. Not inside another URL. */
+/**
+ * Matches a Slack message link that is not part of another URL. Captures the channel's ID (in old links, its name) and
+ * the message's ID.
+ */
 const LINK = /(?<![/=])https?:\/\/[\w.-]+\.slack(?:-gov)?\.com\/archives\/([\w-]+)\/p(\d{16})\b(?:\?[\w=&.%-]*\w)?/g;
 
 export class SlackLinks {
-  /** By the ID and the name of each channel. */
+  /** The room that each channel becomes, keyed by both the channel's ID and its name. */
   readonly rooms = new Map<string, RoomRef>();
   private readonly linkedIds = new Set<number | undefined>();
   /** The linked messages that are imported, by room and ID. */
@@ -18,7 +24,10 @@ export class SlackLinks {
     for (const [, id] of json.matchAll(/\/p(\d{16})/g)) this.linkedIds.add(Number(id));
   }
 
-  /** Notes that a message is imported, and later where. Of several with one ID, the first counts. */
+  /**
+   * Records that a linked message is imported, and in a second call its position. If several share an ID, the first one
+   * counts.
+   */
   place({ room, id }: { room: RoomRef; id?: number | undefined }, position?: number): void {
     if (this.linkedIds.has(id) && !this.positions.get(`${room} ${id}`)) this.positions.set(`${room} ${id}`, position);
   }

@@ -29,7 +29,8 @@ export function peopleOf(users: readonly User[], report: ImportReport): Map<stri
       nick: id,
       role,
       until: role === 'guest' && until > 0 ? Math.min(until, YEAR_10000 - 1) : undefined,
-      // A bot's token stays behind at Slack. `synod bot add` with the name of a removed bot continues its account.
+      // Bots are imported as removed, because their tokens stay at Slack. `synod bot add` with the same name revives
+      // the account.
       removed: deleted || role === 'bot',
       name: profile?.display_name,
       realName: profile?.real_name ?? user.real_name,
@@ -53,7 +54,10 @@ function roleOf(user: User, home: User | undefined): RecordOf<'person'>['role'] 
   return user.is_admin || user.is_owner || user.is_primary_owner ? 'admin' : 'member';
 }
 
-/** A user of the exported workspace, which the export does not name. It is the largest of those that have an owner or admin. */
+/**
+ * Finds a user of the exported workspace. The export does not name that workspace, so take the largest that has an
+ * owner or admin.
+ */
 function homeOf(users: readonly User[]): User | undefined {
   const known = users.filter(({ team_id, is_stranger }) => team_id && !is_stranger);
   const sizes = new Map<string | undefined, number>();
@@ -62,7 +66,10 @@ function homeOf(users: readonly User[]): User | undefined {
   return known.find((user) => user.is_primary_owner || user.is_owner || user.is_admin) ?? known[0];
 }
 
-/** An address claims its account at single sign-on, so a shared one is kept only for a single active user. */
+/**
+ * The e-mail address to import for each user. At single sign-on an address identifies one account, so a shared address
+ * is kept only if exactly one of its users is active.
+ */
 function addressesOf(users: readonly User[], report: ImportReport): ReadonlyMap<string, string> {
   const holders = new Map<string, User[]>();
   for (const user of users)
