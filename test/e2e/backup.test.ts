@@ -79,7 +79,7 @@ test('a backup under load has all acknowledged posts, and clients and a stale se
   const incidents = incidentsIn(readFileSync(path.join(cluster.dataDir(3), 'incidents'), 'utf8'));
   expect(incidents.filter(isAboutLastCopy)).toMatchObject([{ text: expect.stringContaining('server-3/damaged') }]);
 
-  expect(await run(single, 'restore', backup)).toContain('without its gateway.secret, IRC passwords');
+  expect(await run(single, 'restore', backup)).toContain('without the original gateway.secret, IRC passwords');
   single.startAll();
   await single.untilServing();
   const historyOf = async (one: Cluster) => {

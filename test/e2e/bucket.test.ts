@@ -107,12 +107,12 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
     at('mine/keys/recovery.key'),
     recovery.replace(/.\n$/, (last) => (last === 'Q\n' ? 'P' : 'Q')),
   );
-  expect((await attempt('mine', ['backup'])).stderr).toMatch(/^synod: \S+: its key is mistyped[^A-Z]+$/);
+  expect((await attempt('mine', ['backup'])).stderr).toMatch(/^synod: \S+: the secret key is mistyped[^A-Z]+$/);
   rmSync(at('mine/keys/recovery.key'));
-  expect((await attempt('mine', ['keygen'], s3)).stderr).toContain('put your copy of it back');
+  expect((await attempt('mine', ['keygen'], s3)).stderr).toContain('put your copy of this file back');
   writeFileSync(at('profiles'), '[default]\naws_access_key_id=id\naws_secret_access_key=secret\n');
   const withProfile = { AWS_ENDPOINT_URL: s3.AWS_ENDPOINT_URL, AWS_SHARED_CREDENTIALS_FILE: at('profiles') };
-  expect((await attempt('mine', ['keygen'], withProfile)).stderr).toContain('put your copy of it back');
+  expect((await attempt('mine', ['keygen'], withProfile)).stderr).toContain('put your copy of this file back');
   await stop('mine');
   copyFileSync(at('saved.key'), at('mine/keys/recovery.key'));
   const unrecorded = await attempt('mine', ['backup', '--check']);

@@ -97,7 +97,7 @@ test('pods found a chat only when told to; one with a new volume goes on if a pe
     mkdirSync(`${homeOf(pod)}/data`, { recursive: true });
     return new Command(homeOf(pod), 'kubernetes', 'prepare', '--secret', secret, '--host', hostOf(pod));
   };
-  const WAITS = /has no data; waiting for a pod that has/;
+  const WAITS = /has no data; waiting for another pod with data/;
 
   const servers = await Promise.all(
     pods.map(async (pod) => {
@@ -110,7 +110,7 @@ test('pods found a chat only when told to; one with a new volume goes on if a pe
   );
   await until('the permits are used up', () => !pods.some(hasPermit));
   expect(readdirSync(at('pod-1/keys')).filter((name) => name.startsWith('server-'))).toEqual(['server-2.key']);
-  await expect(foundPod({ config: homeOf(0) })).rejects.toThrow('has data already');
+  await expect(foundPod({ config: homeOf(0) })).rejects.toThrow('already has data');
 
   await servers[2]?.stop();
   expect(await withNewVolume(2).ended).toBe(0);

@@ -70,7 +70,7 @@ test('after a repair of the journal, later messages are there, and the loss fail
   expect((await run('status', '--check')).status).toBe(0);
   expect(await run('acknowledge')).toMatchObject({
     stdout: '',
-    stderr: expect.stringContaining('no incident is open'),
+    stderr: expect.stringContaining('no disk event to acknowledge'),
   });
 });
 

@@ -297,7 +297,7 @@ testWith(
     expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
     for (const { socket } of [irc, back]) socket.destroy();
     // The admin has joined, so the log, which others may read, has no invitation link.
-    expect(host.log).not.toMatch(/join=|no link/);
+    expect(host.log).not.toMatch(/join=|cannot invite/);
   },
 );
 

@@ -267,7 +267,7 @@ test('a restore warns that removed people regain access, and revokes open invita
   await cluster.signal('server 1', 'SIGKILL');
   cluster.wipe(1);
   expect(await run('restore', backup)).toMatch(
-    /after \d{4}-\S+Z is undone:\n.*were removed since.*remove them again\n.*used an invitation.*\n.*open invitations have ended/,
+    /after \d{4}-\S+Z is undone:\n.*were removed since.*remove them again\n.*joined or added a device.*\n.*open invitations have been revoked/,
   );
   cluster.startServer(1);
   const [rex, stranger] = [cluster.client('rex', ...device('rex')), cluster.client('sam', link, ...device('thief'))];

@@ -171,7 +171,7 @@ function keyAdvice(config: ClusterConfig, here: readonly ServerConfig[], gateway
   return [
     ...lines,
     "WARNING: the keys on this host are not those of the backup's cluster. If you have its cluster.json and keys, restore with those. Otherwise:",
-    '  without the original gateway.secret, IRC passwords and contact methods stop working, and users of single sign-on must sign in again',
+    '  without the original gateway.secret, IRC passwords and push subscriptions stop working, and users of single sign-on must sign in again',
     '  without the original client.key and balancer.key, terminals need a new link, each SYNOD_TOKEN must be replaced with synod bot renew, and personal links to files stop working',
   ];
 }

@@ -190,12 +190,12 @@ function formatReplayed(replayed: Replayed): string {
   const refusedSpan = formatSpan(refusedAtMs[0] ?? 0, refusedAtMs.at(-1) ?? 0);
   return [
     `the damaged journal has lost ${counted(lostRounds, 'round')} of the log, written ${formatSpan(sinceMs, untilMs)}`,
-    lostCommands > 0 && `Messages and other commands in it: at least ${lostCommands}`,
     lostCommands > 0 && `Messages and other commands lost: at least ${lostCommands}`,
+    unapplied.length > 0
       ? `Later messages are kept, but ${unapplied.length} only in the file ${recoveredName(replayed)}.jsonl`
-      ? `Later messages are kept, but ${unapplied.length} of them only in the file ${recoveredName(replayed)}.jsonl`
-    dropped > 0 && `Later reactions, edits, deletions and replies that have lost their messages: ${dropped}`,
+      : 'Later messages are kept',
     dropped > 0 && `Later reactions, edits, deletions and replies dropped because their message is lost: ${dropped}`,
+    refusedAtMs.length > 0 && `Later commands that could not be applied: ${refusedAtMs.length}, sent ${refusedSpan}`,
   ]
     .filter(Boolean)
     .join('. ');

@@ -141,7 +141,7 @@ test('an empty volume founds no chat if SYNOD_BACKUP has a backup, and stays emp
   await points.add(1, { format: 1, logId: '', generation: 0, round: 1, index: 'indexes/0', rounds: [] });
   await prepareVolume(volume, CHAT, backup);
   remove(...fs.readdirSync(volume));
-  await expect(prepareVolume(volume, CHAT, backup)).rejects.toThrow('no second one is founded');
+  await expect(prepareVolume(volume, CHAT, backup)).rejects.toThrow('cannot bootstrap a new cluster');
   expect(fs.readdirSync(volume)).toEqual([]);
 });
 

@@ -116,7 +116,7 @@ test.each(CHANGES)(
 test.each([
   ['4=127.0.0.1:42000', 'undo that with synod members remove 4, and run this again'],
   ['5=127.0.0.1:41008', 'undo that with synod members remove 4, and run this again'],
-  ['2=127.0.0.1:42000', 'take one that was never used, such as 5'],
+  ['2=127.0.0.1:42000', 'choose one that was never used, such as 5'],
   ['5=127.0.0.1:40004', 'server 2 has that port or the next one; choose two free ports'],
   ['5=127.0.0.1:39999', 'a balancer has that port or the next one; choose two free ports'],
   ['5=127.0.0.1', 'write it like 4=node4:7420'],
@@ -137,7 +137,7 @@ test("a hand-edited member list is also detected on a host with only one server'
   await begun(3);
   for (const id of [1, 3]) rmSync(path.join(out, `server-${id}`), { recursive: true });
   change((servers) => [...servers, another(4), another(5)]);
-  expect(await otherMembers(loadConfig(config))).toMatch(/put those ids back, and change them with synod members/);
+  expect(await otherMembers(loadConfig(config))).toMatch(/put those ids back, and use synod members to add or remove servers/);
 });
 
 test('the check of the member list ignores data folders of other clusters, and those without an identity', async () => {
@@ -160,6 +160,6 @@ test('keygen creates keys one by one, and names servers without a key and those 
   await (await openStorage(loaded.servers[0]?.dataDir ?? '', identityOf(loaded, { id: 1 }))).close();
   change((servers) => [...servers, another(4), another(5)]);
   expect(await keygen({ config, for: 'server-4' })).toMatch(
-    /^created .*server-4\.key\nIt does not work yet: .*; put those ids back, and change them with synod members/,
+    /^created .*server-4\.key\nThe server cannot start yet: .*; put those ids back, and use synod members to add or remove servers/,
   );
 });

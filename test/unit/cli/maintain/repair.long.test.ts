@@ -260,7 +260,7 @@ test('one damaged write in the journal of a single server costs only that write'
   const { status, lines } = await run(true);
   expect([status, lines[0]]).toEqual([EXIT.ok, expect.stringMatching(/lost 1 round .* 2023-11-14 .* at least 1\./)]);
   const warning = lines.at(-3) ?? '';
-  expect(warning).toMatch(/^WARNING: people, devices and tokens that were removed between 2023-11-14 .* get in again/);
+  expect(warning).toMatch(/^WARNING: people, devices and tokens that were removed between 2023-11-14 .* have access again/);
   expect((await messagesOf()).map(({ text }) => text)).toEqual(TEXTS.toSpliced(519, 1));
   const incidents = await notedIncidents();
   expect(incidents).toMatchObject([
@@ -292,7 +292,7 @@ test('an owner.json in which a flipped bit has changed the name of the cluster i
   damaged('owner.json', (file) => writeFileSync(file, readFileSync(file, 'utf8').replace('test', 'tdst')));
   expect(await run(true)).toMatchObject({
     status: EXIT.ok,
-    lines: expect.arrayContaining([expect.stringContaining('written again')]),
+    lines: expect.arrayContaining([expect.stringContaining('has been rewritten')]),
   });
 });
 
@@ -338,7 +338,7 @@ describe('with a backup', () => {
     await storage.load();
     await storage.write([{ accepted: [{ round: rounds.length, ballot: BALLOT, value }] }]);
     await storage.close();
-    await expect(run(true)).rejects.toThrow(/nothing was given up.*add --from/);
+    await expect(run(true)).rejects.toThrow(/no data were discarded.*add --from/);
     expect(lostIn((await run(true, { acceptLoss: true })).lines).size).toBe(197);
   });
 
@@ -367,7 +367,7 @@ describe('with a backup', () => {
     expect(await mend()).toEqual([expect.stringContaining('is repaired from the backup')]);
     await backUpRounds(300);
     damaged(fileIn('history', 1), rmSync);
-    expect(await mend()).toEqual([expect.stringMatching(/has 100 damaged messages in other files.*keep that backup/)]);
+    expect(await mend()).toEqual([expect.stringMatching(/cannot restore 100 damaged messages that the backup has.*keep that backup/)]);
   });
 
   test('a backup that is damaged elsewhere still closes a gap in the journal', async () => {

@@ -31,7 +31,7 @@ test("the first start refuses another host's folder and an unknown name, and a l
   await expect(refuseWrongHost(configIn('b'))).rejects.toThrow(
     'folder of b, but this host is a; use the folder a here',
   );
-  await expect(refuseWrongHost(configIn('c'))).rejects.toThrow('folder of c, but this host does not know that name');
+  await expect(refuseWrongHost(configIn('c'))).rejects.toThrow('folder of c, but this host cannot resolve that name');
   writeFileSync(at('c/server-3/owner.json'), '{}');
   await refuseWrongHost(configIn('c'));
 });

@@ -302,20 +302,20 @@ test.each<[string, (newest: Manifest) => Partial<Manifest>]>([
   await expect(backUp(folder)).rejects.toThrow('has lost in a rollback');
 });
 
-test("a new chat, or one restored from elsewhere, does not add to another chat's backup", async () => {
+test("a new chat, or one restored from elsewhere, does not add to another cluster's backup", async () => {
   const folder = newFolder();
   await backUp(folder, { change: asRestored, owner: 'theirs' });
-  await expect(backUp(folder, { owner: 'theirs' })).rejects.toThrow("holds another chat's backup");
+  await expect(backUp(folder, { owner: 'theirs' })).rejects.toThrow("holds another cluster's backup");
   const other = newFolder();
   await backUp(other, { owner: 'theirs' });
-  await expect(backUp(other, { change: asRestored })).rejects.toThrow("holds another chat's backup");
+  await expect(backUp(other, { change: asRestored })).rejects.toThrow("holds another cluster's backup");
 });
 
 test('an imported chat does not add to the backup of the chat that it replaces, although it has the same keys', async () => {
   const folder = newFolder();
   await backUp(folder);
   const change = (answer: PeerEnvelope) => withOrigin(answer, importedLogId('0'.repeat(16)));
-  await expect(backUp(folder, { change })).rejects.toThrow("holds another chat's backup");
+  await expect(backUp(folder, { change })).rejects.toThrow("holds another cluster's backup");
 });
 
 test('a restored chat continues in its backup, but stops for an hour if the original still writes there', async () => {

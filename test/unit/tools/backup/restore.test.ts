@@ -241,9 +241,9 @@ test("restore picks the host's server by its key, and lists the changes that are
   expect(told).toContain('all that happened after 1970-01-01T00:00:00.007Z is undone');
   for (const expected of [
     'removed since',
-    'used an invitation',
-    'all open invitations have ended',
-    'all locks have ended',
+    'joined or added a device',
+    'all open invitations have been revoked',
+    'all locks have been revoked',
     '--fence-above',
   ])
     expect(told).toContain(expected);
