@@ -80,7 +80,7 @@ test('a chat that has lost a block of its history can still be backed up, and th
   const intact = readFileSync(file);
   writeFileSync(file, Buffer.concat([bytes, intact.subarray(1)]));
   const { status, stderr } = await run('backup', `${folder}-backup`);
-  expect([status, stderr]).toEqual([0, expect.stringMatching(/only placeholders .* \d+ messages?/)]);
+  expect([status, stderr]).toEqual([0, expect.stringMatching(/only placeholders: .*\d+ messages?/)]);
   writeFileSync(file, intact);
 });
 

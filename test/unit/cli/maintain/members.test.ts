@@ -137,7 +137,9 @@ test("a hand-edited member list is also detected on a host with only one server'
   await begun(3);
   for (const id of [1, 3]) rmSync(path.join(out, `server-${id}`), { recursive: true });
   change((servers) => [...servers, another(4), another(5)]);
-  expect(await otherMembers(loadConfig(config))).toMatch(/put those ids back, and use synod members to add or remove servers/);
+  expect(await otherMembers(loadConfig(config))).toMatch(
+    /put those ids back, and use synod members to add or remove servers/,
+  );
 });
 
 test('the check of the member list ignores data folders of other clusters, and those without an identity', async () => {

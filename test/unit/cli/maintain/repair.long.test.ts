@@ -260,7 +260,9 @@ test('one damaged write in the journal of a single server costs only that write'
   const { status, lines } = await run(true);
   expect([status, lines[0]]).toEqual([EXIT.ok, expect.stringMatching(/lost 1 round .* 2023-11-14 .* at least 1\./)]);
   const warning = lines.at(-3) ?? '';
-  expect(warning).toMatch(/^WARNING: people, devices and tokens that were removed between 2023-11-14 .* have access again/);
+  expect(warning).toMatch(
+    /^WARNING: people, devices and tokens that were removed between 2023-11-14 .* have access again/,
+  );
   expect((await messagesOf()).map(({ text }) => text)).toEqual(TEXTS.toSpliced(519, 1));
   const incidents = await notedIncidents();
   expect(incidents).toMatchObject([
@@ -367,7 +369,9 @@ describe('with a backup', () => {
     expect(await mend()).toEqual([expect.stringContaining('is repaired from the backup')]);
     await backUpRounds(300);
     damaged(fileIn('history', 1), rmSync);
-    expect(await mend()).toEqual([expect.stringMatching(/cannot restore 100 damaged messages that the backup has.*keep that backup/)]);
+    expect(await mend()).toEqual([
+      expect.stringMatching(/cannot restore 100 damaged messages that the backup has.*keep that backup/),
+    ]);
   });
 
   test('a backup that is damaged elsewhere still closes a gap in the journal', async () => {

@@ -179,7 +179,9 @@ describe('synod keygen', () => {
 
   it('does not remove keys that the cluster needs', async () => {
     for (const holder of ['server-1', BALANCER, CLIENT, 'server-9']) {
-      await expect(removeKeyOf(config, holder)).rejects.toThrow(`cannot remove ${holder}; only the keys of servers that have left`);
+      await expect(removeKeyOf(config, holder)).rejects.toThrow(
+        `cannot remove ${holder}; only the keys of servers that have left`,
+      );
     }
   });
 });
