@@ -183,7 +183,7 @@ testWith(
     expect(withCertificate('DNS:chat.example.org,DNS:a.example.org', 'key.pem')).toContain(
       'not valid for b.example.org, c.example.org;',
     );
-    expect(withCertificate('DNS:*.example.org', 'other.pem')).toContain('key.pem: put the key of');
+    expect(withCertificate('DNS:*.example.org', 'other.pem')).toContain('key.pem: missing or wrong; put the key of');
     expect(withCertificate('DNS:*.example.org', 'key.pem')).toContain('cannot log in');
   },
 );
