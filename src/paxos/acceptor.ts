@@ -4,8 +4,8 @@
  *   Prepare ─▶ Promise        Accept ─▶ Accepted, to everybody
  *
  * Invariant: it promises and accepts nothing below its highest promise. A promise or vote leaves this server only
- * once it is durable. A server that is not a voter does neither, because it may have forgotten what it said
- * (identity.ts).
+ * once it is durable. A server that is not a voter neither promises nor votes, because it may have forgotten its earlier
+ * promises and votes (identity.ts).
  */
 import { invariant } from '../lib/assert';
 import { type Ballot, compareBallots, type Round, sameBallot } from './ballot';
@@ -52,7 +52,9 @@ export class Acceptor {
     this.vote(entry.ballot, entry.round);
   }
 
-  /** Sends the votes of this call to all servers, and to this one's own learner. */
+  /**
+   * Sends the votes cast during the current call to all peers and to this server's own learner, once they are durable.
+   */
   sendVotes(): void {
     if (!this.votes) return;
     const { vector, votes } = this.context.memory;

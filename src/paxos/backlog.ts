@@ -1,6 +1,11 @@
-/** Commands that wait to be proposed or forwarded, in order and with a limit on their memory. */
+/**
+ * A first-in, first-out queue of the commands that wait to be proposed or forwarded, with a limit on its memory use.
+ */
 
-/** Memory that each command takes besides its bytes, roughly. It limits the number of tiny commands. */
+/**
+ * The approximate memory overhead of a queued command. Counting it keeps very many tiny commands from exceeding the
+ * limit.
+ */
 const COMMAND_OVERHEAD_BYTES = 64;
 
 export class Backlog {

@@ -12,7 +12,10 @@ export type Round = number;
 
 /** Identifies one attempt to lead. Ordered by counter, then by server, so no two servers ever use the same one. */
 export const Ballot = record({
-  /** The bound is far beyond what elections can reach, and far below where doubles lose integers. */
+  /**
+   * The limit of 2^48 is far more than elections can reach, and well within the integers that a double represents
+   * exactly.
+   */
   counter: countTo(2 ** 48),
   server: ServerId,
 });

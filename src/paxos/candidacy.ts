@@ -74,9 +74,9 @@ export class PreVotes {
  * collects the values that they have accepted there. For each round it adopts the value with the highest ballot.
  *
  * A promise counts once its last page has arrived, and only as long as no newer incarnation of that server is known: a
- * server that lost its memory may have forgotten the promise (recovery.ts explains why this is enough). Values from a
- * promise that does not count are adopted as well. They were proposed in their ballots, and the value of a higher
- * ballot is never a wrong choice.
+ * server that lost its state may have forgotten the promise (recovery.ts explains why this is enough). Values from a
+ * promise that does not count are adopted as well. That is safe, because each was really proposed in its ballot, and
+ * Paxos always allows adopting the value of a higher ballot.
  */
 export class PhaseOne {
   /** For each uncommitted round, the value with the highest ballot that any acceptor reported. */

@@ -14,7 +14,7 @@ import type { RequestValue, Values } from './messages';
 import { Stall } from './stall';
 
 export class CatchUp {
-  /** This server has been waiting since `sinceMs` for all rounds below `round`. */
+  /** The rounds that this server is waiting for (all below `round`), and when it began to wait. */
   private goal: { readonly round: Round; readonly sinceMs: number } | undefined;
   private requested: { readonly peer: ServerId; readonly from: Round; readonly sinceMs: number } | undefined;
   /** Consecutive requests that made no progress. Selects the peer to try next. */
@@ -32,7 +32,10 @@ export class CatchUp {
     this.stall = new Stall(context);
   }
 
-  /** Whether the leader has long been ahead, and this server has committed nothing meanwhile. */
+  /**
+   * Whether the leader has been ahead for `STALL_TIMEOUTS` election timeouts, during which this server committed
+   * nothing.
+   */
   get isStalled(): boolean {
     return this.stall.isTooLong;
   }

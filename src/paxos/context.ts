@@ -35,7 +35,7 @@ export class ReplicaContext {
     readonly options: ReplicaOptions,
     stored: StoredState | undefined,
   ) {
-    // biome-ignore lint/style/noRestrictedGlobals: a restart may repeat all arguments, also the seed of `random` and the time
+    // biome-ignore lint/style/noRestrictedGlobals: the ID must differ after a restart, even if `random` repeats
     this.outbox = new Outbox(options.processId ?? crypto.randomUUID());
     const servers = stored?.state.members?.servers ?? options.servers;
     this.membership = new Membership(options.me, servers);
@@ -60,7 +60,10 @@ export class ReplicaContext {
     return this.options.isOverloaded?.() ?? false;
   }
 
-  /** Whether this server's votes may be late for reasons that another leader would not change. */
+  /**
+   * Whether this server is overloaded or waiting for its disk. Its votes may then be late, and electing another leader
+   * would not help.
+   */
   get isBusy(): boolean {
     return this.isOverloaded || this.options.writingSinceMs?.() !== undefined;
   }
@@ -100,7 +103,10 @@ export class ReplicaContext {
 export class Outbox {
   private effects: Effect[] = [];
   private waiting: Effect[] = [];
-  /** The process whose request the current call handles. */
+  /**
+   * The ID of the peer's process whose request is being handled. Replies repeat it, so that a restarted peer can ignore
+   * them.
+   */
   requester: string | undefined;
 
   constructor(readonly processId: string) {}
@@ -144,7 +150,10 @@ export class Outbox {
   }
 }
 
-/** What is known of a peer from its messages. Nothing here matters for safety. */
+/**
+ * What this server knows about a peer from its messages. It serves liveness and status only; safety never depends on
+ * it.
+ */
 export interface Peer {
   readonly id: ServerId;
   /** The commit position that the peer last reported. */
@@ -198,7 +207,7 @@ export class Peers {
     return this.members;
   }
 
-  /** The servers that have committed this round, members or not. */
+  /** The IDs of the servers that have reported this round as committed, whether they are members or not. */
   having(round: Round): readonly ServerId[] {
     return [...this.peers.values()].filter(({ committed }) => committed > round).map(({ id }) => id);
   }
@@ -217,7 +226,9 @@ export class Peers {
     return count;
   }
 
-  /** How many of the peers that `answeredSince` counts could vote at once. */
+  /**
+   * How many peers have answered since `sinceMs` and did not report being busy, so that they could vote without delay.
+   */
   readySince(sinceMs: number): number {
     return this.members.filter(({ answeredMs, busy }) => answeredMs >= sinceMs && !busy).length;
   }

@@ -11,7 +11,7 @@ import type {
   VoteSummary,
 } from './messages';
 
-/** What must survive a crash, besides the accepted values. */
+/** The Paxos state that must survive a crash, apart from the accepted values. */
 export interface HardState {
   /** The highest ballot promised. */
   readonly promised: Ballot;
@@ -39,7 +39,7 @@ export interface DurableWrite {
   readonly cut?: Round;
 }
 
-/** Everything that a server has written, as it finds it when it starts. */
+/** The durable state that a server reads back from its disk when it starts. */
 export interface StoredState {
   readonly state: HardState;
   /** The lowest round kept; 0 if the log was never truncated. */

@@ -103,7 +103,10 @@ export class Election {
     this.phaseOne?.onRefused(peer);
   }
 
-  /** The connection to a peer closed. If that was the leader, there is no need to wait for the election timeout. */
+  /**
+   * Handles a closed connection to a peer. If that peer is the leader, an election starts without waiting for the full
+   * timeout.
+   */
   onConnectionDown(peer: ServerId): void {
     if (this.role !== 'follower' || this.leader.server !== peer) return;
     const { nowMs, options, limits } = this.context;
@@ -126,7 +129,10 @@ export class Election {
 
   // ---- following a leader -------------------------------------------------------------------------------------------
 
-  /** An Accept or Heartbeat has arrived. @returns whether its sender is the leader that this server follows */
+  /**
+   * Handles an Accept or Heartbeat, and follows its sender unless its ballot is outdated.
+   * @returns whether the sender is this server's leader
+   */
   onLeaderMessage(from: ServerId, ballot: Ballot): boolean {
     this.note(ballot);
     const { memory } = this.context;
@@ -299,14 +305,15 @@ export class Election {
   private tickAsLeader(): void {
     if (!this.heartbeats.hasQuorum) return this.becomeFollower('no majority answered for an election timeout');
     this.stall.update(this.proposer.inFlight > 0 && this.isReplaceable);
-    // The long election timer lets the other servers stand first.
+    // After stepping down, wait several election timeouts before standing again, so that another server is elected.
     if (this.stall.isTooLong) this.becomeFollower('this server could not commit', NO_BALLOT, STALL_TIMEOUTS);
     else this.heartbeats.tick(this.ballot);
   }
 
   /**
-   * Whether another leader may do better. A majority of the others must be ready to vote. If this server's disk hangs, one is
-   * enough, because it may reach servers that this one does not.
+   * Whether another server could make progress as leader where this one cannot. That requires a majority among the
+   * other servers to be ready to vote. If this server's own disk hangs, one ready peer is enough, because that peer may
+   * reach servers that this one cannot.
    */
   private get isReplaceable(): boolean {
     const { peers, nowMs, limits, membership, hasHungDisk } = this.context;
@@ -328,8 +335,9 @@ export class Election {
   // ---- changes of role ----------------------------------------------------------------------------------------------
 
   /**
-   * @param leader the ballot of the leader to follow
-   * @param timeouts when to stand for election, in election timeouts
+   * Makes this server a follower, and restarts the election timer.
+   * @param leader the ballot of the leader to follow; NO_BALLOT if there is none
+   * @param timeouts how many election timeouts to wait before standing for election
    */
   private becomeFollower(reason: RoleReason, leader: Ballot = NO_BALLOT, timeouts = 1): void {
     if (this.role === 'leader') this.proposer.resign();

@@ -23,12 +23,16 @@ export class Forwarder {
   private out: { readonly commands: readonly Uint8Array[]; to: ServerId; dueMs: number } | undefined;
   /** When the leader last answered, or this batch was first sent, whichever is later. */
   private answeredMs = 0;
-  /** Whether an earlier leader did not answer, and none has since. A change of leader alone does not prove that commands get through. */
+  /**
+   * Whether a previous leader stopped answering forwarded commands, and no leader has answered since. It survives a
+   * change of leader, which alone does not prove that commands get through.
+   */
   private wasCutOff = false;
 
   constructor(private readonly context: ReplicaContext) {
     this.backlog = new Backlog(context.limits.backlogBytes);
-    // Each membership change makes a new forwarder, which must not take a late reply to the last one for its own.
+    // Start each generation's serial numbers in a range of their own. A membership change creates a new forwarder,
+    // which must not mistake a late reply to the previous one for a reply to itself.
     this.serial = floorOf(context.memory.generation).counter;
   }
 

@@ -32,7 +32,10 @@ export class Heartbeats {
     this.onAnswer(from, this.sentMs.get(beat));
   }
 
-  /** @param sentMs when this leader sent the message that the peer answered; undefined: too long ago to matter */
+  /**
+   * Records a peer's answer.
+   * @param sentMs when this leader sent the message that was answered; undefined if that is too long ago to count
+   */
   onAnswer(from: ServerId, sentMs: number | undefined): void {
     const peer = this.context.peers.get(from);
     if (sentMs !== undefined) peer.answeredMs = Math.max(peer.answeredMs, sentMs);

@@ -27,7 +27,7 @@ import type { RequestId } from './effects';
 import type { Recover, RecoverReply, VoterStanding } from './messages';
 import { Recovery, RecoveryRequests, replyTo } from './recovery';
 
-/** What one peer knows of this server. */
+/** One peer's reply to the question of what it has recorded about this server. */
 interface PeerReport {
   /** The peer's own voting status and incarnation number. */
   readonly standing: VoterStanding;
@@ -147,7 +147,8 @@ export class Identity {
   }
 
   private conclude(): void {
-    // A candidate would take a missing round for one without a vote, and could choose another value for it.
+    // Do not vote while committed rounds are missing from the disk. A candidate would conclude that this server never
+    // voted in such a round, and could choose another value for it.
     if (this.context.memory.hasGaps) return;
     if (this.recovery) {
       if (!this.recovery.isComplete) return;

@@ -1,6 +1,6 @@
 /**
- * What holds for every replica between two calls. Tests and the simulator check it; the code itself asserts the cheap
- * parts.
+ * Checks the invariants that must hold for a replica between any two calls. Tests and the simulator run these checks;
+ * production code asserts only the cheap ones.
  */
 import { invariant } from '../lib/assert';
 import { compareBallots, sameBallot, showBallot } from './ballot';

@@ -90,7 +90,7 @@ export class Log {
     this.uncommittedBytes = this.entries.reduce((sum, entry) => sum + (entry?.value.length ?? 0), 0);
   }
 
-  /** Drops what is accepted and not committed. */
+  /** Discards the values of all rounds that are accepted but not committed. */
   dropOpen(): void {
     this.entries.length = this.committedRounds - this.firstRound;
     this.uncommittedBytes = 0;

@@ -33,7 +33,10 @@ export interface Change {
   readonly tickets: readonly Ticket[];
 }
 
-/** A server's voting status after a membership change. @param named its entry in the change; undefined if it is not a member */
+/**
+ * A server's voting status after a membership change (see the table above).
+ * @param named the server's ticket in the change; undefined if it is not a member
+ */
 export function standingOnEntry(named: Ticket | undefined, disk: string, thisProcess: string): VoterStanding {
   if (named?.disk !== disk) return 'recovering';
   return named.process === thisProcess ? 'voter' : 'starting';

@@ -31,7 +31,10 @@ export class Memory {
   /** Each member's highest ballot and number of accepted values, in order of server ID. Includes this server. */
   private voteSummary: VoteSummary[];
   private members: HardState['members'];
-  /** How many rounds the disk had as committed at the start. The log is below that only if the disk has lost some of them. */
+  /**
+   * The commit position that was stored on disk at the start. If the log's is lower, disk damage has destroyed
+   * committed rounds.
+   */
   private storedCommitted = 0;
   /** The stored values that are not in the log yet, because an earlier committed round is missing. */
   private readonly behindGap = new Map<Round, AcceptedValue>();
@@ -55,7 +58,7 @@ export class Memory {
     if (stored) this.load(stored);
   }
 
-  /** The highest ballot promised. Nothing lower is promised or accepted any more. */
+  /** The highest ballot that this server has promised. It will not promise or accept anything in a lower ballot. */
   get promised(): Ballot {
     return this.highestPromise;
   }
@@ -87,7 +90,10 @@ export class Memory {
     return this.log.committed < this.storedCommitted;
   }
 
-  /** Whether the log has the next round, and the disk had it as committed. */
+  /**
+   * Whether the next round was already committed before the restart and its value is in the log, so it needs no new
+   * votes.
+   */
   get hasNextCommitted(): boolean {
     return this.hasGaps && this.log.get(this.log.committed) !== undefined;
   }

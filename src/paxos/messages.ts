@@ -74,7 +74,7 @@ export const Accepted = typed('Accepted', {
 });
 export type Accepted = Of<typeof Accepted>;
 
-/** The leader is alive. */
+/** Sent periodically by the leader, to show that it is alive and to announce how far it has committed. */
 export const Heartbeat = typed('Heartbeat', {
   ballot: Ballot,
   committed: count,
@@ -102,12 +102,13 @@ export type BroadcastMessage = Accept | Accepted | Heartbeat | Alive;
 // ---- requests -------------------------------------------------------------------------------------------------------
 
 /**
- * A request names the process that sends it, and its reply repeats that name. A reply may outlive this process, and a later one
- * that believed it could vote with a lost disk. The schemas leave the field out: Synod's servers match each reply to its request
- * by the number in the envelope (server/process.ts).
+ * A request carries the ID of the process that sends it, and the reply repeats that ID. A reply may arrive after the
+ * requester has restarted, and a new process that trusted it could start voting although it has lost its disk. The
+ * schemas leave the field out, because Synod's servers match each reply to its request by the number in the envelope
+ * (server/process.ts).
  */
 interface OfProcess {
-  /** The requester's `processId`. If a reply has none, the replica trusts the transport, and takes it for its own. */
+  /** The requester's `processId`. A reply without one is accepted: the transport is then trusted to have matched it. */
   readonly requester?: string;
 }
 
@@ -158,7 +159,7 @@ export const PreVoteReply = typed('PreVoteReply', {
 });
 export type PreVoteReply = Of<typeof PreVoteReply>;
 
-/** Phase 1b. */
+/** Phase 1b: an acceptor's reply to Prepare, with its promise and one page of the values that it has accepted. */
 export const PromiseMessage = typed('Promise', {
   /** The ballot of the Prepare request. */
   ballot: Ballot,
@@ -211,8 +212,9 @@ export const VoterStanding = oneOf(['new', 'starting', 'outdated', 'recovering',
 export type VoterStanding = Of<typeof VoterStanding>;
 
 /**
- * Whether a server with this state may start with gaps among its committed rounds. In any other standing, peers may rely on
- * its report of accepted values before it votes (recovery.ts).
+ * Whether a server in this state may start although disk damage has destroyed some of its committed rounds. Only a
+ * voter may, because it pauses until it has fetched them. In any other standing, recovering peers may rely on the
+ * server's report of its accepted values (recovery.ts).
  */
 export function mayHaveGaps({ standing }: { readonly standing: VoterStanding }): boolean {
   return standing === 'voter' || standing === 'starting';

@@ -68,14 +68,14 @@ export interface ReplicaOptions {
   /** Jitter for the timers, so that servers do not act at the same time. Use `seededRandom` with a different seed per server. */
   readonly random: Random;
   /**
-   * Lets this process ignore replies to earlier processes of this server, so none of them may have had the same ID. By default it
-   * is a random UUID. Set it only to make a simulation repeatable.
+   * A unique ID of this process, by which it ignores replies meant for earlier processes of the same server. It must
+   * differ after every restart. The default is a random UUID; set it only to make a simulation repeatable.
    */
   readonly processId?: string;
   readonly limits: PaxosLimits;
   /**
-   * Makes one value out of a batch of commands. Only the leader calls it, once a round. You can add the leader's time
-   * here.
+   * Encodes a batch of commands as the value of one round. Only the leader calls this, once per round, so it is the
+   * place to add the leader's time to the value.
    */
   assemble(commands: readonly Uint8Array[]): Uint8Array;
   /** How many clients this server has. Its peers see the number in their `view()`. Without this option it is 0. */
@@ -86,8 +86,8 @@ export interface ReplicaOptions {
    */
   isOverloaded?(): boolean;
   /**
-   * When the disk began the write that is under way, on the clock that you pass to `tick`; undefined if it is idle. With this, slow
-   * disks cause no elections, and a hung one is noticed.
+   * When the disk began the write that is in progress, on the clock that you pass to `tick`; undefined if it is idle.
+   * The replica uses this to avoid elections while a disk is merely slow, and to detect a disk that hangs.
    */
   writingSinceMs?(): number | undefined;
 }
@@ -122,7 +122,7 @@ export function checkOptions({ me, servers, generation, limits }: ReplicaOptions
     'the ids of the servers must be whole numbers from 1 on, ascending',
   );
   for (const name of Object.keys(DEFAULT_PAXOS_LIMITS) as (keyof PaxosLimits)[]) {
-    check(limits[name] > 0, `${name} is ${limits[name]}, it must be positive`);
+    check(limits[name] > 0, `${name} is ${limits[name]}, but must be positive`);
   }
   check(limits.heartbeatMs < limits.electionTimeoutMs, 'heartbeatMs must be less than electionTimeoutMs');
   check(limits.pipelineRounds <= limits.windowRounds, 'pipelineRounds must not be more than windowRounds');

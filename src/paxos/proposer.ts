@@ -13,7 +13,10 @@ import { type Ballot, NO_BALLOT, type Round, type ServerId, sameBallot } from '.
 import type { ReplicaContext } from './context';
 import type { AcceptedValue } from './messages';
 
-/** Fills a round for which phase 1 found no value. */
+/**
+ * The empty value, which does nothing. A new leader proposes it for each round in which phase 1 found no accepted
+ * value.
+ */
 export const NOP = new Uint8Array(0);
 
 /** An Accept is repeated after this many times the usual round trip. The wait doubles with each repeat. */
@@ -113,8 +116,8 @@ export class Proposer {
   /** Proposes pending values, as long as fewer than `windowRounds` rounds are uncommitted. */
   pump(): void {
     const { memory, limits } = this.context;
-    // A leader that gets a value of a higher ballot promises that ballot, and steps down. Otherwise it could announce a
-    // round as committed for which it had proposed another value.
+    // A leader that learns a value of a higher ballot must have promised that ballot and stepped down. Otherwise it
+    // could announce a round as committed for which it had proposed a different value.
     invariant(sameBallot(memory.promised, this.ballot), "a leader's highest promise must be its own ballot");
     this.measure();
     this.skipCommitted();
@@ -168,7 +171,7 @@ export class Proposer {
     return Math.max(0, this.next - this.context.memory.committed);
   }
 
-  /** Whether to propose the waiting commands now, or to wait for more. */
+  /** Whether the queued commands should be proposed now, rather than wait for more to form a larger batch. */
   private get batchReady(): boolean {
     const { limits } = this.context;
     let bytes = 0;

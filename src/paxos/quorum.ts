@@ -31,7 +31,7 @@ export class Membership {
   }
 }
 
-/** f+1 of 2f+1: any two majorities have a server in common. */
+/** The size of a majority: f+1 of 2f+1 servers. Any two majorities have a server in common. */
 export function majorityOf(servers: number): number {
   return Math.floor(servers / 2) + 1;
 }

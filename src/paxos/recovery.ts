@@ -95,7 +95,7 @@ export class Recovery {
     }
   }
 
-  /** Whether this server knows enough to vote. */
+  /** Whether enough peers have reported all their promises and votes for this server to vote safely again. */
   get isComplete(): boolean {
     const { memory, membership } = this.context;
     const reports = [...this.reports.values()];
@@ -152,7 +152,7 @@ export class Recovery {
     const who = `servers ${lost} of ${membership.servers.length}`;
     outbox.emit({
       type: 'halt',
-      reason: `${who} lost their stored state, and maybe committed values with it: reset the cluster`,
+      reason: `${who} lost their stored state, and maybe committed values with it: restore the cluster from a surviving server or a backup`,
     });
   }
 }

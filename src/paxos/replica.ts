@@ -196,7 +196,10 @@ export class Replica {
     return this.finish();
   }
 
-  /** Optional: the connection to a peer opened or closed. Makes elections and catching up faster. */
+  /**
+   * Reports that the connection to a peer opened or closed. Calling this is optional, but it speeds up elections and
+   * catching up.
+   */
   onConnectionChange(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
     this.context.nowMs = nowMs;
     if (!this.isPeer(id)) return [];
@@ -356,7 +359,8 @@ export class Replica {
       case 'Forward':
         return this.onForward(from, message, requestId);
       case 'Recover':
-        // Without a leader there are no heartbeat replies, so a peer that starts is reported as a voter only once it campaigns.
+        // The sender is starting, so show it as not voting. Without a leader there are no heartbeat replies to update
+        // that status, so it is shown as a voter again only once it stands for election.
         if (this.election.followed.server === 0) this.notePeerServing(from, 0, false);
         this.identity.onRecover(from, message, requestId);
         return this.onVectorChanged();
@@ -492,7 +496,10 @@ export class Replica {
     this.election.stepDownIfDeposed();
   }
 
-  /** When this leader sent the latest Accept that these votes answer. */
+  /**
+   * When this leader sent the Accept for the last round in this vote message; undefined if that round is no longer in
+   * flight.
+   */
   private newestSentMs({ rounds }: Accepted): number | undefined {
     const last = rounds.at(-1);
     return last && this.proposer.sentInFlightMs(last.to);

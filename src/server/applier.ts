@@ -39,7 +39,9 @@ import { deliveriesOf, messagesOf } from './state/delivery';
 export class Applier {
   /** All rounds below this one are applied. */
   applied: number;
-  /** The requests that came with accepted logins. The core handles them once the rounds are delivered. */
+  /**
+   * The requests that clients sent together with an accepted login. The core handles them after delivering the rounds.
+   */
   readonly firstRequests: [Assignment, ClientRequest][] = [];
   private isTooOld = false;
 
@@ -88,7 +90,10 @@ export class Applier {
     send({ type: 'stop', status: EXIT.config, reason });
   }
 
-  /** @param batch undefined if the round is a no-op */
+  /**
+   * Applies one round to the chat state, and delivers its results to the clients.
+   * @param batch undefined if the round is a no-op
+   */
   private apply(round: number, batch: DecodedBatch | Bad | undefined): Applied | undefined {
     invariant(round === this.applied, `rounds must be applied in order: got ${round}, expected ${this.applied}`);
     this.applied = round + 1;
@@ -120,7 +125,7 @@ export class Applier {
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
     this.housekeeping.onApplied(result);
-    // Rows must not reach a session that this round has ended.
+    // Update subscriptions last, so that no rows are sent to a session that this round has ended.
     this.sync.onApplied(batch.entries, result);
     return result;
   }
@@ -219,7 +224,10 @@ export class Applier {
     }
   }
 
-  /** Later commands of this session reached the log before earlier ones. Proposes all its pending commands again, in order. */
+  /**
+   * Handles commands that reached the log before earlier ones of their session, by proposing all its pending commands
+   * again, in order.
+   */
   private onGap({ session, expectedSeq }: Gap): void {
     const { pending, options } = this.context;
     const now = this.context.nowMs();
@@ -233,7 +241,7 @@ export class Applier {
   private stopDelivery({ session, refusal }: Closed): void {
     const client = this.context.clients.ofSession(session);
     if (!client) return;
-    // The clients of a gateway that stops need not hear of each other's departures.
+    // Detach the client now. When a gateway stops, its clients all leave at once, and need no updates about each other.
     this.gateways.detach(client);
     const { chat } = this.context;
     const device = chat.credentialWithKey(client.device);

@@ -121,7 +121,7 @@ export class ServerCore {
   private out: ServerEffect[] = [];
   private paxosEffects: Effect[] = [];
   private draining = false;
-  /** The writes that are not durable yet: how many, and when the disk last began one or finished one. */
+  /** The number of journal writes that are not durable yet, and when the disk last started or finished one. */
   private readonly writes = { count: 0, sinceMs: 0 };
   private retryDueMs = 0;
   /** Whether there has been activity since the last tick. */
@@ -290,7 +290,10 @@ export class ServerCore {
     return this.take();
   }
 
-  /** The transport reports that the connection to a peer opened or closed. This is only a hint. */
+  /**
+   * Handles the transport's report that the connection to a peer opened or closed. It is only a hint; safety does not
+   * depend on it.
+   */
   onConnectionChange(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
     this.isActive = true;
     this.linkProbes.onOwnReason();
@@ -300,7 +303,9 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Sets the other servers that this one connects to, voting or not. Initially these are the cluster's founding servers. */
+  /**
+   * Sets the other servers that this one connects to, voting or not. At first these are the cluster's initial members.
+   */
   setPeers(peers: readonly number[]): void {
     this.restoring.sources.set(peers);
     this.logs.setPeers(peers);
@@ -346,7 +351,8 @@ export class ServerCore {
 
   /** Call with the result of the file operation that a `files` effect requested. */
   onFiles(id: number, result: unknown): readonly ServerEffect[] {
-    // The next tick comes soon, to continue the work. That is no activity, or the scrubber would keep an idle server awake.
+    // Tick again soon, to continue the file work. Do not count this as activity, or the scrubber would keep the server
+    // from ever becoming idle.
     this.idleTickMs = 0;
     this.files.onResult(id, result);
     return this.take();
@@ -375,7 +381,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** A routing frame from a balancer, other than `data`. */
+  /** Handles a control frame from a balancer: a heartbeat, a newly assigned or departed client, or a refusal. */
   onBalancer(frame: ToServerFrame, balancer = 0): readonly ServerEffect[] {
     switch (frame.type) {
       case 'beat':
@@ -399,7 +405,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** A client's request, or the reason why it could not be decoded. */
+  /** Handles a client's request. If the request could not be decoded, `request.bad` says why. */
   onClient(assignment: Assignment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
     const isHeartbeat = 'items' in request && request.items.length === 0;
     this.isActive ||= !isHeartbeat;
@@ -693,7 +699,8 @@ export class ServerCore {
     const { round, chat } = snapshot;
     // This server already has all rounds before the snapshot, so it keeps its state and adopts only the files.
     if (this.replica.view().committed >= round) return this.checkpoints.adopt(snapshot);
-    // The clients reconnect and send again whatever was not confirmed.
+    // The state is about to be replaced, so drop all clients. They reconnect, and resend the commands that were not
+    // confirmed.
     this.context.pending.clear();
     for (const { assignment } of this.clients.all()) this.context.unassign(assignment);
     this.context.chat = chat;
@@ -711,7 +718,10 @@ export class ServerCore {
     if (!servers.includes(id)) this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
   }
 
-  /** Commands proposed under the last leader may be lost. Proposes them again: first session openings, then commands. */
+  /**
+   * Handles a change of leader. Proposals sent to the previous leader may be lost, so this proposes them again: first
+   * the session openings, then the commands.
+   */
   private onRole({ role, leader, reason }: Extract<Effect, { readonly type: 'role' }>): void {
     this.isActive = true;
     this.logClock.onLeader(role === 'leader');

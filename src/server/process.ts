@@ -73,7 +73,7 @@ export interface RunServerOptions {
 }
 
 export interface RunningServer {
-  /** Resolves with the error that ended the server. It never resolves after `close`. */
+  /** Resolves with the error that made the server stop. It never resolves if the server is shut down with `close`. */
   readonly failed: Promise<ExitError>;
   hasEnded(): boolean;
   figures(): ServerFigures;
@@ -81,7 +81,7 @@ export interface RunningServer {
   propose(entry: Entry): void;
   /** Applies a changed server list: connects to new peers and disconnects from removed ones. Stops this server if it is not listed. */
   setServers(servers: readonly ServerConfig[]): void;
-  /** Ends the server cleanly: tells the balancer, and finishes writing. */
+  /** Shuts the server down cleanly: tells the balancers to move its clients, and finishes the pending writes. */
   close(): Promise<void>;
 }
 
@@ -409,7 +409,7 @@ class ServerProcess implements RunningServer {
     return this.peerCodec.encodePeer({ from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message, tip });
   }
 
-  /** @returns the reply; undefined if the message is itself a reply */
+  /** Answers a request from a command-line tool. @returns undefined if the message is not a request but a reply */
   private onToolRequest(request: PeerMessage): PeerMessage | undefined {
     switch (request.type) {
       case 'StatusRequest':
@@ -464,7 +464,7 @@ class ServerProcess implements RunningServer {
     return this.core.onClient(assignmentOf(at, frame.assignment), request);
   }
 
-  /** Drops bad input. Logs it at most once a second, with a count. */
+  /** Counts a malformed or unexpected message that was dropped. Logs a warning at most once a second, with a count. */
   private onBadInput(source: string, why: string): void {
     this.core.counters.badMessages += 1;
     this.warnOfBadInput(`dropped a message from ${source}: ${why}`);
@@ -478,14 +478,19 @@ class ServerProcess implements RunningServer {
 
   private stop(status: number, reason: string, cause?: Error): void {
     if (this.ended) return;
-    // If the disk is stuck, `end` never finishes. If it failed, closing the storage fails as well.
+    // Wait only a limited time for the shutdown, and ignore its errors: it hangs if the disk is stuck, and fails if the
+    // disk failed.
     const ended = this.end().catch(() => {});
     void settledWithin(END_MS, ended, this.options.machine).then(() =>
       this.failure.resolve(new ExitError(status, `server ${this.self.id}: ${reason}`, { cause })),
     );
   }
 
-  /** @param isClean whether the server was asked to end. Its memory is then the last chance to mend a damaged journal */
+  /**
+   * Closes the sockets, the search index and the storage.
+   * @param isClean true for a requested shutdown. The journal is then checked, because this is the last chance to
+   * rewrite a damaged one from memory
+   */
   private async end(isClean = false): Promise<void> {
     this.ended = true;
     for (const cancel of this.timers) cancel();

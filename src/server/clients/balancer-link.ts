@@ -2,7 +2,10 @@
 import type { Timers } from '../../lib/machine';
 import type { ClientTransport, ConnectionState, Dealer, Frames } from '../../protocol/transport/transport';
 
-/** Silence is measured in ticks, so that a pause of this process does not count. */
+/**
+ * A balancer's silence is counted in timer ticks and not in elapsed time, so that a pause of this process is not
+ * mistaken for it.
+ */
 const TICKS_PER_TIMEOUT = 5;
 
 interface LinkOptions {
@@ -15,9 +18,10 @@ interface LinkOptions {
 }
 
 /**
- * Connects as a client does, without ZMTP heartbeats. A balancer answers the server's own heartbeats, so a connection that is silent
- * for `timeoutMs` is replaced. TCP would not notice that behind a proxy. A balancer may be down for days, so frames are dropped
- * while there is no connection.
+ * Connects to a balancer, and reconnects if it is silent for `timeoutMs`. A balancer answers each of the server's
+ * heartbeats, so silence means a dead connection, which TCP would not notice behind a proxy. Like a client's
+ * connection, this one uses no ZMTP heartbeats. Frames are dropped and not queued while there is no connection, because
+ * a balancer may be down for days.
  */
 export function linkToBalancer(address: string, { transport, timers, timeoutMs, onFrames, onUp }: LinkOptions): Dealer {
   let [isUp, silentTicks] = [false, 0];

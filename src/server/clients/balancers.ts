@@ -12,7 +12,10 @@ import type { ServerContext } from '../state/context';
 
 /** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
 const UNANSWERED_BEATS = 8;
-/** While links are tested, one of this many heartbeats is padded. All are while the server takes no clients, to test a new connection. */
+/**
+ * While links are being probed, one heartbeat in this many is padded, to detect a link that drops large packets. While
+ * the server takes no clients, every heartbeat is padded, so that a new connection is tested before it is used.
+ */
 const PADDED_EVERY = 4;
 /** When a balancer has been silent for this long, the clients still assigned through it are dropped. Milliseconds. */
 const ABANDONED_MS = 10_000;
@@ -31,7 +34,7 @@ interface Balancer {
   /** The state reported to the balancer in the last heartbeat. */
   reported: { readonly serving: boolean; readonly clients: number };
   refuses: boolean;
-  /** Whether the balancer is silent, and its clients were dropped for that. */
+  /** Whether the balancer has been silent for `ABANDONED_MS`, so that its clients were dropped. */
   isAbandoned: boolean;
   /** The assignments that this server has ended, and how many more times to tell the balancer. */
   readonly unassigned: Map<Assignment, number>;
@@ -121,7 +124,10 @@ export class Balancers {
     return this.all.map(({ name, heardMs = sinceMs }, at) => ({ name, isUp: heardMs > sinceMs, isOwn: at === own }));
   }
 
-  /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */
+  /**
+   * Whether this server may have just been added to the cluster. Such a server can start, and even vote, before any
+   * balancer has the new configuration, so a balancer's refusal must not stop it.
+   */
   private mayBeNewServer(): boolean {
     const { options, chat, view } = this.context;
     const hasLeft = chat.cluster.used.includes(options.id) && !view().servers.includes(options.id);
@@ -138,7 +144,10 @@ export class Balancers {
     }
   }
 
-  /** The balancer is told, because it still has these clients if its heartbeats were only late or lost. */
+  /**
+   * Drops all clients that were assigned through a balancer. The balancer is told of each one, because it still routes
+   * them here if its heartbeats were only late or lost.
+   */
   private dropClients(at: number): void {
     for (const { assignment } of this.clientsOf(at)) {
       this.housekeeping.onGone(assignment, false);

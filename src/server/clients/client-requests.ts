@@ -83,7 +83,7 @@ const MAX_PAID_MS = 250;
 /** About how many bytes of message text are compared with the search terms for one response. */
 const MATCHED_BYTES = 32 * 1024;
 const NO_FILE = 'there is no such file; it may have been deleted, or you may not be allowed to read its message';
-const NO_GRANT = 'this export has expired, or a later one has replaced it; start it again';
+const NO_GRANT = 'this export has expired, or a later export has replaced it; start it again';
 const BAD_TICKET = 'this link or login is not valid any more; sign in to the chat, and open the file there';
 
 /**
@@ -149,7 +149,8 @@ export class ClientRequests {
       sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers, balancers });
       done(0);
     };
-    // The query is urgent because operators need the status most when a server is overloaded.
+    // Mark the status query as urgent, so that it bypasses the server's budget. Operators need it most when a server is
+    // overloaded.
     const key = `assignment ${client.assignment}`;
     if (!queries.enqueue(key, start, key, { isUrgent: true })) this.sendTooMany(client, id);
   }
@@ -172,8 +173,8 @@ export class ClientRequests {
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
-    // Uploads, searches, exports and counting unread messages may take long, so they get their own queues and do not block the session's reads.
-    // A typing indicator must not wait for those reads.
+    // Uploads, searches, exports and counting unread messages may take long, so each gets its own queue and does not
+    // block the session's reads. Typing indicators get their own queue too, because they must not wait for those reads.
     const queue = ['chunk', 'search', 'sidebar', 'typing', 'export'].includes(request.type)
       ? `${request.type} ${session}`
       : session;
@@ -229,7 +230,9 @@ export class ClientRequests {
     if ('bad' in group) return this.sendError(client, 0, 'bad-request', group.bad);
     const { session, firstSeq, commands } = group;
     const refuse = (code: string, message: string) => this.sendError(client, 0, code, message, firstSeq);
-    // The session may have been resumed with its gateway after a rollback that lost commands but no events. An `open` detects that.
+    // The client has outcomes for commands that the log lacks: its session was resumed with its gateway after a
+    // rollback that lost commands but no events. End the assignment, so that the client sends an `open`, which detects
+    // the rollback.
     if (client.via && group.settled > (this.context.chat.sessions.get(client.session)?.lastSeq ?? 0))
       return this.context.unassign(client.assignment);
     if (session !== client.session) return refuse('bad-session', 'the submitted commands belong to another session');
@@ -249,7 +252,7 @@ export class ClientRequests {
   private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry?: Uint8Array): void {
     if (!this.isOpen(client, id)) return;
     const { chat, pending } = this.context;
-    // A member's join by a former name causes no event, so the client must be told under which name the room's events arrive.
+    // A member who joins a room by its former name causes no event, so tell the client the room's current name.
     for (const command of commands) {
       if (command.type !== 'join' || command.create) continue;
       const room = ownRoomFormerlyNamed(chat, client.person, command.room);
@@ -259,7 +262,8 @@ export class ClientRequests {
     const session = chat.sessions.get(client.session);
     const logged = session?.lastSeq ?? 0;
     if (entry && firstSeq + count - 1 > logged && pending.add(id, logged, firstSeq, count, entry)) return;
-    // The group is not proposed, so no round will repeat the outcomes of its commands that are already committed.
+    // The group is not proposed, so no round will report its outcomes. Resend those of the commands that are already
+    // committed.
     for (const message of messagesOf(session?.outcomes.of(firstSeq, count) ?? [])) this.context.sendTo(client, message);
   }
 
@@ -274,7 +278,10 @@ export class ClientRequests {
     this.read(client, 0, done, reading, answer);
   }
 
-  /** A whole gateway waits for this read, so it bypasses the queue of reads, and does not wait for the repair of a file. */
+  /**
+   * Attaches a gateway, after reading the events that it missed. All of the gateway's clients wait for this read, so it
+   * bypasses the queue of reads and does not wait for a damaged file to be repaired.
+   */
   private onAttach(client: AssignedClient, request: RequestOf<'attach'>, done: Done): void {
     const { session } = client;
     const reading = this.afterErasures(() => readAfterCursor(this.context, request.cursor));
@@ -453,14 +460,14 @@ export class ClientRequests {
 
   private onExport(client: AssignedClient, request: RequestOf<'export'>, done: Done): void {
     const { id, grant: position, from } = request;
-    /** The grant, if the client may use it now. Otherwise this sends the error. */
+    /** Returns the export grant if the client may still use it. Otherwise sends the client an error. */
     const validGrant = () => {
       const grant = grantOf(this.context, client);
       return grant?.position === position ? grant : void this.sendError(client, id, 'not-allowed', NO_GRANT);
     };
     const grant = validGrant();
     const previous = this.scans.get(client);
-    // A late duplicate of an earlier request must not displace the present scan.
+    // Ignore a late duplicate of an earlier request, which would otherwise replace the scan in progress.
     if (!grant || (previous?.request.grant === position && previous.request.id > id)) return done(0);
     const scan = scanFor(request, previous, this.context.nowMs());
     this.scans.set(client, scan);
@@ -470,7 +477,7 @@ export class ClientRequests {
       scan.hasLoss ||= hasLoss;
       if (unscanned) {
         scan.unscanned = unscanned;
-        // Each read waits for its turn like a new query, so a long scan stays within the sender's budget.
+        // Continue the scan as a new query in the queue, so that a long scan stays within the requester's query budget.
         if (this.context.nowMs() < scan.answerAtMs) this.onOpened(client, request);
         else this.context.sendTo(client, { type: 'export', id, runs: [], next: from, hasLoss: false });
         return 0;
@@ -491,8 +498,9 @@ export class ClientRequests {
   }
 
   /**
-   * Serves a part of a file to the session's person, or to the person whose ticket a gateway shows. All downloads without a session
-   * share one rate limit, the size of one person's, which also bounds the verification of tickets.
+   * Serves a byte range of a file, either to the session's person or to the person named in a download ticket that a
+   * gateway presents. All downloads without a session share one rate limit, as large as one person's. That also limits
+   * how many ticket signatures anybody can make the server verify.
    */
   private onContent(client: AssignedClient, request: ContentRequest): void {
     const payer = payerOf(this.context.chat, client.person || 'links');
@@ -506,7 +514,7 @@ export class ClientRequests {
     const { limits, balancerKey } = this.context.options;
     const hasTicket = ticket !== undefined;
     const device = hasTicket ? deviceOfTicket(this.context.chat, ticket, request.file, balancerKey()) : '';
-    /** The file, if the client may read it now. Otherwise this sends the error. */
+    /** Returns the file if the client may still read it. Otherwise sends the client an error. */
     const readableFile = () => {
       const { chat } = this.context;
       const reader = hasTicket ? { person: personOnDevice(chat, device), device } : client;
@@ -524,7 +532,7 @@ export class ClientRequests {
       if (!present) return 0;
       if (present.number !== file.number) this.sendError(client, id, 'no-such-file', NO_FILE);
       else if (content) this.context.sendTo(client, content);
-      else this.sendError(client, id, 'damaged', 'a part of this file was lost with a damaged disk');
+      else this.sendError(client, id, 'damaged', 'a part of this file was lost because a disk was damaged');
       return 0;
     });
   }

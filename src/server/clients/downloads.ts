@@ -15,7 +15,10 @@ import type { Work } from '../../store/journal/file-tasks';
 
 export type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
 
-/** The device that signed a ticket; '' if the ticket is forged, or is for another file. */
+/**
+ * Verifies a download ticket, and returns the key of the device that signed it; '' if it is forged or is for another
+ * file.
+ */
 export function deviceOfTicket(state: ChatState, ticket: string, file: string, balancerKey: string): PersonKey {
   const [, number, start = '', signature = ''] = TICKET.exec(ticket) ?? [];
   const isForAll = number === '0';
@@ -33,7 +36,7 @@ export function personOnDevice(state: ChatState, device: PersonKey): PersonKey {
   return person && state.isUsable(state.credentialWithKey(device)) && hasAccess(state, person.key) ? person.key : '';
 }
 
-/** @param actor has the person '' for a client without a session */
+/** Whether `actor` may download a file. For a client without a session, `actor.person` is ''. */
 export function mayDownload(state: ChatState, actor: Actor, { use, room, author }: StoredFile): boolean {
   const reader = actor.person;
   if (use === 'chat-icon') return true;

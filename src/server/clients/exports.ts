@@ -19,13 +19,21 @@ import { ALL_TARGETS, indexKey, withEdits } from '../../store/history/target-ind
 import type { ServerContext } from '../state/context';
 import { viewOf } from '../state/delivery';
 
-/** One read scans at most this many blocks of the history for the person's next message, and as many from there on. */
+/**
+ * One read scans at most this many history blocks to find the person's next message, and then at most as many again to
+ * fill the page.
+ */
 const PAGE_BLOCKS = 64;
 const ONLY_EDITS = { ...ALL_TARGETS, others: 0n };
-/** While a scan finds nothing, its client gets an empty page this often, so that it does not give up. */
+/**
+ * While a scan finds no messages, the client is sent an empty page this often, so that its request does not time out.
+ */
 const PROGRESS_MS = 10_000;
 
-/** How far the server has got with a request, which takes many reads if the person's next message is far away. */
+/**
+ * The progress of one export request. A request takes many reads of the history if the person's next message is far
+ * away.
+ */
 export interface Scan {
   readonly request: ExportRequest;
   readonly answerAtMs: number;
@@ -33,7 +41,9 @@ export interface Scan {
   hasLoss: boolean;
 }
 
-/** Goes on with the client's previous scan if the request asks for the same page. */
+/**
+ * Returns the scan for an export request. If the client asks for the same page again, its previous scan is continued.
+ */
 export function scanFor(request: ExportRequest, previous: Scan | undefined, nowMs: number): Scan {
   const pageOf = ({ grant, from }: ExportRequest) => `${grant} ${from.room} ${from.index}`;
   const same = previous && pageOf(previous.request) === pageOf(request) ? previous : undefined;
@@ -44,7 +54,10 @@ export function scanFor(request: ExportRequest, previous: Scan | undefined, nowM
 type ExportRequest = Extract<ClientRequest, { readonly type: 'export' }>;
 type Grant = NonNullable<ReturnType<typeof grantOf>>;
 
-/** The grant that a session may use now. An admin who has lost the role since the command may read only their own messages. */
+/**
+ * The export grant that a session may use now, if any. Exporting another person requires the admin role at this moment,
+ * so an admin who was demoted after receiving the grant can export only their own messages.
+ */
 export function grantOf({ chat, logClock }: ServerContext, actor: Actor) {
   const row = chat.table(ExportGrants).get(actor.person);
   if (!row || row.device !== actor.device || row.until < logClock.now.monotonicTime) return undefined;
@@ -57,7 +70,7 @@ export function coversFile(grant: Grant | undefined, { author, use, after }: Sto
   return grant?.person.number === author && use !== 'upload' && after < grant.position;
 }
 
-/** The profile as lines for a person to read, and the photo. */
+/** A person's profile for an export: human-readable lines of text, and the profile photo. */
 export function profileOf(chat: ChatState, person: Person) {
   const { nick, name, realName, title, timeZone } = profileRow(chat, person);
   const fields = {
@@ -75,7 +88,11 @@ export function profileOf(chat: ChatState, person: Person) {
   return { profile: lines.join(''), photo: photo && { ...photo, name: photo.type.replace('image/', 'photo.') } };
 }
 
-/** A message with the name that its room had then, because the person may not know a later one. An import keeps no earlier names. */
+/**
+ * A message as it appears in an export. It carries the name that its room had at the time, because the person may not
+ * be allowed to know a later name. Imported messages have no record of earlier names, so an imported private room that
+ * the person is not in gets a placeholder name.
+ */
 export function exportedView(run: EventRun, person: Person, chat: ChatState): WireRun {
   const { id, key, options } = chat.roomsByKey.get(run.room) as Room;
   const isHidden = run.round === IMPORT_ROUND && options.includes('invite-only') && !person.rooms.has(key);
@@ -83,10 +100,12 @@ export function exportedView(run: EventRun, person: Person, chat: ChatState): Wi
 }
 
 /**
- * Scans rooms in the order of their IDs. Nothing records all the rooms in which a person wrote, so it takes every named room.
- * A page begins at one of the person's messages and stays in its room, so that its bounds tell nothing about other rooms.
- * @returns `runs`: one for each message, which may have been deleted since. `unscanned`: where to go on if this read has found
- * none; no client may learn that place. `hasLoss`: a damaged disk has lost messages or edits of anybody
+ * Reads the next page of a person's messages, scanning rooms in order of ID. The state does not record in which rooms a
+ * person has written, so all named rooms are scanned. A page begins at one of the person's messages and stays in that
+ * room, so that its bounds reveal nothing about other rooms.
+ * @returns `runs` has one run per message, including any that are deleted but not yet erased. `unscanned` is where to
+ * continue if this read found no message, and must never be sent to a client. `hasLoss` is true if disk damage has
+ * destroyed anybody's messages or edits in the scanned range
  */
 export function* readExport(context: ServerContext, { person, position }: Grant, from: ExportCursor) {
   const { chat, history, options } = context;
@@ -123,7 +142,10 @@ export function* readExport(context: ServerContext, { person, position }: Grant,
   return { runs, hasLoss };
 }
 
-/** Leaves out what servers write in a person's name, without a command. That may be in rooms that the person does not know. */
+/**
+ * Whether the person wrote this message themselves. Messages that servers post in a person's name, without a command,
+ * are excluded, because they may be in rooms that the person must not learn about.
+ */
 function isWrittenBy({ number }: Person, { author, kind, seq, round }: EventRun): boolean {
   return author === number && (seq > 0 || round === IMPORT_ROUND) && ['message', 'action', 'notice'].includes(kind);
 }

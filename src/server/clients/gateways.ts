@@ -1,6 +1,10 @@
 /**
- * Serves the clients of gateways (ADR 41). The log binds a hosted session to its gateway's session, and only that one to a server.
- * So a gateway moves with one `open`: its next server finds the hosted sessions in the state, and replays what they have missed.
+ * Serves the clients behind gateways (ADR 41). A gateway has a session of its own, and hosts the sessions of its
+ * browsers, IRC clients and HTTP requests, each on a numbered channel of its one connection.
+ *
+ * The log binds each hosted session to the gateway's session, and binds only the gateway's session to a server. A
+ * gateway can therefore move to another server with a single `open`: that server finds the hosted sessions in the
+ * state, and replays the events that they have missed.
  */
 
 import { BRANDING, OWN_SETTINGS } from '../../chat/api/subscriptions';
@@ -20,19 +24,25 @@ import { replayTo } from './replay';
 import type { Sync } from './sync';
 
 const BATCH_BYTES = 256 * 1024;
-/** An allowance for everything in a relay message besides its items. */
+/** The bytes reserved in a relay message for its fields other than the items. */
 const HEADER_BYTES = 1024;
-/** How many resumed sessions get their standard subscriptions in one tick. All at once would delay the first posts after a move. */
+/**
+ * After a gateway has moved here, this many of its sessions get their standard subscriptions back per tick. Restoring
+ * all at once would delay the first posts after the move.
+ */
 const SUBSCRIBED_PER_TICK = 64;
 
 type OnRequest = (assignment: Assignment, request: ReturnType<ClientCodec['decodeRequest']>) => void;
 
 export class Gateways {
-  /** The key is the client that has the gateway's own session. */
+  /** The gateways attached to this server, keyed by the client that holds the gateway's own session. */
   private readonly attached = new Map<AssignedClient, AttachedGateway>();
   private readonly codec: ClientCodec;
   private readonly tooLarge = new Throttle(1000);
-  /** Hosted clients get negative numbers, which no balancer uses. */
+  /**
+   * The last assignment number given to a hosted client. These numbers are negative, so they never clash with a
+   * balancer's.
+   */
   private lastAssignment: Assignment = 0;
 
   constructor(
@@ -44,11 +54,15 @@ export class Gateways {
     this.codec = createClientCodec(context.options.cluster);
   }
 
-  /** @param missed all events after the cursor. Without them, each hosted session must catch up by itself */
+  /**
+   * Attaches a gateway to this server, and resumes the sessions that it hosts.
+   * @param missed all events after the gateway's cursor. If undefined, each hosted session has to catch up by itself
+   */
   attach(own: AssignedClient, { cursor, ...seen }: AttachRequest, missed: readonly EventRun[] | undefined): void {
     const { chat } = this.context;
     const known = this.attached.get(own);
-    // The request was repeated. The heartbeat's sequence number tells the gateway if the first response was lost.
+    // The gateway is attached already, so this is a retry. Answer with a heartbeat, whose sequence number shows the
+    // gateway whether it missed the first response.
     if (known) return this.heartbeat(own, known);
     const gateway: AttachedGateway = {
       session: own.session,
@@ -69,7 +83,7 @@ export class Gateways {
     this.heartbeat(own, gateway);
   }
 
-  /** Drops the hosted clients if `own` is a gateway. Their sessions stay online in the log. */
+  /** If the client `own` is a gateway, drops the clients that it hosts. Their sessions stay online in the log. */
   detach(own: AssignedClient): void {
     const hosted = this.attached.get(own)?.channels.values() ?? [];
     this.attached.delete(own);
@@ -118,8 +132,9 @@ export class Gateways {
   }
 
   /**
-   * The transport would drop this message, and the gap would make the whole gateway attach again. A query fails instead. Any other
-   * message ends the channel, whose client then resumes its session and catches up in pages.
+   * Handles a message that is too large to relay. If it were sent, the transport would drop it, and the gap in the
+   * sequence numbers would make the whole gateway attach again. So a query gets an error instead. For any other message
+   * the client's channel is closed; the client then resumes its session and catches up in pages.
    */
   private refuseTooLarge(client: AssignedClient, refused: ServerMessage): void {
     const { chat, log, nowMs, unassign } = this.context;
@@ -131,7 +146,10 @@ export class Gateways {
     else this.route([client], { type: 'error', id, seq: 0, code: TOO_LARGE, message });
   }
 
-  /** Call this only between rounds, because the cursor says that all applied rounds are delivered. */
+  /**
+   * Sends the queued items to each gateway. Call this only between rounds, because the cursor that goes with them tells
+   * the gateway that all applied rounds have been delivered.
+   */
   flush(): void {
     for (const [own, gateway] of this.attached) if (gateway.outbox.length > 0) this.sendOutbox(own, gateway);
   }
@@ -170,8 +188,9 @@ export class Gateways {
     for (const session of chat.sessions.values())
       if (session.via?.gateway === gateway.session) pushTo(byChannel, session.via.channel, session);
     return [...byChannel].flatMap(([channel, [session, another]]) => {
-      // A client that has replaced its session leaves two on one channel, and only it knows which is in use.
-      // If the session is already connected to this server in another way, it is leaving this gateway.
+      // Do not resume a channel with two sessions: its client has replaced one, and only the client knows which is in
+      // use. Nor resume a session that is already connected to this server in another way, since it is leaving this
+      // gateway.
       if (!session?.online || another || clients.ofSession(session.id)) return [];
       const client = this.addChannel(gateway, channel);
       clients.bind(client, session.id);

@@ -1,11 +1,11 @@
 /**
- * Looks up the authors of the messages that a group of commands refers to, such as a message to delete. The state machine cannot
- * read the history, so the result is logged with the group, and every server decides from that copy (ADR 37).
+ * Looks up the authors of the messages that a group of commands refers to, such as a message to delete. The state
+ * machine cannot read the history, so the result is logged with the group, and every server decides from that copy (ADR
+ * 37). Mentions and threads are resolved in the same step (resolve.ts). Later groups of the same session queue behind
+ * the lookup, to preserve their order.
  *
- * Mentions and threads are resolved in the same step (resolve.ts). Later groups of the same session queue behind the lookup, to preserve their order.
- *
- * This work precedes the rate limit of commands, which never sees a group that is repeated or dropped. So it has a budget of its
- * own (`ServerContext.checks`), which is charged before the work is done.
+ * These checks run before the rate limit for commands, and that limit never counts a group that is repeated or dropped.
+ * So the checks have a budget of their own (`ServerContext.checks`), which is charged before the work is done.
  */
 
 import { countOfAll, type Group, messagesNeededBy } from '../../chat/api/commands';
@@ -34,7 +34,10 @@ import {
 } from './resolve';
 
 type Found = Pick<ResolvedGroup, 'messages' | 'resolved'>;
-/** What a group needs: its outcomes sent again, its texts and names parsed, or also messages read from the history. */
+/**
+ * The work that a group of commands needs: resending its outcomes (`repeat`), parsing its texts for mentions (`parse`),
+ * or also reading messages from the history (`look-up`).
+ */
 type Check = 'repeat' | 'parse' | 'look-up';
 
 interface Submitted {
@@ -45,9 +48,9 @@ interface Submitted {
 
 /** The approximate memory of a waiting group besides its bytes. */
 const OVERHEAD_BYTES = 1024;
-/** The cost of checking a command, besides that of its text. */
+/** The fixed cost of checking one command, in bytes of the budget. Its text is charged separately. */
 const COMMAND_COST_BYTES = 1024;
-/** The cost of checking whether the owner of a keyword is in the room. */
+/** The cost, for each person who has notification keywords, of checking whether that person is in the room. */
 const OWNER_BYTES = 8;
 /** The maximum number of messages looked up for one group of commands. Commands that need more are refused, and must be retried. */
 const MAX_LOOKED_UP = 128;
@@ -64,7 +67,11 @@ export class MessageChecks {
     private readonly onSlowed: (session: SessionId) => void,
   ) {}
 
-  /** Queues a group. If too much of its payer waits, it is dropped, and the client resends it. @param bytes the encoded group */
+  /**
+   * Queues a group of commands for checking. The group is dropped if its budget owner already has too many bytes
+   * waiting; the client then resends it.
+   * @param bytes the encoded group
+   */
   add(client: AssignedClient, group: Group, bytes: Uint8Array): void {
     const { chat, options } = this.context;
     const payer = payerOf(chat, client.person);
@@ -97,7 +104,10 @@ export class MessageChecks {
     return mayNotify(chat, group) || commands.some(({ type }) => type === 'join') ? 'parse' : 'none';
   }
 
-  /** Checks the first of `waiting`. @returns true if that waits for the budget or the disk; it then calls `next` when it is done */
+  /**
+   * Checks the first group in `waiting`.
+   * @returns true if the check has to wait for its budget or for the disk. It then calls `next` itself when it is done
+   */
   private check(
     client: AssignedClient,
     { group, bytes, payer }: Submitted,
@@ -107,7 +117,8 @@ export class MessageChecks {
     const { chat, checks, files } = this.context;
     const { person, device } = client;
     const actor = { person, device };
-    // A check that ends before `enqueue` returns is taken off the queue by the caller's loop. A late one continues that loop itself.
+    // If the check finishes before `enqueue` returns, the loop in `next` removes it from the queue. If it finishes
+    // later (`isLate`), it removes itself and restarts that loop.
     let [isDone, isLate] = [false, false];
     const start = (done: (bytes: number) => void) => {
       const erasedAt = this.context.chat.lastErasure.round;
@@ -131,7 +142,7 @@ export class MessageChecks {
       else if (!files.read(() => this.lookUp(actor, group), onFound, parse)) finish(0);
     };
     this.waiting.set(client, waiting);
-    // Any text may have a keyword of everybody.
+    // Charge for the worst case, in which the text contains a keyword of every person who has keywords.
     const commandCost = COMMAND_COST_BYTES + OWNER_BYTES * chat.table(Settings).customIndex.owners.size;
     const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands);
     if (checks.isOverdrawn(payer)) this.onSlowed(group.session);

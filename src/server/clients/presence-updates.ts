@@ -31,7 +31,7 @@ interface Change {
 
 export class PresenceUpdates {
   private readonly changed = new Map<string, Change>();
-  /** The latest changes that were sent. */
+  /** The most recently sent changes, kept so that they can be repeated for a gateway that moves to this server. */
   private readonly recent = new Map<string, Change>();
   private appliedRound = 0;
   /** All changes up to this round were sent. */
@@ -44,7 +44,7 @@ export class PresenceUpdates {
   onApplied({ changed, round, erasure }: Applied): void {
     const { chat } = this.context;
     const { position } = chat;
-    // A change holds a former nick, which may be that of an erased person.
+    // Forget the recent changes after an erasure, because they contain former nicks, possibly of the erased person.
     if (erasure) this.recent.clear();
     for (const [key, nick] of changed)
       this.changed.set(key, { key, before: this.changed.get(key)?.before ?? nick, position, round });
@@ -66,7 +66,7 @@ export class PresenceUpdates {
     this.publish(batch.map(([, change]) => change));
   }
 
-  /** Sends the changes after a round again, to the clients of a gateway that has moved here. */
+  /** Resends the presence changes since `afterRound` to the clients of a gateway that has just moved to this server. */
   repeat(afterRound: number, gateway: AttachedGateway): void {
     const missed = [...this.recent.values()].filter(({ round }) => round > afterRound);
     if (missed.length > 0) this.publish(missed, gateway);
@@ -74,7 +74,8 @@ export class PresenceUpdates {
 
   private publish(changes: readonly Change[], only?: AttachedGateway): void {
     const { chat, clients, sendToAll } = this.context;
-    // A client that moves with its gateway must not mistake this batch for the last one of its previous server.
+    // Derive the batch's number from the log's clock, so that it differs between servers. A client that moves with its
+    // gateway could otherwise mistake this batch for the last one from its previous server.
     this.edition = Math.max(this.edition + 1, chat.monotonicTime);
     const send = (all: readonly AssignedClient[], people: readonly Presence[], outside = false) => {
       const to = only ? all.filter(({ via }) => via?.gateway === only) : all;

@@ -1,6 +1,6 @@
 /**
- * Replays to the sessions of a gateway what they missed while it moved. The events come from the history, so servers keep nothing
- * for this, and the rules of `read` decide who gets them.
+ * Sends a gateway's sessions the events that they missed while the gateway moved to this server. The events are read
+ * from the history, so servers need no buffer for this. The same access rules apply as for a client's `read` request.
  */
 
 import { reasonFor } from '../../chat/notify';
@@ -16,12 +16,17 @@ import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
 import { sizeOfRun, viewOf } from '../state/delivery';
 
-/** A replay blocks the server, so it is limited: in pages of the history, in bytes, and in events times their recipients. */
+/**
+ * A replay blocks the server, so it is limited in history pages, in bytes, and in deliveries (events times recipients).
+ */
 const MAX_PAGES = 32;
 const MAX_BYTES = 4 * 1024 * 1024;
 const MAX_DELIVERIES = 1_000_000;
 
-/** Reads all events after the cursor, one run each. @returns undefined if they are too many */
+/**
+ * Reads all events after a gateway's cursor, as one run per event.
+ * @returns undefined if they exceed the limits of a replay
+ */
 export function* readAfterCursor(
   { chat, history, options }: ServerContext,
   cursor: Cursor | undefined,
@@ -44,7 +49,10 @@ export function* readAfterCursor(
   return runs;
 }
 
-/** Sends each event to those clients that may get it. @returns false, and sends nothing, if that would take too long */
+/**
+ * Sends each missed event to the clients that may read it.
+ * @returns false, having sent nothing, if that would exceed `MAX_DELIVERIES`
+ */
 export function replayTo(
   { chat, sendToAll }: ServerContext,
   clients: readonly AssignedClient[],

@@ -33,10 +33,16 @@ import type { ServerContext } from '../state/context';
 export type ResolvedGroup = Omit<Extract<Entry, { readonly type: 'resolved' }>, 'type'>;
 type Store = Pick<ServerContext, 'chat' | 'history'>;
 
-/** The maximum number of lookups for one group. The client has to resend further replies. */
+/**
+ * The maximum number of history lookups for one group of commands. Replies beyond that are left for the client to
+ * resend.
+ */
 const MAX_LOOKUPS = 128;
 
-/** A command that has a text or names a thread. `index`: the message that it answers, edits or follows. */
+/**
+ * The part of a command that needs resolving: its text, and the `index` of the message that it answers, edits or
+ * follows.
+ */
 interface Post {
   readonly room: WhichRoom;
   readonly text: string;
@@ -109,7 +115,10 @@ export function resolveText(
   };
 }
 
-/** Resolves the texts of a group. Plain posts, which are most, are left out. `max`: how many people each list may have. */
+/**
+ * Finds the mentions and keywords in the texts of a group of commands. Posts with nothing to resolve, which are the
+ * majority, are left out. In each result, `max` limits the length of its lists of people.
+ */
 export function resolveTexts(
   chat: ChatState,
   sender: Actor,
@@ -131,7 +140,8 @@ export function resolveTexts(
     const max = Math.floor(MAX_RESOLVED / carried.length);
     for (const [part, one] of carried.entries()) {
       const posts = postsOf(one, hasKeywords, chat.limits.textBytes);
-      // A resolution splits the group's batches. The sender can see that, so it must not depend on whether a keyword matches.
+      // A resolved message is split out of its batch, which the sender can observe. So if anybody in the room has
+      // keywords, resolve every message of the batch. Otherwise the sender could find out other people's keywords.
       const resolvesAll = hasBatch && posts[0] && hasKeywords(posts[0].room);
       for (const [offset, post] of posts.entries()) {
         // A text that is too long will be refused, so it is not worth parsing.
@@ -146,7 +156,7 @@ export function resolveTexts(
   return found;
 }
 
-/** Like `resolveTexts`, and looks up the messages that the group answers, edits or follows. */
+/** Like `resolveTexts`, but also looks up in the history the messages that the commands answer, edit or follow. */
 export function* resolveWithHistory(store: Store, sender: Actor, group: Group): Work<readonly Resolution[]> {
   const { chat } = store;
   const logged = chat.sessions.get(group.session)?.lastSeq ?? 0;
@@ -160,7 +170,7 @@ export function* resolveWithHistory(store: Store, sender: Actor, group: Group): 
     const isAffordable = lookups > 0 || resolution.seq === found[0]?.seq;
     if (index === 0) found.push(resolution);
     else if (isEdit) {
-      // Edits of further messages are refused (message-checks.ts).
+      // Look up at most `MAX_LOOKUPS` edited messages. Edits of any further ones are refused (message-checks.ts).
       const key = `${index} ${room?.key}`;
       if (room && !edited.has(key) && edited.size < MAX_LOOKUPS)
         edited.set(key, yield* unlessDamaged(beforeEdit(store, room.key, index)));
@@ -197,7 +207,8 @@ function* threadOf({ chat, history }: Store, room: string, index: number, max: n
     return later.filter(({ kind }) => kind === 'reply').map(({ author }) => author);
   }
   const parent = yield* messageAt(history, room, index);
-  // A reply that was answered while its segment was damaged is the root of those answers, as in `readThread`.
+  // A reply with replies of its own is the root of a thread, as in `readThread`. That arises when people answer it
+  // while its segment is damaged and its real root cannot be looked up.
   const isRoot = !parent?.target || (yield* repliersTo(index)).length > 0;
   const root = isRoot ? index : (storedDetails(parent).root ?? parent.target);
   const answered = parent?.author ?? 0;
@@ -216,7 +227,10 @@ export function entriesOf(whole: ResolvedGroup): readonly Extract<Entry, { reado
   return [sliceOf(whole, group.firstSeq, middle), sliceOf(whole, middle, group.firstSeq + count)].flatMap(entriesOf);
 }
 
-/** The part with the sequence numbers in [from, to). Messages stay batched, because each command repeats its room's name. */
+/**
+ * The commands of a group with sequence numbers in [from, to). Batched messages stay batched, because separate commands
+ * would each repeat the room's name.
+ */
 function sliceOf({ group, resolved, ...rest }: ResolvedGroup, from: number, to: number): ResolvedGroup {
   let seq = group.firstSeq;
   const commands = group.commands.flatMap((one): GroupCommand[] => {

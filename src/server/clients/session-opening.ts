@@ -33,7 +33,7 @@ const MAX_AT_ONCE_MS = 20;
 const OPENS_PER_SECOND = 1;
 const OPENS_AT_ONCE = 12;
 
-/** How far the time in a passkey's challenge may be from the server's. */
+/** The maximum difference between the timestamp in a passkey's challenge and this server's clock. */
 const CHALLENGE_MS = 10 * 60_000;
 /** Checking a passkey counts as this many signatures against `opensPerSecond`, because its key must be parsed first. */
 const PASSKEY_COST = 4;
@@ -51,7 +51,7 @@ export class Openings {
   onGreet(client: AssignedClient, isPrelogin: boolean): void {
     const isSkipped = client.skipsNextGreet;
     client.skipsNextGreet = isPrelogin;
-    // Another challenge would make the client sign again, and could put a second `open` into the log.
+    // Do not send a second challenge. The client would sign again, which could put a second `open` into the log.
     if (isSkipped || this.isOpening(client)) return;
     const { options } = this.context;
     client.nonce ??= options.randomBytes(NONCE_BYTES);
@@ -90,7 +90,11 @@ export class Openings {
     }
   }
 
-  /** Proposes uncommitted `open` entries again, as they may have been lost. @param ms the first timeout; 0 also resets the backoff */
+  /**
+   * Proposes uncommitted `open` entries again, because they may have been lost.
+   * @param ms the timeout before the first retry, which then doubles. 0 proposes all of them now, and resets their
+   * backoff
+   */
   proposeOlderThan(ms: number): void {
     const now = this.context.nowMs();
     const again: Uint8Array[] = [];
@@ -146,7 +150,11 @@ export class Openings {
     this.context.propose([bytes]);
   }
 
-  /** A token registers only the key that is derived from it, and a password only one that a gateway has derived. */
+  /**
+   * Checks a secret that is used to register a new key. A token may register only the key that is derived from that
+   * token, and an IRC password only a key that a gateway has derived itself.
+   * @returns the refusal, if any
+   */
   private refuseSecret({ via }: AssignedClient, { key, code, isRelayed }: OpenRequest) {
     if (this.context.chat.credentialWithKey(keyText(key))) return undefined;
     const { length } = plainCode(code);
@@ -166,7 +174,8 @@ export class Openings {
       return refusal('this sign-in has expired; try again, and if that fails, ask an admin to check the clocks');
     this.budget -= PASSKEY_COST;
     const { origin, publicKey } = passkey;
-    // Whoever owns a name that the chat has given up could otherwise have people sign its requests.
+    // Accept only passkeys of the chat's current or configured former host name. Whoever acquires a name that the chat
+    // no longer uses could otherwise trick people into signing sign-in requests with their passkeys.
     const isOfChat = (name = '') => origin.replace(/:\d+$/, '').endsWith(`//${name}`);
     if (options.url && ![new URL(options.url).hostname, options.formerHost].some(isOfChat))
       return refusal('this passkey belongs to an address that the chat no longer has; sign in another way');
@@ -193,7 +202,8 @@ export class Openings {
       this.budget -= 1;
       return nonce && isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session, url });
     };
-    // The request does not name the URL. A browser signs none at its own origin, and neither does a client at a balancer.
+    // The request does not say which URL the signature covers, so try each. It covers no URL if it comes from a browser
+    // at the gateway's own origin, or from a client that is connected directly to a balancer.
     const urls = isRelayed ? [undefined, ...loginUrls] : [undefined];
     if (!urls.some(isSignedWith)) {
       return {

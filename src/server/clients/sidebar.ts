@@ -1,4 +1,7 @@
-/** Answers the `sidebar` request by counting unread messages in the history, and tells clients when to repeat it (ADR 53). */
+/**
+ * Answers the `sidebar` request, which lists a person's rooms with their unread messages, by counting those messages in
+ * the history. Also tells clients when their sidebar has changed so that they must request it again (ADR 53).
+ */
 
 import { isPostedMessage } from '../../chat/api/event-kinds';
 import { withoutErased } from '../../chat/api/scrub';
@@ -29,17 +32,26 @@ import { eventAt, messageAt, readBelow } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 
-/** Counting stops after this many bytes of one room's history. A page ends once its rooms have cost as much together. */
+/**
+ * Counting unread messages stops after this many bytes of one room's history. A sidebar page also ends once all its
+ * rooms together have read this much.
+ */
 export const MAX_COUNTED_BYTES = 4 * 1024 * 1024;
 /** Decoding a run of events costs about as much as reading this many bytes. */
 const RUN_BYTES = 128;
-/** Upper bound on the encoded size of a row, excluding its name, topic and indexes, and on that of an index. */
+/**
+ * Upper bounds on the encoded size of a sidebar row (without its name, topic and message indexes), and of one message
+ * index.
+ */
 const [ROW_BYTES, INDEX_BYTES] = [128, 8];
 
 /** Caches the position of each conversation's last message, so that sorting the sidebar seldom reads the disk. */
 const lastMessages = new WeakMap<Room, { readonly index: number; readonly position: number }>();
 
-/** One page of a person's sidebar. Rounds may be applied while it is read, so each row says which messages it covers. */
+/**
+ * One page of a person's sidebar. New messages may arrive while it is being read, so each row records up to which
+ * message it counted.
+ */
 export class SidebarPage {
   private readonly counted = new Map<string, Omit<SidebarRow, keyof ReturnType<typeof factsOf>>>();
   /** Where the next page begins; 0 if this is the last one. */
@@ -81,7 +93,7 @@ export class SidebarPage {
     return this;
   }
 
-  /** The rows, with the names and permissions that hold now. */
+  /** The page's rows, with the current names and permissions. These may have changed while the history was read. */
   rows(): readonly SidebarRow[] {
     return [...this.counted].flatMap(([key, counts]) => {
       const room = this.ownRoom(key);
@@ -144,7 +156,7 @@ export class SidebarPage {
     return { ranges: withRange(ranges, read + 1, uncounted, true), uncounted: uncounted > read ? uncounted : 0 };
   }
 
-  /** Whether these events are unread if they follow the marker. */
+  /** Whether these messages count as unread for this person if they come after the read marker. */
   private counts(run: EventRun): boolean {
     const { chat } = this.context;
     const { kind, author, target, details } = run;
@@ -159,7 +171,7 @@ export class SidebarPage {
   }
 }
 
-/** The part of a row that needs no history. */
+/** The fields of a sidebar row that come from the chat state alone, without reading the history. */
 function factsOf(chat: ChatState, actor: Actor, room: Room) {
   const { person } = actor;
   const { key, topic, options, floor, messages } = room;
@@ -177,12 +189,16 @@ function factsOf(chat: ChatState, actor: Actor, room: Room) {
   };
 }
 
-/** Tells subscribed clients which of their rows a round has changed in a way that they cannot work out from its events. */
+/**
+ * Tells subscribed clients to request sidebar rows again, if a round has changed them in a way that its events do not
+ * show.
+ */
 export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, { attention }: Applied): void {
   const changed = new Map<PersonKey, string | undefined>();
   for (const { person, room } of attention)
     changed.set(person, !changed.has(person) || changed.get(person) === room ? room : undefined);
-  // An erased person may have written in any room, also in one that gets no event about the erasure.
+  // Refresh everybody's whole sidebar when a person is erased. That person's messages may be in any room, including
+  // rooms that get no event about the erasure.
   if (chat.table(ErasedPeople).changes.length > 0)
     for (const { person } of clients.all()) changed.set(person, undefined);
   for (const [person, key] of changed) {

@@ -1,6 +1,11 @@
 /**
- * The server's end of the sync stream (ADR 65). It answers subscribed queries again and sends what differs, so a feature need not
- * report its changes. Queries about the people and rooms that a round has touched come first. A sweep finds all other changes.
+ * Keeps the clients' subscriptions (live queries) up to date (ADR 65). The server runs each subscribed query again and
+ * sends the rows that differ, so a feature does not have to report its changes.
+ *
+ * A scope is what a query's result depends on, such as a room, a person or one session. A feed is one query in one
+ * scope, shared by all its subscribers. Feeds about the people and rooms that a round has touched are refreshed first,
+ * and a slower sweep over all feeds finds any other changes. Work is measured in bytes. It is charged to each
+ * subscriber's budget owner: the person, or a bot's owner.
  */
 
 import { carriedBy, type Entry } from '../../chat/api/commands';
@@ -24,24 +29,39 @@ import type { ServerContext } from '../state/context';
 import { MATCHING_COST, STEP_BYTES, type Start } from '../state/query-queue';
 
 const BATCH_INTERVAL_MS = 100;
-/** The minimum time between the starts of two sweeps. */
+/** The minimum time between the starts of two sweeps, in which all subscriptions are refreshed. */
 const SWEEP_INTERVAL_MS = 400;
-/** How often each session's own feeds are answered again while rounds are applied. Their rows may count posts, or expire. */
+/**
+ * How often the queries that only one session subscribes to are run again while rounds are being applied. Their rows
+ * may count posts or expire, and neither triggers a refresh.
+ */
 const OWN_FEEDS_INTERVAL_MS = 5000;
-/** How often the feeds that are about nothing in particular are answered again. Pauses begin and end without a round. */
+/**
+ * How often the queries with the global scope are run again on a timer. They can change without a round, for example
+ * when a person's notification pause begins or ends.
+ */
 const CLOCK_INTERVAL_MS = 15_000;
-/** The work in one response, in one batch of touched feeds, and in one step of a sweep. A larger query delays the next batches. */
+/**
+ * The work limit for one response to a client, one batch of refreshes, or one step of a sweep. If a single query
+ * exceeds it, the following batches are delayed to make up for that.
+ */
 const BATCH_BYTES = 2 * 1024 * 1024;
-/** A batch is divided into this many shares, at most one for each payer. A feed with this many payers is charged to none of them. */
+/**
+ * A batch's work limit is divided into this many shares, and each budget owner may use one. A query whose subscribers
+ * have at least this many budget owners is charged to none of them.
+ */
 const SHARES = 16;
 const SHARE_BYTES = BATCH_BYTES / SHARES;
-/** The size of one response, and the work of one turn in the query queue. */
+/** The size limit of one response, and the work limit of one turn in the query queue. */
 const TURN_BYTES = 256 * 1024;
 /** The fixed cost of answering a query. */
 const FEED_BYTES = 512;
-/** The work that one payer's commands may cause between two batches. */
+/** How much work one budget owner's commands may cause in immediate refreshes between two batches. */
 const SENDER_BYTES = 32 * 1024;
-/** The approximate memory for the subscriptions of one person and their bots. It is enough for 30 sessions with the maximum. */
+/**
+ * The approximate memory limit for the subscriptions of one person and their bots. It allows 30 sessions that each have
+ * the maximum number of subscriptions.
+ */
 const PAYER_BYTES = 8 * 1024 * 1024;
 
 /** The subscribers of one query in one scope. They get the same rows, so each change is computed and encoded once. */
@@ -51,27 +71,36 @@ interface Feed {
   readonly scope: Scope;
   readonly clients: Set<AssignedClient>;
   digest: number;
-  /** The rows last sent, as JSON. A session's own feed keeps none, because nothing would bound their memory. */
+  /**
+   * The rows last sent, as JSON. Empty for a feed that belongs to a single session, because nothing would limit their
+   * memory.
+   */
   rows: readonly string[];
   /** The size of the last answer, and the work that it took. */
   bytes: number;
   cost: number;
-  /** Whether it waits in query queues. Only the first of them to reach it answers it. */
+  /**
+   * Whether the feed is waiting for a refresh in query queues. It may be in several, and only the first to reach it
+   * refreshes it.
+   */
   isQueued: boolean;
 }
 
 const UNANSWERED = { digest: 0, rows: [], bytes: 0, cost: 0, isQueued: false };
 
-/** How much of their shares the payers have used in one batch, and the feeds that exceed them. */
+/**
+ * One batch of refreshes: how much work each budget owner has caused, and the feeds postponed for exceeding their
+ * shares.
+ */
 class Batch {
   readonly spent = new Map<PersonKey, number>();
   readonly excess = new Map<AssignedClient, Feed[]>();
 }
 
-/** Scopes whose feeds wait to be answered again. */
+/** The scopes whose subscriptions are waiting to be refreshed. */
 class Backlog {
   scopes = new Set<Scope>();
-  /** By how much the last batch has exceeded its budget. */
+  /** By how many bytes of work the last batch exceeded its limit. The next batch is smaller by that amount. */
   debt = 0;
 }
 
@@ -81,9 +110,9 @@ export class Sync {
   private readonly sweep = new Backlog();
   /** The feeds that wait in each session's query queue. */
   private readonly queued = new Map<Scope, Set<Feed>>();
-  /** How much of `SENDER_BYTES` each payer has used. An excess carries over to later batches. */
+  /** How much of `SENDER_BYTES` each budget owner has used. An excess carries over to later batches. */
   private readonly spent = new Map<PersonKey, number>();
-  /** How much of `PAYER_BYTES` each client and each payer holds. */
+  /** How much of the memory limit for subscriptions (`PAYER_BYTES`) each client and each budget owner uses. */
   private readonly reserved = new Map<AssignedClient, { readonly payer: PersonKey; readonly bytes: number }>();
   private readonly reservedByPayer = new Map<PersonKey, number>();
   private hasNewRounds = false;
@@ -92,12 +121,12 @@ export class Sync {
   private needsSweep = false;
   private sweepDueMs = 0;
   private dueMs = 0;
-  /** All work so far, in the bytes by which queries are charged. */
+  /** A running total of all work, in the unit of the query budget (bytes). */
   private cost = 0;
 
   constructor(private readonly context: ServerContext) {}
 
-  /** @returns the cost of the request in bytes */
+  /** Replaces a client's set of subscriptions with the one in its request. @returns the cost of the request in bytes */
   onRequest(client: AssignedClient, { id, subscriptions }: SyncRequest): number {
     // A late duplicate must not undo a newer request.
     if (id < client.lastSyncId) return 0;
@@ -112,7 +141,11 @@ export class Sync {
     return cost + memoryOf(wanted);
   }
 
-  /** Replaces a client's share of its payer's memory. @returns false, and changes nothing, if the subscriptions do not fit */
+  /**
+   * Reserves memory for a client's subscriptions from its budget owner's limit, replacing the client's previous
+   * reservation.
+   * @returns false, having changed nothing, if the subscriptions do not fit
+   */
   private reserve(client: AssignedClient, keys: Iterable<string>): boolean {
     const { payer, bytes: before } = this.reserved.get(client) ?? {
       payer: payerOf(this.context.chat, client.person),
@@ -151,7 +184,8 @@ export class Sync {
   onApplied(entries: readonly Entry[], { changed }: Applied): void {
     const { chat } = this.context;
     this.hasNewRounds = true;
-    // A call must not wait for a sweep, and a plain post can begin or end one.
+    // Refresh the recipients of changed urgent messages now. A plain post, which triggers no sweep, can start or end a
+    // page.
     for (const { before, after } of chat.table(UrgentMessages).changes)
       for (const number of (after ?? before)?.called ?? [])
         this.touched.scopes.add(chat.personNumbered(number)?.key ?? '');
@@ -159,7 +193,8 @@ export class Sync {
     if (this.feeds.size === 0 || causes.length + changed.size === 0) return;
     this.needsSweep = true;
     for (const scope of touchedScopes(chat, changed.keys())) if (this.feeds.has(scope)) this.touched.scopes.add(scope);
-    // People see the effects of their own commands at once.
+    // Refresh the senders' own subscriptions immediately, so that people see the effects of their commands without
+    // delay.
     const senders = causes.flatMap((one) => (one.type === 'group' && chat.sessions.get(one.session)) || []);
     for (const { id, person } of new Set(senders)) {
       const [payer, start] = [payerOf(chat, person), this.cost];
@@ -207,14 +242,18 @@ export class Sync {
     const owner = this.context.clients.ofSession(String(scope));
     if (!owner) for (const feed of feeds) refresh(feed);
     else if (feeds.length > 0) {
-      // A session's own feeds may be any queries, so no batch answers them.
+      // A single session's feeds can be arbitrarily expensive queries, so they run in its query queue and not in the
+      // shared batch.
       this.cost += FEED_BYTES;
       for (const feed of feeds) feed.isQueued = true;
       this.enqueue(owner, feeds);
     }
   }
 
-  /** Splits a shared feed's cost among its payers. If it exceeds the shares of all of them, it is left to their own budgets. */
+  /**
+   * Refreshes a shared feed, and splits the cost among its subscribers' budget owners. If none of them has enough of
+   * their share of this batch left, the feed is postponed to their own query queues.
+   */
   private refreshInBatch(feed: Feed, { spent, excess }: Batch): void {
     const payers = new Map<PersonKey, AssignedClient>();
     for (const client of feed.clients) {
@@ -226,20 +265,26 @@ export class Sync {
     const unused = [...payers.keys()].map((payer) => Math.max(0, SHARE_BYTES - (spent.get(payer) ?? 0)));
     for (const payer of payers.keys()) addCount(spent, payer, part);
     if (unused.some((bytes) => bytes >= part)) return this.refresh(feed);
-    // The shares are used up all the same, or a sweep would hand thousands of feeds to the query queue at once.
+    // Charge the batch for the remaining shares anyway, or a sweep could move thousands of feeds to the query queue at
+    // once.
     this.cost += unused.reduce((sum, bytes) => sum + bytes, 0);
     feed.isQueued = true;
     for (const client of payers.values()) pushTo(excess, client, feed);
   }
 
-  /** Anybody can be many anonymous users or readers, so they are one payer, except for the few feeds about themselves. */
+  /**
+   * The budget owner for a client's subscription. Anybody can create many anonymous users or readers, so all of those
+   * share one budget, except for the few subscriptions about themselves.
+   */
   private payerFor({ person }: AssignedClient, scope?: Scope): PersonKey {
     const { chat } = this.context;
     const isVisitor = isReader(person) || chat.people.get(person)?.role === 'anonymous';
     return isVisitor && scope !== person ? 'visitors' : payerOf(chat, person);
   }
 
-  /** Answers feeds from the query budget of a subscriber's payer. */
+  /**
+   * Queues feeds for a refresh that counts against the query budget of this subscriber, or of its owner if it is a bot.
+   */
   private enqueue(client: AssignedClient, feeds: readonly Feed[]): void {
     const [{ session }, payer] = [client, this.payerFor(client)];
     const waiting = this.queued.get(session) ?? new Set();
@@ -258,7 +303,7 @@ export class Sync {
         waiting.delete(feed);
         if (!feed.isQueued) continue;
         this.refresh(feed);
-        // A client causes this work without asking, and for ever, so it counts twice.
+        // Charge a refresh twice, because a subscription keeps causing work indefinitely without any further request.
         this.cost += feed.cost;
         if (feed.scope === session) this.cost += MATCHING_COST * feed.key.length;
         if (this.cost - start > TURN_BYTES) break;
@@ -301,7 +346,10 @@ export class Sync {
     return updateOf([], rows);
   }
 
-  /** The subscribers who may read a feed now. Whoever has lost or gained access moves to another feed, and gets its rows. */
+  /**
+   * The subscribers who may still read a feed. A subscriber whose access has changed is moved to the feed of their new
+   * scope, and is sent its rows.
+   */
   private readersOf({ call, scope, clients, digest }: Feed): readonly AssignedClient[] {
     for (const client of clients) {
       const current = this.scopeOf(client, call);
@@ -362,7 +410,10 @@ function overLimit({ call }: Subscription): Update {
   };
 }
 
-/** Plain posts and read markers are most of the log, so no shared feed may depend on them. */
+/**
+ * Whether a log entry may change the result of a subscribed query. Plain posts and read markers are most of the log, so
+ * they are ignored here, and no query with shared subscribers may depend on them.
+ */
 function mayChangeRows(entry: Entry): boolean {
   if (entry.type !== 'group') return true;
   return entry.commands
@@ -370,7 +421,10 @@ function mayChangeRows(entry: Entry): boolean {
     .some((one) => !['messages', 'say', 'read'].includes(one.type) || ('target' in one && one.target));
 }
 
-/** The scopes that the last round has probably changed. @param present the people whose presence has changed */
+/**
+ * The scopes whose query results the last round has probably changed.
+ * @param present the people whose presence has changed
+ */
 function* touchedScopes(chat: ChatState, present: Iterable<PersonKey>): Iterable<Scope> {
   for (const key of present) for (const room of chat.people.get(key)?.rooms.keys() ?? []) yield `#${room}`;
   for (const { key } of chat.table(Rooms).changesOf('members', 'moderators')) yield `#${key}`;
@@ -382,7 +436,10 @@ function* touchedScopes(chat: ChatState, present: Iterable<PersonKey>): Iterable
       yield chat.personNumbered(person)?.key ?? '';
 }
 
-/** The ranges of rows that two lists have in common, and the indexes of the other rows of `after`. */
+/**
+ * Compares two lists of rows.
+ * @returns the ranges of `before` that are kept, and the indexes of the new rows in `after`
+ */
 function difference(before: readonly string[], after: readonly string[]) {
   const places = new Map(before.map((row, at) => [row, at]));
   const kept: { from: number; to: number; length: number }[] = [];

@@ -19,7 +19,10 @@ const MAX_IN_ROOM = 2;
 const MAX_LISTENERS = 500;
 
 export class TypingUpdates {
-  /** The latest unsent typing indicator of each person. A person and their bots share one slot. */
+  /**
+   * The latest unsent typing indicator of each person. A person and their bots share one entry, so that bots cannot
+   * multiply the traffic.
+   */
   private readonly waiting = new Map<PersonKey, Typing['people'][number]>();
   private dueMs = 0;
 

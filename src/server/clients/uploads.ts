@@ -1,6 +1,6 @@
 /**
  * Proposes the chunks of uploaded files to the log (ADR 39). Posts have priority: this server has one small batch of chunks in
- * flight and queues the rest, so uploads slow down as the cluster gets busy. People take turns.
+ * flight and queues the rest, so uploads slow down as the cluster gets busy. Uploaders are served round-robin.
  * A lost chunk is not acknowledged, so its client resends it.
  */
 
@@ -24,7 +24,10 @@ interface Waiting {
   readonly entry: Uint8Array;
   readonly payer: PersonKey;
   readonly untilMs: number;
-  /** Lets the session's next chunk in; undefined if it did not have to wait for this one. */
+  /**
+   * Lets the session's next chunk be processed. Undefined if the uploader's queue had room, so that nothing was held
+   * back.
+   */
   readonly release: (() => void) | undefined;
 }
 
@@ -35,24 +38,30 @@ interface Flight {
   readonly sinceMs: number;
 }
 
-/** The most chunks in flight. Three fit in one round by default. More would only delay the posts behind them. */
+/**
+ * The maximum number of chunks that are proposed but not committed. By default three fit in one round; more would only
+ * delay the posts behind them.
+ */
 const FLIGHT_CHUNKS = 3;
 /** Once a person has this many file chunks queued here, their further requests are held back (query-queue.ts). */
 const QUEUED_CHUNKS = 8;
 /**
- * Each byte that the balancer does not refund counts as this many against the rate limit of queries. This keeps a client below the
- * rate at which the balancer drops its frames.
+ * Each byte of a rejected chunk counts as this many against the query budget. The balancer refunds only stored chunks
+ * to the client's traffic allowance, so this slows a client down before the balancer starts to drop its frames.
  */
 const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const DISK_REPORT_TTL_MS = 10_000;
 /**
- * While people post, the chunks of one person may be in flight for this long in each second, after a burst. Endless
- * uploads at full speed would delay every post.
+ * While people are posting, one person's chunks may occupy the log for this many milliseconds per second, after an
+ * initial burst of `UPLOAD_BURST_MS`. Continuous uploads at full speed would delay every post.
  */
 export const UPLOAD_MS_PER_SEC = 125;
 export const UPLOAD_BURST_MS = 10_000;
-/** The rate limit always allows this many full chunks (1 MB) a second: a distant cluster's long rounds are mostly idle time. */
+/**
+ * The rate limit always allows this many full chunks (1 MB) per second. In a cluster with distant servers, rounds take
+ * long but are mostly idle time, so a limit on time alone would be too strict.
+ */
 const MIN_CHUNKS_PER_SEC = 16;
 /** Uploads are rate limited only within this time after a post, milliseconds. */
 const AFTER_POST_MS = 1000;
@@ -65,7 +74,7 @@ function follows(before: Waiting, { client, request }: Pick<Waiting, 'client' | 
 export class Uploads {
   private flight: Flight | undefined;
   private waiting: readonly Waiting[] = [];
-  /** The milliseconds of flight that each recent uploader has left. */
+  /** The rate limit of each recent uploader, in milliseconds for which their chunks may be in flight. */
   private readonly rates = new Map<PersonKey, TokenBucket>();
   /** The post counter's last seen value, and when it last changed. */
   private lastPost = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
@@ -108,7 +117,10 @@ export class Uploads {
     if (!isFull) release();
   }
 
-  /** Ends the flight if it is committed or has timed out, and starts the next one. Call this after every event. */
+  /**
+   * Finishes the proposed batch of chunks if it is committed or has timed out, and proposes the next batch. Call this
+   * after every event.
+   */
   settle(): void {
     const { posts } = this.context.counters;
     if (posts !== this.lastPost.posts) this.lastPost = { posts, atMs: this.context.nowMs() };
@@ -136,7 +148,8 @@ export class Uploads {
     for (const one of this.waiting)
       if (chunks.length < FLIGHT_CHUNKS && follows(chunks.at(-1) as Waiting, one)) chunks.push(one);
     this.waiting = this.waiting.filter((one) => !chunks.includes(one));
-    // The timeout starts again, or chunks that waited long would be committed without an acknowledgement.
+    // Restart the timeout. Otherwise chunks that were queued for long would time out in flight, and never be
+    // acknowledged.
     const untilMs = nowMs + this.context.options.limits.server.retryMs;
     this.flight = { chunks, last: { ...(chunks.at(-1) as Waiting), untilMs }, sinceMs: nowMs };
     this.propose();
@@ -153,7 +166,7 @@ export class Uploads {
       rate.owe(Math.min(nowMs - sinceMs, maxMs), nowMs);
       this.rates.set(payer, rate);
     }
-    // Other people go first.
+    // Move this uploader's remaining chunks to the back of the queue, so that other people get their turn.
     const rank = (one: Waiting) => Number(one.payer === payer);
     this.waiting = this.waiting.toSorted((a, b) => rank(a) - rank(b));
     if (client.via) client.via.gateway.outbox.push({ type: 'refund', channel: client.via.channel, bytes });

@@ -33,7 +33,10 @@ const KEPT_SNAPSHOTS = 2;
 const MAX_SKIPPED = 4;
 /** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
 const MAX_DUE = 8;
-/** Each byte delivered to clients counts this much toward the next checkpoint. Below 1, because events are smaller on disk. */
+/**
+ * Each byte delivered to clients counts this much towards the next checkpoint. It is below 1 because events are smaller
+ * on disk.
+ */
 const WORK_SHARE = 1 / 2;
 
 /** Delay before trying again to remove files that may still have deleted text. */
@@ -49,7 +52,9 @@ interface Checkpoint {
   walk: SnapshotWalk | undefined;
   /** The events since the previous checkpoint; undefined if there are none, or once they are written. */
   events: Events | undefined;
-  /** Whether the checkpoint is due because of the log's size, rather than only for an erasure. */
+  /**
+   * Whether the checkpoint is due because the log has grown enough, and not only because of an erasure or a request.
+   */
   readonly isFull: boolean;
   /** The event position of the previous checkpoint that was due to the log's size. */
   readonly since: number;
@@ -90,10 +95,13 @@ export class Checkpoints {
   hasUnerased = false;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;
-  /** Whether files are being removed. */
+  /** Whether unused files are being removed right now. A restore waits meanwhile, because it might need one of them. */
   removing = false;
 
-  /** @param keepsAll whether files must stay although no snapshot of this server refers to them */
+  /**
+   * @param keepsAll returns true while unused files must not be removed, because a restore or repair may still need
+   * them
+   */
   constructor(
     private readonly context: ServerContext,
     latest: Snapshot | undefined,
@@ -109,7 +117,10 @@ export class Checkpoints {
     return this.kept.at(-1);
   }
 
-  /** Whether checkpoints lag by half the threshold of `isFarBehind`. Uploads then wait, so that posts do not have to. */
+  /**
+   * Whether the unwritten checkpoints have reached half the backlog at which posts are held back (`isFarBehind`).
+   * Uploads are paused at this earlier point, so that posts need not be.
+   */
   get isBehind(): boolean {
     return this.areTooMany(2 * this.due.filter(({ isFull }) => isFull).length);
   }
@@ -124,7 +135,10 @@ export class Checkpoints {
     return this.isFarBehind && this.areTooMany(this.due.filter(({ events, isFull }) => events && isFull).length / 2);
   }
 
-  /** Whether an erasure is being written. False while a damaged file holds up the work, because that may take days. */
+  /**
+   * Whether a checkpoint with an erasure is queued or being written. False while a damaged file blocks it, which may
+   * last days.
+   */
   get isErasing(): boolean {
     return this.due.some(({ erasure }) => erasure) && !this.context.files.isBackgroundBlocked;
   }
@@ -134,7 +148,7 @@ export class Checkpoints {
     return [...this.filesInUse(), ...this.usedSegments()].find((file) => file.name === name);
   }
 
-  /** The snapshots, their parts, and the segments of the present history. */
+  /** The files that this server needs: the kept snapshots, their parts, and the segments of the current history. */
   filesInUse(): readonly KeptFile[] {
     return [...this.kept.flatMap(({ file, parts }) => [file, ...parts]), ...this.context.history.segments];
   }
@@ -211,7 +225,10 @@ export class Checkpoints {
     );
   }
 
-  /** A server that has lost its snapshots or rounds may still have the segments after them, and perhaps the only intact copies. */
+  /**
+   * Whether unused files may be removed. Not while committed rounds are missing: a server that has lost snapshots or
+   * rounds may still have later segments, and those could be the only intact copies in the cluster.
+   */
   private get mayRemove(): boolean {
     return !this.keepsAll() && !this.context.view().hasGaps;
   }
@@ -240,7 +257,7 @@ export class Checkpoints {
       () => this.filesOf(checkpoint, history),
       () => {
         this.writing -= 1;
-        // Meanwhile the server may have continued from a peer's snapshot.
+        // This checkpoint is obsolete if the server has switched to a peer's snapshot while it was being written.
         if (this.due[0] !== checkpoint) return;
         this.due = this.due.slice(1);
         const [next] = this.due;
@@ -269,7 +286,8 @@ export class Checkpoints {
     history.onRewritten(rewritten);
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
-    // Snapshots are skipped in pairs, so that the two that are kept still use different copies of their parts.
+    // Skip snapshots while the queue is long, but always two in a row. Snapshots alternate between the two copies of
+    // their part files, and the two snapshots that are kept must not use the same copy.
     const shouldSkip = this.due.length > (this.skipped % PART_COPIES === 0 ? KEPT_SNAPSHOTS : 1);
     if (!walk || (shouldSkip && this.skipped < MAX_SKIPPED)) this.skipped += 1;
     else {
@@ -301,7 +319,7 @@ export class Checkpoints {
     const problem = yield* checkSnapshot(file, parts);
     if (this.due[0] !== checkpoint) return;
     if (problem) {
-      const text = `${file.name} cannot be read back (${problem.bad}): the log is not truncated, and will keep growing; please report this bug`;
+      const text = `the new snapshot ${file.name} cannot be read back (${problem.bad}): the log is not truncated, and will keep growing; please report this bug`;
       this.context.log('error', text);
       return yield* this.removeUnused();
     }
@@ -329,7 +347,8 @@ export class Checkpoints {
   }
 
   /**
-   * The old history files that must be kept because their rewritten copy is missing or damaged. Starts repairing those copies.
+   * Finds the old history files that must be kept because their rewritten replacement is missing or damaged, and starts
+   * repairing those replacements.
    */
   private *unreplacedSegments(): Work<readonly string[]> {
     const { history, files } = this.context;

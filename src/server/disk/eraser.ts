@@ -22,10 +22,16 @@ export class Eraser {
   private finished = NEVER_ERASED;
   /** For each server, the position up to which it is known to have erased all deleted content. */
   readonly positions = new Map<number, number>();
-  /** Whether the marker on disk says that `finished` is complete, so that a restart would not clean up. */
+  /**
+   * Whether the file `erased` records the erasure `finished` as complete, in which case a restart does not clean up
+   * again.
+   */
   private isMarkedComplete = false;
   private isFinishing = false;
-  /** Whether `finished` has spared a last copy, and must be repeated once its incident is acknowledged. */
+  /**
+   * Whether the last erasure kept the quarantine folder because it may hold the last copy of lost data. The erasure is
+   * then repeated once an admin has acknowledged that disk event.
+   */
   private hasSpared = false;
   private proposeAtMs = 0;
   /** The deadline for truncating the log even if a peer still needs it; undefined if no erasure is waiting. */
@@ -61,7 +67,8 @@ export class Eraser {
     const { chat, logClock, options, view, propose } = this.context;
     const { erasePauseMs, retryMs } = options.limits.server;
     if (chat.unerased.isEmpty || nowMs < this.proposeAtMs || this.checkpoints.isErasing) return;
-    // Edits are far more common than deletions, and each erasure costs a snapshot, so they wait longer for one another.
+    // Each erasure costs a snapshot, and edits are far more common than deletions. So if only edits have left old text
+    // behind, wait twice as long to collect more of them.
     const isOfEdits = !chat.unerased.hasDeletions && chat.unerased.hasReplaced;
     const pauseMs = isOfEdits ? 2 * erasePauseMs : erasePauseMs;
     const isEarly = chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + pauseMs;
@@ -97,7 +104,10 @@ export class Eraser {
     );
   }
 
-  /** Makes the next start clean up, because a peer's files have brought deleted text back. */
+  /**
+   * Deletes the marker of the finished erasure, so that the next start cleans up again. This is needed when files
+   * fetched from a peer have brought deleted text back.
+   */
   private withdrawMarker(): void {
     this.isMarkedComplete = false;
     this.isFinishing = true;

@@ -40,7 +40,9 @@ export class GroupCommit {
     // A slow disk keeps up through larger batches. With a stuck disk the queue would exhaust memory, so fail instead.
     if (this.bytes > this.limits.waitingBytes) {
       const megabytes = Math.round(this.bytes / 1024 ** 2);
-      this.fail(new StorageError('failed', `the disk is stuck: ${megabytes} MiB are waiting to be written`));
+      this.fail(
+        new StorageError('failed', `the disk is stuck: ${megabytes} MiB are waiting to be written; check the disk`),
+      );
     } else if (!this.writing) this.written = this.writeAll();
   }
 

@@ -1,4 +1,8 @@
-/** Finds the words for what has happened to this server's data, and proposes them until the log has them (ADR 72). */
+/**
+ * Reports this server's disk events to the admins (ADR 72). A disk event is a loss of data, a disk that was reverted to
+ * an older state, or a repair. Each event is described in a sentence, saved in the data folder so that it survives a
+ * restart, and proposed repeatedly until it is in the replicated log.
+ */
 
 import type { Entry, Open } from '../../chat/api/commands';
 import { Incidents, openIncidents, REPAIR_SHOWN_MS } from '../../chat/features/alerts/incidents';
@@ -16,29 +20,40 @@ import { call, unlessDamaged } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
 
-/** A server that still lacks committed rounds after this long logs what to do, milliseconds. */
+/**
+ * If committed rounds are still missing this many milliseconds after the start, the server logs advice for the
+ * operator.
+ */
 const GAP_MS = 10_000;
-/** How the ID of an incident begins that a client has revealed. */
+/**
+ * The ID prefix of the disk event that all servers were reverted. Only a client that has seen a longer log reveals it.
+ */
 const REVERT_OF_ALL = 'revert of all ';
 
 export class IncidentReports {
   /**
-   * The incidents that the log does not have yet. Those about a last copy stay until they are acknowledged, because after a restart
-   * an erasure may resume before the state has them again.
+   * The disk events that are not in the log yet. An event about the last copy of some data stays here until an admin
+   * acknowledges it. That protects the copy after a restart, when an erasure may resume before the event has been
+   * replayed from the log.
    */
   private pending: readonly Incident[];
-  /** The note `incidents` on the disk, which keeps `pending` over a restart. */
+  /** The current content of the file `incidents`, which preserves `pending` across a restart. */
   private note: string;
   private dueMs = 0;
-  /** The segments that no server has, and whether it is known what is lost with them. */
+  /**
+   * The names of the segments of which no server has an intact copy. `survey` tracks the count of the messages lost
+   * with them.
+   */
   private readonly lost = new Set<string>();
   private survey: 'done' | 'due' | 'running' = 'done';
   private surveyedAtMs = 0;
   /** Whether a snapshot or one of its parts is damaged, and no server has a copy. */
   private wantsCheckpoint = false;
-  /** Where the log ended when this process began, and when that was. */
+  /** The position and log time of the last event when this process started, and the wall-clock time of that start. */
   private start = { position: 0, time: 0, wallMs: 0 };
-  /** What `loadStored` found missing, until this server has it again. */
+  /**
+   * Describes the committed rounds that were missing from the disk at the start; undefined once they have been fetched.
+   */
   private gap: { readonly text: string; warnAtMs: number } | undefined;
   private incarnation: number;
 
@@ -53,25 +68,30 @@ export class IncidentReports {
     if (gap) this.gap = { text: gap, warnAtMs: context.nowMs() + GAP_MS };
   }
 
-  /** Call once the stored rounds are applied. */
+  /** Records where the log ended at the start. Call this once the stored rounds have been applied. */
   onStarted(): void {
     const { chat, options, log } = this.context;
     this.start = { position: chat.position, time: chat.time, wallMs: options.clock.wallMs() };
     if (this.gap) log('warn', `${this.gap.text}: fetching what is missing from the other servers`);
   }
 
-  /** The incidents that no admin has acknowledged, including those that are not in the log yet. */
+  /** The disk events that no admin has acknowledged, including those that are not in the log yet. */
   get open(): readonly Incident[] {
     const { chat, logClock } = this.context;
     return [...openIncidents(chat, logClock.now.monotonicTime), ...this.unlogged()];
   }
 
-  /** Whether erasures must spare the data that this server has set aside. */
+  /**
+   * Whether this server's quarantine folder may hold the last copy of lost data. Erasures must then keep that folder.
+   */
   get hasLastCopy(): boolean {
     return this.pending.some(isAboutLastCopy);
   }
 
-  /** The admins hear of the first repair of a day. @param what the rest of a sentence about this server */
+  /**
+   * Logs and counts a repair. Only a server's first repair of each day is reported to the admins.
+   * @param what the description of the repair, which follows the words "server N"
+   */
   onRepair(what: string): void {
     const { options, counters, log } = this.context;
     const day = Math.floor(options.clock.wallMs() / REPAIR_SHOWN_MS);
@@ -84,7 +104,7 @@ export class IncidentReports {
   /** Call when no server can supply a damaged file. */
   onLost(name: string): void {
     if (isSegment({ name })) {
-      // A lost file may be damaged further, so the loss is counted again once in a cycle of the scrubber.
+      // A damaged file can get worse, so count the lost messages again once in each cycle of the scrubber.
       const isStale =
         this.context.nowMs() - this.surveyedAtMs >= (this.context.options.scrubMs ?? Number.POSITIVE_INFINITY);
       if (!this.lost.has(name) || isStale) this.survey = 'due';
@@ -95,7 +115,9 @@ export class IncidentReports {
     this.onRepair(`found ${name} damaged, and replaces it with a new snapshot`);
   }
 
-  /** Reports a client that has seen more than the log has, which proves that all servers were reverted. */
+  /**
+   * Reports a revert if a client has seen more events than the log has, which proves that all servers were rolled back.
+   */
   onApplied(entries: readonly Entry[], { opened }: Applied): void {
     const { options } = this.context;
     for (const { assignment, refusal } of opened) {
@@ -110,9 +132,12 @@ export class IncidentReports {
     const device = chat.credentialWithKey(key);
     const epochs = chat.epochs.list.filter(({ from }) => from <= position).slice(-2);
     const epoch = epochs.at(-1);
-    // `synod verify --repair` has reported its own loss.
+    // Ignore unusable devices, and rollbacks caused by `synod verify --repair`, which has already reported what it
+    // lost.
     if (!device || !chat.isUsable(device) || !epoch || epochs.some(({ id }) => id.startsWith(REPAIR_EPOCH))) return;
-    // Clients return for weeks after a revert. Only one that contradicts this very process can reveal another revert.
+    // After a revert, clients that saw the old log keep reconnecting for weeks, and must not each cause a report. An
+    // acknowledged revert is followed by a new report only if the client's position conflicts with an epoch that began
+    // since this process started.
     const isSinceStart = epoch.from > this.start.position;
     const known = isSinceStart ? this.open : [...chat.table(Incidents).rows(), ...this.pending];
     if (known.some(({ id }) => id.startsWith(REVERT_OF_ALL))) return;
@@ -137,13 +162,16 @@ export class IncidentReports {
     if (note !== this.note) files.runOnce(call('writeNote', 'incidents', note || undefined), () => {});
     this.note = note;
     const entries: Entry[] = this.unlogged().map((incident) => ({ type: 'incident', ...incident }));
-    // If this entry is lost, the scrubber finds the file again.
+    // The checkpoint is proposed only once. If the proposal is lost, the scrubber finds the damaged snapshot again.
     if (this.wantsCheckpoint) entries.push({ type: 'checkpoint' });
     this.wantsCheckpoint = false;
     propose(entries.map(encodeEntry));
   }
 
-  /** Call with each new Paxos state. A new incarnation means that the peers know more than this server's disk. */
+  /**
+   * Reports a wiped or reverted disk. Call this with each new Paxos state: the incarnation number changes when the
+   * peers remember more about this server than its own disk does.
+   */
   onState({ standing, incarnation }: HardState): void {
     const { options } = this.context;
     if (incarnation === this.incarnation || options.scrubMs === undefined) return;
@@ -162,7 +190,7 @@ export class IncidentReports {
     } else if (gap && nowMs >= gap.warnAtMs && context.state() !== 'restoring') {
       gap.warnAtMs = Number.POSITIVE_INFINITY;
       const advice =
-        'start all of them. If none has it, continue with synod backup --without-majority (docs/how-to/recover.md)';
+        'start all the other servers. If none has that round, continue with synod backup --without-majority (docs/how-to/recover.md)';
       context.log(
         'error',
         `this server cannot vote until another one sends round ${context.view().committed}: ${advice}`,
@@ -170,7 +198,7 @@ export class IncidentReports {
     }
   }
 
-  /** Reads the whole history, to count what is lost. */
+  /** Reads the whole history to count the messages that cannot be read, and reports the loss. */
   private surveyLoss(): void {
     [this.survey, this.surveyedAtMs] = ['running', this.context.nowMs()];
     const { checkpoints } = this;
@@ -198,7 +226,7 @@ export class IncidentReports {
     if (this.add(incident)) this.context.log('error', incident.text);
   }
 
-  /** @returns whether the incident is new */
+  /** Queues a disk event for the log, unless it is queued or logged already. @returns whether it was new */
   private add(incident: Incident): boolean {
     const isKnown =
       this.pending.some(({ id }) => id === incident.id) || this.context.chat.table(Incidents).has(incident.id);

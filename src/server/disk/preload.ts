@@ -1,6 +1,7 @@
 /**
- * Loads the segments' directories in the background after a start or a restore, newest first. Otherwise the first reader would wait
- * for all of them, and be rate limited for it.
+ * Loads the directory (the table of contents) of each history segment in the background after a start or a restore,
+ * newest first. Otherwise the first client to read the history would have to wait for all of them, and that work would
+ * count against its rate limit.
  */
 import type { History } from '../../store/history/history';
 import { Segment, type SegmentInfo } from '../../store/history/segment';

@@ -1,6 +1,7 @@
 /**
- * Looks for damage before somebody needs the data (ADR 72). Each file in use is read once in a cycle, evenly spread over it, and
- * the position survives a restart. A damaged file is repaired as if a read had found it.
+ * The scrubber reads all of a server's files in a slow cycle, so that damage is found and repaired while the other
+ * servers still have intact copies (ADR 72). The reads are spread evenly over the cycle, and a restarted server
+ * continues where it stopped. A damaged file is repaired in the same way as when an ordinary read finds it.
  */
 import { call, type Work } from '../../store/journal/file-tasks';
 import type { KeptFile } from '../../store/journal/storage';
@@ -8,13 +9,19 @@ import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
 import type { IncidentReports } from './incident-reports';
 
-/** How often the journal's files and the latest snapshot are looked for. Until a deletion is noticed, a crash would lose them. */
+/**
+ * How often to check that the journal's files and the latest snapshot still exist. The interval is short, because a
+ * deleted file can be rewritten from memory only while the server is still running.
+ */
 const JOURNAL_MS = 1000;
-/** How often in a cycle the whole journal is read. It is small, and has the only copy of the newest messages on this disk. */
+/**
+ * How many times per cycle the whole journal is read. It is small, and holds this disk's only copy of the newest
+ * messages.
+ */
 const JOURNAL_READS = 24;
 
 export class Scrubber {
-  /** When each kind of work is due, on the monotonic clock; infinite while it runs. */
+  /** When each of the three checks is due next, on the monotonic clock. The value is infinite while the check runs. */
   private fileDueMs = 0;
   private journalDueMs = 0;
   private thoroughDueMs = 0;
@@ -49,7 +56,10 @@ export class Scrubber {
     });
   }
 
-  /** A server cannot start without its snapshot, and can write a new one only while it runs. */
+  /**
+   * Checks that the latest snapshot still exists. A server cannot start without it, and can replace it only while
+   * running.
+   */
   private lookForSnapshot(): void {
     const name = this.checkpoints.latest?.file.name;
     if (name === undefined || name === this.missingSnapshot) return;
@@ -71,7 +81,7 @@ export class Scrubber {
       [this.last, this.fileDueMs] = [file.name, nowMs + share * cycleMs];
       if (found === 'damaged') return files.onDamaged(file.name);
       if (found === 'rewritten') this.incidents.onRepair(`found ${file.name} damaged, and has written it anew`);
-      // An operator may have put a lost file back.
+      // The file is intact now. If it was marked as lost, an operator has put a good copy back.
       if (files.isLost(file.name)) files.onRepaired(file.name);
     });
   }

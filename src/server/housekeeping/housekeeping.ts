@@ -41,10 +41,13 @@ export class Housekeeping {
 
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
   private missed = new Map<string, { readonly session: string; readonly sinceMs: number }>();
-  /** When the majority was last missing. Clients could not return to any server then. */
+  /**
+   * When this server last lacked a majority. Clients could not reconnect until then, so their grace period starts
+   * there.
+   */
   private unavailableAtMs = Number.NEGATIVE_INFINITY;
 
-  /** When to continue a clean-up that was too much work for one round. */
+  /** When to propose the next sweep, if the last one had more to clean up than fits in one round. */
   private sweepDueMs = Number.POSITIVE_INFINITY;
 
   private readonly preload: Preload;
@@ -114,21 +117,27 @@ export class Housekeeping {
     this.context.sendTo(client, { type: 'state', majority: false, reason: this.outage });
   }
 
-  /** @param hasLeft false if a part of the cluster has failed. The session then stays online until `unassignMissed` gives it up */
+  /**
+   * Handles a client that the balancer reports as gone.
+   * @param hasLeft false if the cause is a failure in the cluster. The client is then expected back, so its session
+   * stays online until `unassignMissed` times it out
+   */
   onGone(assignment: Assignment, hasLeft: boolean): void {
     const client = this.context.clients.unassign(assignment);
     if (!client || client.session === '') return;
     // A client that disconnects before its session is open has probably timed out, and is trying another balancer.
     const isExpectedBack = !hasLeft || client.opening !== undefined;
-    // Another gateway can send push notifications only once this one's session is offline.
+    // Do not wait for a gateway to return: another gateway can take over sending push notifications only once this
+    // one's session is offline.
     if (isExpectedBack && !isGatewaySession(this.context.chat, client.session)) return;
     const dueMs = this.context.nowMs() + this.context.options.limits.server.unassignGraceMs;
     this.disconnected.set(client.openId, { session: client.session, dueMs });
   }
 
   /**
-   * Whether this server can serve clients: there is a leader, this server keeps up with it, and the log has a log ID and a supported
-   * protocol version. The rules of older versions only replay old rounds.
+   * Whether this server can serve clients: there is a leader, this server keeps up with it, and the log has a log ID
+   * and a supported protocol version. The rules of older protocol versions are kept only to replay old rounds, not to
+   * serve clients.
    */
   serving(): boolean {
     const { chat } = this.context;

@@ -1,6 +1,7 @@
 /**
- * Expires lock leases that were not renewed (ADR 45). The leader times a lease on its monotonic clock, from when it first sees
- * the renewal. The holder counts from before it sent the renewal, so it always gives up first, whatever the wall clocks do.
+ * Expires lock leases that were not renewed (ADR 45). The leader times a lease on its monotonic clock, from when it
+ * first sees the renewal. The holder starts its own timer before it sends the renewal. So the holder always considers
+ * its lease expired before the leader does, whatever the wall clocks show.
  */
 
 import { type Claim, Locks } from '../../chat/features/programs/locks';

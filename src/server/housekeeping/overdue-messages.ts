@@ -1,4 +1,8 @@
-/** The leader's search for expired direct messages that no retention mark covers, such as those from before 0.5.0 (ADR 90). */
+/**
+ * Expires old direct messages that the regular sweep cannot find (ADR 90). The sweep relies on retention marks, which
+ * record how far a room's messages had got at a certain time. Some messages have no mark, such as those from before
+ * 0.5.0, so the leader reads their times from the history and proposes their expiry.
+ */
 
 import { ChatRetention, dueFloor, type Mark } from '../../chat/state/retention';
 import type { Room } from '../../chat/state/rooms';
@@ -20,13 +24,15 @@ export function expireOverdueMessages(context: ServerContext): void {
   const { chat, logClock, files, propose, options } = context;
   const { ageMs } = chat.table(ChatRetention).of();
   if (ageMs === 0) return;
-  // Messages have only wall-clock times. The earlier clock counts, so that clocks which jump ahead delete nothing early.
+  // Messages carry only wall-clock times. Use the earlier of the two log clocks, so that a wall clock that jumps ahead
+  // cannot delete messages early.
   const cutoff = Math.min(logClock.now.time, logClock.now.monotonicTime) - ageMs;
-  // Ordinary marks are closer than a sixteenth of the limit, so this leaves their messages to the sweep.
+  // Regular retention marks are less than a sixteenth of the retention period apart. Selecting only conversations that
+  // are overdue by more than that leaves the messages with marks to the sweep.
   const rooms = [...chat.roomsByKey.values()]
     .filter(({ floor, messages }) => messages > floor.index && floor.nextTime < cutoff - ageMs / 16)
     .filter((room) => isConversation(room.key) && !dueFloor(room, ageMs, logClock.now.monotonicTime));
-  // Unreadable conversations stay overdue. If each pass began with the same ones, they could keep out all others.
+  // Start at a random conversation. Those with damaged history stay overdue, and could otherwise fill every pass.
   const first = rooms.length > MAX_READ_CONVERSATIONS ? randomInt(options.random, 0, rooms.length) : 0;
   const chosen = [...rooms.slice(first), ...rooms.slice(0, first)].slice(0, MAX_READ_CONVERSATIONS);
   function* reading(): Work<readonly Uint8Array[]> {
@@ -40,7 +46,10 @@ export function expireOverdueMessages(context: ServerContext): void {
   if (rooms.length > 0) files.read(reading, propose, () => {});
 }
 
-/** The mark before the room's first event from `cutoff` on, or as far towards it as one pass reads; undefined if it learns nothing. */
+/**
+ * Finds the retention mark just before the room's first event at or after `cutoff`. If the pass reaches its block limit
+ * first, returns a mark for the last event that it read. Undefined if there was nothing to read.
+ */
 function* floorBefore(history: History, room: Room, cutoff: number): Work<Mark | undefined> {
   let to: Mark | undefined;
   let { index } = room.floor;

@@ -56,8 +56,9 @@ export class Divergence {
   }
 
   /**
-   * @param applied every round below is applied
-   * @param restoring this server is getting the state of a peer
+   * Compares the peers' waiting digests with this server's, and broadcasts its own once a second.
+   * @param applied all rounds below this one are applied
+   * @param restoring whether this server is fetching a peer's snapshot, and so has no state worth comparing
    */
   tick(applied: Round, restoring: boolean): void {
     for (const [from, remote] of this.waiting) this.compareWith(from, remote);
@@ -73,14 +74,14 @@ export class Divergence {
     this.context.send({ type: 'broadcast', message: { type: 'StateDigest', ...local, equal, erased, freeBytes } });
   }
 
-  /** Discards the comparison state of servers that are not in `peers`. */
+  /** Forgets the digests and comparison results of servers that are no longer in `peers`. */
   setPeers(peers: readonly ServerId[]): void {
     for (const known of [this.waiting, this.equalAt, this.differsAt]) {
       for (const id of known.keys()) if (!peers.includes(id)) known.delete(id);
     }
   }
 
-  /** The servers whose state differs. */
+  /** The servers whose state differed from this server's at the last comparison of digests. */
   get differing(): readonly ServerId[] {
     return [...this.differsAt.keys()];
   }
@@ -115,7 +116,7 @@ export class Divergence {
   private leave(others: readonly ServerId[], round: Round): void {
     const ids = [...others].sort((a, b) => a - b).join(', ');
     this.context.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
-    const reason = `the history here differs from that of servers ${ids}, noticed at round ${round}`;
+    const reason = `the history here differs from that of servers ${ids}, which are a majority (noticed at round ${round})`;
     this.context.send({ type: 'damaged', reason });
   }
 }

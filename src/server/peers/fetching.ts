@@ -14,7 +14,10 @@ const BACKOFF_TIMEOUTS = 6;
 const STALL_TIMEOUTS = 6;
 /** A file can be corrupted in transit, so a peer's copy counts as damaged only after this many hash mismatches. */
 const MAX_WRONG_COPIES = 4;
-/** No chunk is requested while this many wait for the disk, which may be slower than the network. */
+/**
+ * No further chunk is requested while this many are waiting to be written, because the disk may be slower than the
+ * network.
+ */
 export const MAX_UNWRITTEN_CHUNKS = 16;
 
 /** The download of one file. */
@@ -32,7 +35,7 @@ interface Transfer {
   writing: number;
   /** Peers that do not have the file, or whose copy is damaged. */
   readonly without: Set<number>;
-  /** The sender of each copy that failed the hash check. A peer may appear more than once. */
+  /** The peer that sent each copy that failed the hash check. A peer may appear more than once. */
   readonly wrong: number[];
   /** Peers that did not answer. */
   readonly silent: Set<number>;
@@ -53,9 +56,10 @@ export class Fetching {
 
   /**
    * @param sources the peers and their backoff state, shared with other requesters
-   * @param isWanted whether a file is still needed. One that is not must stay off the disk, because it may have been erased
+   * @param isWanted whether a file is still needed. An unneeded file must not be written, since it may hold erased messages
    * @param onFetched called when the file is stored and matches the hash in its name
-   * @param onGone called when no peer supplies the file, or it is no longer wanted; `isCertain` if all of them replied that they do not have it
+   * @param onGone called when no peer supplies the file, or it is no longer needed. `isCertain` is true if every peer
+   *   replied that it does not have the file
    */
   constructor(
     private readonly context: ServerContext,
@@ -125,7 +129,7 @@ export class Fetching {
     const lateMs = this.context.nowMs() - this.timeouts(2);
     for (const transfer of this.transfers) {
       if (transfer.requestedAtMs !== undefined && transfer.requestedAtMs <= lateMs) this.onTimeout(transfer);
-      // Also without a timeout, because the last peer that was still to be asked may have left the cluster.
+      // Check this even without a timeout, because the only peer that had not been asked yet may have left the cluster.
       if (transfer.peer === 0 && this.transfers.includes(transfer)) this.endIfGone(transfer);
     }
     this.sendRequests();
@@ -194,7 +198,7 @@ export class Fetching {
     });
   }
 
-  /** Gives up on the transfer's current peer, which lacks the file or has a damaged copy. */
+  /** Stops asking the transfer's current peer for this file, because it lacks the file or has a damaged copy. */
   private giveUpOnPeer(transfer: Transfer): void {
     transfer.without.add(transfer.peer);
     this.restart(transfer);
@@ -275,7 +279,9 @@ export class Sources {
     return this.freeAtMs.size;
   }
 
-  /** Whether each present peer is among these. Counting would not tell, because the members may have changed. */
+  /**
+   * Whether `peers` includes every current peer. Comparing counts would be wrong, because the members may have changed.
+   */
   areAllIn(peers: readonly number[]): boolean {
     return [...this.freeAtMs.keys()].every((peer) => peers.includes(peer));
   }

@@ -21,7 +21,10 @@ export class FileSender {
   private reading = false;
   /** No further chunk is read before this time, on the monotonic clock. */
   private freeAtMs = 0;
-  /** The counts of events and posts when the last chunk was read. Events alone do not show that people post: uploads add them too. */
+  /**
+   * The number of events and of posts when the last chunk was read, to tell whether people are posting. The events
+   * alone would not show that, because uploads create events too.
+   */
   private position = 0;
   private posts = 0;
 

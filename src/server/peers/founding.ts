@@ -1,5 +1,6 @@
 /**
- * Decides which servers may begin a log. One without data needs a permit, because its disk may only be unmounted (ADR 72).
+ * Decides which servers may bootstrap a cluster, that is, start a new log. A server without data may do so only if its
+ * folder has a permit file, because an empty folder could also be a volume that is not mounted (ADR 72).
  *
  * Servers restored from a backup agree on a new log ID at their first start (ADR 27). Paxos is paused until then.
  *
@@ -10,7 +11,7 @@
  * A server that starts later joins the log that a majority has (peer-logs.ts).
  *
  * Invariant: a folder joins one log, and votes only after that is durable. So at most one log gets a majority, even if two are
- * founded at once. The names are random, so no log of an earlier restore names a folder of this one.
+ * started at once. The names are random, so the log of an earlier restore never names a folder of this restore.
  */
 
 import { Digest } from '../../chat/values/digest';
@@ -22,7 +23,7 @@ import { ADVICE } from '../../store/journal/storage';
 import type { ServerContext } from '../state/context';
 import type { PeerLogs } from './peer-logs';
 
-/** A server that is still waiting after this long logs the reason, milliseconds. */
+/** If the server still has no log to join this many milliseconds after its start, it logs a warning with the reason. */
 const WAITING_MS = 10_000;
 
 export class Founding {
@@ -35,7 +36,7 @@ export class Founding {
   private hasWarned = false;
 
   /**
-   * @param hasPermit whether the data folder has the permit to begin a new chat
+   * @param hasPermit whether the data folder has the permit file that allows bootstrapping a new cluster
    * @param disk the name of this server's folder; undefined until it is durable
    * @param commit commits a value as the next round
    */
@@ -52,7 +53,10 @@ export class Founding {
     return isRestored(this.context.chat.logId) && this.context.view().servers.length > 1;
   }
 
-  /** Whether this server has no data and no permit, and has found no log to join. It then ignores its peers. */
+  /**
+   * Whether this server has no data, may not bootstrap a cluster, and has found no log to join. It then ignores its
+   * peers.
+   */
   get lacksPermit(): boolean {
     return !this.hasPermit && this.logs.logId === '' && this.context.view().incarnation === 0;
   }
@@ -61,7 +65,7 @@ export class Founding {
     if (disk !== '' && logId === this.logs.logId) this.offers.set(from, { disk, atMs: this.context.nowMs() });
   }
 
-  /** Joins the peer's log if its first round lists this server's data folder among the founders. */
+  /** Joins the peer's log if its first round lists this server's data folder among the initial members. */
   onValues(logId: string, { values: [first] }: Values): void {
     const batch = first && decodeBatch(first.value);
     const [entry] = batch && !('bad' in batch) ? batch.entries : [];
@@ -73,7 +77,7 @@ export class Founding {
     if (this.isWaiting) this.requestRounds();
     if (hasLogId(this.logs.logId) || this.context.nowMs() < this.announceDueMs) return;
     this.announceDueMs = this.context.nowMs() + 2 * this.context.options.limits.paxos.heartbeatMs;
-    // A folder that has lost rounds has joined a log already.
+    // A folder that is missing committed rounds has joined a log before, so it must not offer to start a new one.
     const disk = this.context.view().hasGaps ? '' : this.offer;
     this.context.send({ type: 'broadcast', message: { type: 'NoLogId', disk } });
     this.maybeWarn();
@@ -127,7 +131,7 @@ export class Founding {
     if (this.lacksPermit && this.logs.ahead.length === 0)
       return log(
         'warn',
-        `this server has no data, and waits for one that has. Start the others; if all are empty, ${ADVICE.empty}`,
+        `this server has no data, and waits for one that has. Start the other servers; if all their data folders are empty, ${ADVICE.empty}`,
       );
     const text = this.isWaiting
       ? 'this server was restored, and waits for a majority of the servers: restore the same backup for them, and start them'

@@ -1,11 +1,12 @@
 /**
- * Decides when messages are padded to find links that drop large packets: while the cluster is in use or in trouble, and briefly
- * once a minute when it is idle (ADR 78).
+ * Decides when to probe the links between servers. During a probe, messages are padded, so that a link which passes
+ * small packets but drops large ones is noticed (ADR 78). Probes run while the cluster is in use or has a problem. An
+ * idle cluster probes only briefly once a minute, to save traffic.
  */
 import { STALL_TIMEOUTS } from '../../paxos/options';
 import type { ServerContext } from '../state/context';
 
-/** The pause between the probes of an idle cluster. */
+/** How long an idle cluster waits between two probes of its links with padded messages. */
 const IDLE_PAUSE_MS = 60_000;
 /** A probe lasts at least this long, so that it includes a padded message on each link. */
 const MIN_PROBE_MS = 2000;
@@ -25,7 +26,10 @@ export class LinkProbes {
     return this.context.nowMs() < this.untilMs;
   }
 
-  /** Call this for what the other servers may not know of. They are told with the next tick. */
+  /**
+   * Starts or extends a probe because of a local event, such as a client's request. The next tick tells the other
+   * servers.
+   */
   onOwnReason(): void {
     this.hasReason = true;
     this.prolong();
@@ -35,7 +39,10 @@ export class LinkProbes {
     this.untilMs = this.context.nowMs() + this.probeMs;
   }
 
-  /** Call this before the tick sends anything padded, behind which the announcement would be stuck. */
+  /**
+   * Announces a probe to the peers. Call this before the tick sends any padded message: on a faulty link, the
+   * announcement would be stuck behind that message.
+   */
   tick(isServing: boolean): void {
     const { nowMs, send } = this.context;
     if (!isServing || nowMs() >= this.untilMs + IDLE_PAUSE_MS) this.onOwnReason();

@@ -21,7 +21,10 @@ export type NextStep =
   | { readonly type: 'done'; readonly generation: number; readonly members: readonly number[] };
 
 export class ChangeOfMembers {
-  /** The number of committed rounds at the previous poll. A server that has reached it counts as caught up. */
+  /**
+   * The cluster's number of committed rounds at the previous poll. A new server that has reached it counts as caught
+   * up.
+   */
   private goal = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -38,7 +41,7 @@ export class ChangeOfMembers {
     const refusal = this.refusal(latest);
     if (refusal !== undefined || this.isAgreed(latest)) return refusal;
     if (2 * silent.length < future.length) return undefined;
-    return `that would leave no majority: of ${future.join(', ')}, the servers ${silent.join(', ')} do not answer; start them, or remove these instead`;
+    return `this change would leave no majority: of the future members ${future.join(', ')}, the servers ${silent.join(', ')} do not answer; start them, or remove these instead`;
   }
 
   /** Decides the next step of the membership change. @param reports one per reachable server */

@@ -22,7 +22,10 @@ export class Members {
   /** The protocol version that the data folder's format is known to be marked with. */
   private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
-  /** When `warnIfLost` last ran, and how many rounds were committed then. */
+  /**
+   * When the server last checked whether it is receiving the log (`warnIfLost`), and how many rounds were committed
+   * then.
+   */
   private lastCheck: { readonly atMs: number; readonly committed: number } | undefined;
   private hasWarned = false;
 
@@ -41,7 +44,10 @@ export class Members {
     return Math.max(this.context.chat.cluster.version, OLDEST_VERSION);
   }
 
-  /** The version for a new log: the newest that the connected servers support. An absent server must not hold the chat back. */
+  /**
+   * The protocol version for a new cluster: the newest that all connected servers support. Servers that are not
+   * connected are ignored, so that they do not force the cluster to start with an old version.
+   */
   get foundingVersion(): number {
     return Math.min(this.maxVersion, ...this.versionOfPeer.values());
   }
@@ -57,7 +63,10 @@ export class Members {
     else this.connected.delete(peer);
   }
 
-  /** @param isRestoring a peer's history is being fetched, and nothing is committed until all of it is here */
+  /**
+   * @param isRestoring whether a peer's history is being fetched. No round is committed meanwhile, which needs no
+   * warning
+   */
   tick(nowMs: number, isRestoring = false): void {
     if (isRestoring) this.lastCheck = undefined;
     else if (!this.lastCheck || nowMs - this.lastCheck.atMs >= LOST_MS) this.warnIfLost(nowMs);
@@ -69,8 +78,9 @@ export class Members {
   }
 
   /**
-   * Raises the folder's format once this server's version is enabled. Until then a downgrade must be able to open the folder.
-   * Call this after each round too, because the older version cannot read the snapshot that the switch takes.
+   * Marks the data folder with the new format once the cluster has enabled this server's protocol version. Until then,
+   * an older version must still be able to open the folder. Call this after each round too, because enabling a version
+   * takes a snapshot that the older version cannot read.
    */
   maybeRaiseFormat(): void {
     if (this.version < this.maxVersion || this.version <= this.folderVersion) return;
@@ -84,7 +94,10 @@ export class Members {
     this.context.propose([encodeEntry({ type: 'members', change })]);
   }
 
-  /** @param restored how much of a peer's history has arrived, 0 to 1000; undefined: none is being fetched */
+  /**
+   * This server's report for `synod members`.
+   * @param restored the progress of fetching a peer's history, from 0 to 1000; undefined if none is being fetched
+   */
   report(restored: number | undefined): MemberReport {
     const { options, chat } = this.context;
     const { generation, servers, committed, standing, role } = this.context.view();
@@ -115,14 +128,15 @@ export class Members {
     if (!isLost || !isStuck || this.hasWarned) return;
     this.hasWarned = true;
     const text =
-      'still waiting for the log from the other servers; check with synod members that they run, and give them this configuration too';
+      'still waiting for the log from the other servers; check with synod members that they are running, and that their configuration lists this server';
     log('warn', text);
   }
 
   private maybeEnableVersion(nowMs: number): void {
     const { options, chat, propose, log, view } = this.context;
     const { role, peers } = view();
-    // An absent member holds up the newest version, but not the oldest one, without which this server serves no client.
+    // A member that is not connected is assumed to support only the oldest version. It thus delays the newest version,
+    // but not the oldest, which must be enabled before this server serves any client.
     const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? OLDEST_VERSION));
     if (role !== 'leader' || !hasLogId(chat.logId) || chat.isEnabled(version)) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;

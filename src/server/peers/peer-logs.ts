@@ -12,7 +12,7 @@
  * A log forks if some servers are rolled back to older copies and continue, and then a server with the original history returns.
  * The log ID is then the same, so the fork is detected by the epochs (chat/values/epochs.ts).
  *
- * Invariant: a server gives up its log only if a majority of the members has another one.
+ * Invariant: a server discards its own log only if a majority of the members has a different one.
  */
 
 import type { Tip } from '../../chat/values/epochs';
@@ -62,7 +62,7 @@ export class PeerLogs {
     this.peerLogs.delete(peer);
   }
 
-  /** Call this for every message, before `admits`. */
+  /** Records which log a peer has. Call this for every message from a peer, before `admits`. */
   onHeard(from: number, logId: string, tip: Tip | undefined, message: MessageOfServer): void {
     const peerLog = this.peerLogOf(from, logId);
     if (message.type === 'Heartbeat') this.noteLeading(peerLog, message);
@@ -92,7 +92,7 @@ export class PeerLogs {
     return this.peersWith(({ isForked }) => isForked);
   }
 
-  /** Whether the peer was restored from the same backup, and has not joined a log yet. */
+  /** Whether the peer was restored from the same backup as this server, and has not joined the new log yet. */
   isBehind(peer: number): boolean {
     const logId = this.peerLogs.get(peer)?.logId ?? '';
     return isRestored(logId) && continues(this.logId, logId);
@@ -139,7 +139,7 @@ export class PeerLogs {
     if (isRestored(chat.logId) && standing === 'starting') return;
     const others = this.peersWith((peerLog) => peerLog.logId !== '' && peerLog.logId !== logId).length;
     const leads = from === leader || (this.peerLogs.get(from)?.leads === true && having >= others);
-    // If this server can vote but has no log ID, it is a founding member that missed the first round, which sets the ID.
+    // A server that can vote but has no log ID is an initial member that missed the first round, which sets the ID.
     const isFounder = chat.logId === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
     if (isOffered && (leads || (isFounder && others === 0))) return this.choose(logId);
     const [only = '', ...more] = new Set([...this.peerLogs.values()].map((peerLog) => peerLog.logId).filter(Boolean));
@@ -156,7 +156,7 @@ export class PeerLogs {
   private maybeLeaveFork(): void {
     const { forked } = this;
     if (!this.areMajority(forked)) return;
-    const reason = `the history here differs from that of servers ${forked.join(', ')}, since one side was rolled back`;
+    const reason = `the history here differs from that of servers ${forked.join(', ')}, because they or this server were rolled back`;
     this.context.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
     this.context.send({ type: 'damaged', reason });
   }

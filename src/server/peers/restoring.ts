@@ -24,7 +24,9 @@ import { Fetching, Sources } from './fetching';
 
 /** Backoff for a peer that has no newer snapshot, in request timeouts. */
 const BACKOFF_TIMEOUTS = 6;
-/** A file that no peer has whole is fetched again after twice the last pause, up to this many milliseconds. */
+/**
+ * If no peer has an intact copy of a file, the pause between attempts doubles each time, up to this many milliseconds.
+ */
 const MAX_PAUSE_MS = 600_000;
 
 interface Job {
@@ -42,7 +44,7 @@ interface Job {
   snapshot: Snapshot | undefined;
   /** The files that have not arrived yet: parts of the snapshot until it is opened, and then its segments. */
   readonly missing: Set<string>;
-  /** The segments that all peers have failed to supply whole. */
+  /** The segments of which no peer could supply an intact copy. */
   readonly refused: Set<string>;
 }
 
@@ -51,7 +53,7 @@ interface Damage {
   readonly file: FileInfo;
   /** When to retry the fetch, on the monotonic clock; undefined while a fetch is running. */
   againAtMs: number | undefined;
-  /** How many peers replied that they do not have the file. */
+  /** Whether none, some or all of the peers have replied that they do not have the file. */
   refusedBy: 'nobody' | 'some' | 'all';
   pauseMs: number;
 }
@@ -94,8 +96,9 @@ export class Restoring {
   }
 
   /**
-   * Whether the removal of unused files must wait. No local snapshot refers to fetched files yet. And if an erasure removed a
-   * segment while it is rebuilt, the rebuilt copy would bring its deleted text back.
+   * Whether the removal of unused files must wait. During a restore, fetched files look unused, because no local
+   * snapshot lists them yet. And if an erasure removed a segment while it is being rebuilt, the rebuilt copy would
+   * bring its deleted text back.
    */
   get keepsAll(): boolean {
     return this.job !== undefined || this.rebuilding.size > 0;
@@ -181,7 +184,10 @@ export class Restoring {
     this.fetching.add(requested.map(({ file }) => file));
   }
 
-  /** Ends all repairs, because the last peer has left the cluster. */
+  /**
+   * Ends all repairs of damaged files when the last peer has left the cluster, since nobody can supply the files any
+   * more.
+   */
   private onAlone(): void {
     const names = [...this.damaged.keys()];
     this.damaged.clear();
@@ -206,7 +212,8 @@ export class Restoring {
     if (job.committed === undefined && this.context.view().committed < snapshot.round) return this.backOff(job, from);
     this.stop();
     this.context.restored(snapshot);
-    // Work that waits for a damaged file starts again. If it still needs the file, that is fetched again.
+    // Restart the work that was waiting for a damaged file. If that work still needs the file, the file is fetched
+    // again.
     for (const name of this.damaged.keys()) {
       this.onRepaired(name);
       const isReplaced = !snapshot.segments.some((segment) => segment.name === name);
@@ -258,17 +265,20 @@ export class Restoring {
         // A repair cannot use a snapshot that needs the damaged file itself. Ask again later, unless all peers lack that file.
         return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
       }
-      // In a catch-up, pass over each peer's snapshot once if it needs a refused segment, because another's may do without.
+      // When catching up, skip a peer's snapshot once if it needs a segment that no peer could supply, because another
+      // peer's snapshot may not need that segment.
       const wouldLoseData = snapshot.segments.some(({ name }) => job.refused.has(name) && !this.fetched.has(name));
       if (wouldLoseData && !job.useless.has(job.offeredBy)) {
         job.file = undefined;
         return this.onUseless(job, job.offeredBy);
       }
-      // The peer's segments have deleted text. If they end up unused, they must not stay until the next checkpoint.
+      // The peer's segments still contain deleted text. If they end up unused, remove them without waiting for a
+      // checkpoint.
       if (snapshot.owed.length > 0) this.checkpoints.hasUnerased = true;
       job.snapshot = snapshot;
       job.missing.clear();
-      // Most segments came with the previous snapshot. While they were hashed again, this snapshot could become outdated too.
+      // Skip the segments that were fetched for the previous snapshot. Hashing them again could take so long that this
+      // snapshot would be outdated too.
       const lacking = snapshot.segments.filter(({ name }) => !this.fetched.has(name) || this.damaged.has(name));
       for (const { name } of lacking) job.missing.add(name);
       this.fetching.add(lacking);
@@ -287,9 +297,11 @@ export class Restoring {
     if (damage) this.onRefused(damage, isCertain);
     if (!job || !this.isForJob(file.name)) return;
     if (isCertain && this.active && isSegment(file)) {
-      // Once is no proof: a peer may have replaced the segment, and only that peer's snapshot shows it. So all are asked first.
+      // One failed fetch does not prove that the segment is lost: a peer may have replaced it, which only that peer's
+      // snapshot shows. So ask every peer for its snapshot first.
       const isLost = job.refused.has(file.name) && this.sources.areAllIn([...job.useless]);
-      // Catch up with what is left of the segment, or this server would never vote again.
+      // Continue catching up with what is readable of the lost segment. Waiting for it would keep this server from ever
+      // voting again.
       if (isLost) return this.onArrived(job, file);
       job.refused.add(file.name);
       job.useless.clear();
@@ -306,7 +318,8 @@ export class Restoring {
     if (!isSegment(damage.file) && this.checkpoints.find(name)) this.incidents.onLost(name);
     if (!this.context.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    // Peers that have sent damaged copies are in backoff. The pause must outlast that, or nobody could be asked for a snapshot.
+    // Peers that have sent damaged copies are in backoff. Pause for at least as long, or there would never be a peer
+    // available to ask for a snapshot.
     damage.pauseMs = isCertain ? Math.min(2 * damage.pauseMs, MAX_PAUSE_MS) : this.backoffMs;
     damage.againAtMs = this.context.nowMs() + damage.pauseMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
@@ -322,14 +335,20 @@ export class Restoring {
     return !latest || (round >= latest.round && file.name !== latest.file.name);
   }
 
-  /** A repair needs no rounds from a peer. So a snapshot that has arrived is enough, even if its sender has lost it since. */
+  /**
+   * Handles a peer that has no better snapshot. A repair needs no further rounds from a peer, so it can use a snapshot
+   * that is already downloaded, even if the sender no longer has it.
+   */
   private onNoBetterSnapshot(job: Job, peer: number): void {
     const arrived = !this.active && job.missing.size === 0 ? job.snapshot : undefined;
     if (arrived && this.isUseful(job, arrived.round, arrived.file)) this.complete(job, arrived, peer);
     else this.onUseless(job, peer);
   }
 
-  /** Records that a peer's snapshot does not help. Gives up the files that no peer has once all peers were asked twice in vain. */
+  /**
+   * Records that a peer's snapshot does not help. Once all peers were asked twice without success, the damaged files
+   * that none of them has are declared lost.
+   */
   private onUseless(job: Job, peer: number): void {
     this.backOff(job, peer);
     job.useless.add(peer);
@@ -345,8 +364,9 @@ export class Restoring {
   }
 
   /**
-   * Tries to rebuild a segment before it counts as lost. An erasure skips a lost segment, so servers that rebuilt it only
-   * afterwards, each in its own time, would write different files.
+   * Handles a file that no peer can supply. A segment is declared lost only if its directory cannot be rebuilt locally.
+   * The order matters because erasures skip lost segments: if servers rebuilt a segment after declaring it lost, each
+   * at a different time, they would write different files.
    */
   private giveUp(name: string): void {
     const { history, files } = this.context;

@@ -1,4 +1,7 @@
-/** Builds the mails for the gateway that sends them (ADR 82). next-push.ts decides when a mailbox has one due. */
+/**
+ * Builds the mails for the gateway that sends them (ADR 82). next-push.ts decides when an e-mail address has a
+ * notification due.
+ */
 
 import { isCurrent, Letters, MailService } from '../../chat/features/notifications/mailboxes';
 import type { PushNotification, Subscription } from '../../chat/features/notifications/push';
@@ -19,15 +22,19 @@ export function kindOf(chat: ChatState, person: PersonKey, notification: PushNot
   return callIn(chat, person, notification) ? 'call' : 'unread';
 }
 
-/** The notifications for the next mail, given the first that is due. Unread messages share a mail; a call or a test has its own. */
+/**
+ * The notifications that go into the next mail, given the first one that is due. All unread messages share one mail,
+ * whereas a page or a test notification gets its own.
+ */
 export function mailedWith(chat: ChatState, person: PersonKey, mailbox: Subscription, first: PushNotification) {
   const isUnread = (one: PushNotification) => kindOf(chat, person, one) === 'unread';
   return isUnread(first) ? mailbox.notifications.filter(isUnread) : [first];
 }
 
 /**
- * A mail without messages, which the gateway reports as skipped. Only a report can change the mailbox's queue, so this is how obsolete
- * notifications are removed. @param ended their positions
+ * Builds a mail without messages, which the gateway does not send but reports as skipped. This is how obsolete
+ * notifications are removed, because only a gateway's report can change the queue of an e-mail address.
+ * @param ended the positions of the notifications to remove
  */
 export function emptyMail(
   chat: ChatState,
@@ -38,7 +45,10 @@ export function emptyMail(
   return { ...BLANK, id: mailbox.number, kind: 'unread', to: mailbox.endpoint, nick: chat.nickOf(person), ended };
 }
 
-/** @param messageOf the message of a notification, unless it was deleted */
+/**
+ * Builds the mail for these notifications.
+ * @param messageOf looks up a notification's message; undefined if it was deleted
+ */
 export function mailOf(
   chat: ChatState,
   person: PersonKey,
@@ -57,7 +67,10 @@ export function mailOf(
   return { ...emptyMail(chat, person, mailbox, ended), kind: kindOf(chat, person, first), time: first.time, messages };
 }
 
-/** The letters that wait to be sent, oldest first. @param now the log's monotonic clock */
+/**
+ * The transactional mails (invitations and address confirmations) that wait to be sent, oldest first.
+ * @param now the log's monotonic clock
+ */
 export function dueLetters(chat: ChatState, now: number, busy: readonly number[], max: number): readonly DueMail[] {
   const waiting = chat.table(Letters).find('status', 'waiting');
   const due = waiting.filter((one) => !busy.includes(one.id) && isCurrent(chat, one, now)).sort((a, b) => a.id - b.id);

@@ -1,4 +1,7 @@
-/** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
+/**
+ * Computes the next notification for a contact method (a push subscription or an e-mail address). The result depends
+ * only on the replicated state, so all servers and gateways agree on it.
+ */
 
 import { hasRead } from '../../chat/features/notifications/inbox';
 import { Mailboxes } from '../../chat/features/notifications/mailboxes';
@@ -26,7 +29,10 @@ import { levelOf } from '../../chat/values/notification-levels';
 import type { EndedNotification } from '../../protocol/wire/pushes';
 import { mayBePushed } from './recipients';
 
-/** A person who is still active this long after an unpushed message is assumed to have seen it, and gets no push. */
+/**
+ * A person who is still active this long after a message that was not pushed yet is assumed to have seen it, and gets
+ * no push.
+ */
 const ASSUME_SEEN_MS = 10 * 60_000;
 
 /** How long a message that is not urgent must stay unread before it is mailed. */
@@ -38,7 +44,11 @@ export type Due =
   | { readonly type: 'later'; readonly afterMs: number }
   | { readonly type: 'paused' };
 
-/** @param time the log's wall time @returns undefined if nothing is due until the state changes */
+/**
+ * Decides what a contact method should be sent next, or how long that must wait.
+ * @param time the log's wall time
+ * @returns undefined if nothing is due until the state changes
+ */
 export function dueOf(
   chat: ChatState,
   subscriber: Subscriber,
@@ -46,8 +56,8 @@ export function dueOf(
   time: number,
 ): Due | undefined {
   const { device, notifications, retryAt } = subscription;
-  // A thief could hold back an alarm by staying active, marking it as read or pausing notifications.
-  // A test waits for nothing either.
+  // Security notices are never held back or withdrawn. Otherwise somebody who has stolen the account could suppress one
+  // by staying active, marking it as read or pausing notifications. Test notifications are sent at once too.
   const isAlarm = (one: PushNotification) =>
     isAlarmOn(chat, { person: subscriber.person, device }, one) || isTest(chat, subscriber.person, one);
   const ended = notifications.flatMap((notification) => {
@@ -69,7 +79,7 @@ export function dueOf(
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }
 
-/** The urgent message for which a notification calls its person; undefined if it is an ordinary one. */
+/** The urgent message for which this notification pages the person; undefined if it is an ordinary notification. */
 export function callIn(chat: ChatState, person: PersonKey, notification: PushNotification): UrgentMessage | undefined {
   return notification.isReminder ? undefined : callOf(chat, person, notification);
 }
@@ -92,7 +102,8 @@ export function endedNotification(
  */
 export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
   const person = chat.people.get(actor.person) as Person;
-  // A suspension after a theft keeps the mailbox and the push subscriptions, so that a confirmation restores them.
+  // Notify no account that is locked out and no device that is unconfirmed. Their contact methods still exist: a
+  // suspension after a theft keeps them, so that they work again once the owner is confirmed.
   if (isLockedOut(chat, person.number) || chat.credentialWithKey(actor.device)?.isUnconfirmed) return true;
   if (isTest(chat, person.key, notification)) return !mayRead(chat, actor, notification.room);
   if (notification.isReminder)
@@ -108,7 +119,9 @@ export function isLost(chat: ChatState, actor: Actor, notification: PushNotifica
   return isOver || !mayReadIt || (isMuted && !allowsUrgent(chat, person.key));
 }
 
-/** For how much longer the person counts as active. */
+/**
+ * For how many more milliseconds the person counts as active in a client. Ordinary pushes are held back for that long.
+ */
 function activeMs(chat: ChatState, { active }: Subscriber, time: number): number {
   return active.on && chat.sessions.get(active.session)?.online ? leftOf(active.at + ACTIVE_MS - time, ACTIVE_MS) : 0;
 }

@@ -52,7 +52,7 @@ import { findNotifications, notifyingRanges } from './recipients';
 const MAX_PUSHES = 32;
 /** A message's text is truncated to this many UTF-16 units before it goes to the sending gateway. */
 const MESSAGE_UNITS = 1000;
-/** What a reminder says if its message is in a damaged file of this server. */
+/** The text of a reminder's notification if its message is in a damaged file on this server. */
 const UNREADABLE_TEXT = 'This message cannot be read right now.';
 /** Rate limit for one client's `active` entries in the log. */
 const ACTIVE_PER_SECOND = 1;
@@ -67,7 +67,7 @@ interface Gateway {
   isWaiting: boolean;
   /** The people who may have a push notification due; undefined unless this gateway is the one that sends notifications. */
   people: Set<PersonKey> | undefined;
-  /** The same for mail; undefined unless this gateway also sends that. */
+  /** The people who may have a mail due; undefined unless this gateway is the one that sends mail. */
   mailPeople: Set<PersonKey> | undefined;
 }
 
@@ -92,15 +92,18 @@ export class PushRequests {
   private readonly gateways = new Map<AssignedClient, Gateway>();
   private readonly activities = new WeakMap<AssignedClient, TokenBucket>();
   /**
-   * The people whose pushes wait for the end of a pause or of quiet hours. At night that may be everybody, so they are checked once
-   * in each minute of the clock, and not at each query.
+   * The people whose notifications are held back by a pause or by quiet hours. At night that may be everybody, so they
+   * are rechecked once a minute and not at each query.
    */
   private readonly paused = new Set<PersonKey>();
   private checkedMinute = 0;
 
   constructor(private readonly context: ServerContext) {}
 
-  /** Proposes a client's change of activity, but only if the person has subscriptions and the change can affect their pushes. */
+  /**
+   * Proposes that a client became active or idle, but only if the person has push subscriptions and the change can
+   * affect them.
+   */
   onActive(client: AssignedClient, on: boolean): void {
     const { chat, logClock, propose } = this.context;
     const { active, subscriptions } = chat.table(Pushes).get(client.person) ?? {};
@@ -201,7 +204,10 @@ export class PushRequests {
     return { answer: whole, lookedAt: lookedAt + work.lookedAt };
   }
 
-  /** What an answer has in addition for a gateway with a mail server. Letters get the places that the mailboxes leave. */
+  /**
+   * The additional fields of the response to a gateway that can send mail. Notifications come first, and transactional
+   * mails fill whatever is left of `MAX_MAILS_IN_FLIGHT`.
+   */
   private mailsFor(client: AssignedClient, { type, mailing }: MailsRequest, work: PushWork, shown: Filter) {
     const { chat, logClock } = this.context;
     const mailer = presentMailer(chat);
@@ -229,7 +235,10 @@ export class PushRequests {
     return `${presentSender(chat)} ${chat.table(Pushes).size > 0} ${chat.cluster.version} ${session} ${problem}`;
   }
 
-  /** Rechecks a chosen push: during the disk read, its recipient may have lost access to the room, or the subscription. */
+  /**
+   * Rechecks a chosen notification: during the disk read, its recipient may have lost access to the room, or removed
+   * the contact method.
+   */
   private stillHolds({ subscriber: { person }, subscription, due }: Chosen): boolean {
     const { chat } = this.context;
     const subscriber = chat.table(Pushes).get(person);
@@ -241,8 +250,9 @@ export class PushRequests {
   }
 
   /**
-   * Chooses the next pushes, round robin among people. Each person's pushes in flight are limited, including those to canceled
-   * subscriptions. Otherwise one person could take up the sending gateway's whole capacity by resubscribing repeatedly.
+   * Chooses the next pushes, round-robin among people. The number of pushes in flight per person is limited, including
+   * those to push subscriptions that were since cancelled. Otherwise one person could take up the sending gateway's
+   * whole capacity by subscribing again and again.
    */
   private choose(people: Set<PersonKey>, busy: Busy): { chosen: readonly Chosen[]; againMs: number } {
     const { chat, logClock } = this.context;
@@ -276,7 +286,10 @@ export class PushRequests {
     return { chosen: chosen.slice(0, max), againMs: chosen.length > max ? 0 : againMs };
   }
 
-  /** Chooses the next mails, those that must not wait first. The gateway asks again when one of its mails is done. */
+  /**
+   * Chooses the next mails to send, with pages and tests before mails about unread messages. The gateway asks again
+   * whenever it finishes a mail.
+   */
   private chooseMails(people: Set<PersonKey>, busy: readonly number[]): { mails: readonly Chosen[]; mailMs: number } {
     const { chat, logClock } = this.context;
     const { time } = logClock.now;
@@ -331,10 +344,12 @@ export class PushRequests {
     const ended = [endedNotification(chat, subscriber, due.notification, 'quietly')];
     if (!run) return { ...push, message: [], ended };
     const { isReminder, time } = due.notification;
-    // The time is part of a notification's ID, and a browser shows each ID only once.
+    // Give pages and reminders the notification's own time. The time is part of the notification's ID, and a browser
+    // shows each ID only once, so a repeated page would otherwise not appear.
     const isCall = callIn(chat, person, due.notification) !== undefined;
     const timed = { ...withUrgency(run, isCall), ...((isReminder || isCall) && { time }) };
-    // The gateway reports the position of the message as shown. A notification by an edit has a later one, so it ends with this push.
+    // The gateway reports a push as shown by its message's position. A notification caused by an edit has a later
+    // position and would never match that report, so mark it as ended with this push.
     return {
       ...push,
       ...(isReminder && { isReminder }),
@@ -356,7 +371,10 @@ function messageOf(
   return { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
 }
 
-/** A reminder is pushed even without its message, and then says why that is missing. */
+/**
+ * A placeholder for a reminder's message that has expired, was deleted or cannot be read. The reminder is still pushed,
+ * with a text that says why the message is missing.
+ */
 function reminderStandIn(
   chat: ServerContext['chat'],
   notification: PushNotification,
@@ -371,7 +389,10 @@ function reminderStandIn(
   return { ...EXPIRED_FIELDS, kind: 'message', room, index, position, texts: Texts.of([text]) };
 }
 
-/** A device rings only for a message that has called its person. An alert may do that long after it was posted. */
+/**
+ * Marks a pushed message as urgent exactly if it pages this recipient, because a device rings only then. The stored
+ * flag is not enough: an alert may page somebody long after it was posted.
+ */
 function withUrgency(run: EventRun, isCall: boolean): EventRun {
   const { urgent = false, ...others } = storedDetails(run);
   return urgent === isCall ? run : { ...run, details: JSON.stringify({ ...others, urgent: isCall || undefined }) };

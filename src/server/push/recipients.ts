@@ -1,4 +1,7 @@
-/** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notify.ts). */
+/**
+ * Finds the contact methods to notify of new messages. Each message already records which people it notifies
+ * (chat/notify.ts).
+ */
 
 import { isPostedMessage } from '../../chat/api/event-kinds';
 import { Mailboxes } from '../../chat/features/notifications/mailboxes';
@@ -38,7 +41,7 @@ interface Listener {
   readonly subscriptions: readonly Subscription[];
 }
 
-/** The members of a room who subscribe to push notifications. */
+/** The members of a room who have a contact method for notifications. */
 interface Audience {
   readonly everybody: readonly Listener[];
   readonly ofAllMessages: readonly Listener[];
@@ -66,7 +69,10 @@ export function notifyingRanges(chat: ChatState, after: number) {
   return { ranges, scanned };
 }
 
-/** Finds the notifications for these events. @returns them, the position scanned `through`, and the number of subscribers examined */
+/**
+ * Finds the notifications that these events cause. It may stop early, to limit its work.
+ * @returns the notifications, the position up to which it scanned (`through`), and the number of people examined
+ */
 export function findNotifications(chat: ChatState, { events, through }: Missed) {
   const audiences = new Map<string, Audience>();
   const notifications: NewNotification[] = [];
@@ -107,7 +113,8 @@ function notifiedBy(event: ChatEvent, room: Room, audience: Audience): readonly 
   const listenersIn = (people: readonly number[]) => people.flatMap((one) => audience.byNumber.get(one) ?? []);
   if (event.kind === 'edit') return listenersIn(notified?.added ?? []);
   const people = [...reasonsOf(notified).keys()];
-  // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once. None evicts an alarm.
+  // A contact method keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that the room's later messages
+  // would evict at once. Security notices are never evicted.
   const isEvicted = room.messages - event.index >= MAX_NOTIFICATIONS && !knownTo;
   const ofAll = !threadOnly && !isEvicted ? audience.ofAllMessages : [];
   return [...new Set([...ofAll, ...(everyone === 'channel' ? audience.byNumber.values() : listenersIn(people))])];
@@ -127,7 +134,7 @@ function newNotifications(
   const about = message.kind === 'edit' ? { ...message, index: message.target ?? 0 } : message;
   const to = listeners
     .filter(({ person }) => person.number !== author && !ignores(chat, person.key, author))
-    // An urgent message has queued its own notifications.
+    // Skip the people whom this message pages. An urgent message has already queued its own notifications for them.
     .filter(({ person }) => !callOf(chat, person.key, about))
     .flatMap(({ person, subscriptions }) =>
       subscriptions.filter(

@@ -1,6 +1,7 @@
 /**
- * One gateway sends all notifications (ADR 46). If it falls silent, this marks its session as offline, so that another one takes over.
- * The usual timeout of a session, half a minute or more, is too long for an urgent message. A false alarm only duplicates notifications.
+ * Watches the one gateway that sends all notifications (ADR 46). If it falls silent, its session is marked as offline,
+ * so that another gateway takes over. The usual session timeout, half a minute or more, is too long for an urgent
+ * message. Replacing a gateway that is in fact alive only causes duplicate notifications.
  */
 
 import { presentSender } from '../../chat/features/notifications/push';
@@ -9,7 +10,10 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { ServerContext } from '../state/context';
 
 export class SenderWatch {
-  /** When the sender's silence began. Time in which this server cannot observe the sender does not count. */
+  /**
+   * When the sending gateway was last known to be alive. Time during which this server cannot observe it does not count
+   * as silence.
+   */
   private aliveMs: number;
 
   /** @param isServing false while this server lags, because the sender may then have moved to another server unnoticed */
@@ -30,8 +34,8 @@ export class SenderWatch {
   }
 
   /**
-   * The time of the sender's last sign of life. The server that has its session goes by the gateway's heartbeats, and the leader by that
-   * server's. Other servers cannot tell, and answer `nowMs`.
+   * When the sending gateway last showed that it is alive. The server that holds its session uses the gateway's
+   * heartbeats, and the leader uses that server's heartbeats. Any other server cannot tell, and returns `nowMs`.
    */
   private heardMs({ id }: Session, nowMs: number): number {
     const { chat, clients, options, view } = this.context;

@@ -9,7 +9,7 @@ export const TIMED_ROUNDS = 1024;
 interface Proposal {
   readonly round: Round;
   readonly ballot: Ballot;
-  /** When its first `Accept` was sent or received, on the monotonic clock. */
+  /** When the round's first `Accept` was sent or received, on the monotonic clock. */
   readonly atMs: number;
 }
 
@@ -17,7 +17,10 @@ export class AgreementTimer {
   /** A ring buffer, indexed by round. */
   private readonly proposals = new Array<Proposal | undefined>(TIMED_ROUNDS);
 
-  /** Takes each message that this server broadcasts or receives. A repeated `Accept` does not restart the timer. */
+  /**
+   * Starts timing a round at its first `Accept` in a ballot. Call this with each message that the server broadcasts or
+   * receives.
+   */
   onMessage(message: PaxosMessage | RestoreMessage, nowMs: number): void {
     if (message.type !== 'Accept') return;
     const { round, ballot } = message;
@@ -26,7 +29,10 @@ export class AgreementTimer {
     this.proposals[round % TIMED_ROUNDS] = { round, ballot, atMs: nowMs };
   }
 
-  /** @returns undefined if this server saw no `Accept` in that ballot, as when it replays its journal or catches up */
+  /**
+   * The time since a round was proposed. Undefined if this server saw no `Accept` in that ballot, as when it replays
+   * its journal or catches up.
+   */
   elapsedMs(round: Round, ballot: Ballot, nowMs: number): number | undefined {
     const known = this.proposals[round % TIMED_ROUNDS];
     return known?.round === round && sameBallot(known.ballot, ballot) ? nowMs - known.atMs : undefined;

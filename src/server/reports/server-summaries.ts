@@ -1,10 +1,16 @@
-/** The state of all servers as this one knows it from their messages. Clients show it as an overview of the cluster. */
+/**
+ * Summarises the state of all servers, as far as this server knows it from their messages. Clients show the result as
+ * an overview of the cluster.
+ */
 import type { PeerView, ReplicaView } from '../../paxos/view';
 import type { ServerSummary, SummaryState } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import type { ServerContext } from '../state/context';
 
-/** A connected peer is shown as silent after this many election timeouts. Generous, as peers send little without a leader. */
+/**
+ * A connected peer is shown as silent after this many election timeouts. The limit is generous, because peers send few
+ * messages while there is no leader.
+ */
 const SILENT_TIMEOUTS = 3;
 /**
  * If its connection closed, a server counts as silent after this many heartbeat intervals. Until then, messages that it sent
@@ -12,7 +18,7 @@ const SILENT_TIMEOUTS = 3;
  */
 const CLOSED_HEARTBEATS = 2;
 
-/** All servers, in order of their ids. */
+/** Summarises the state of every server, including this one, in order of server ID. */
 export function serverSummaries(context: ServerContext): readonly ServerSummary[] {
   const { options, clients, startedAtMs } = context;
   const view = context.view();
@@ -48,7 +54,10 @@ function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, context: S
   return peer.committed + server.servingLagRounds < view.committed ? 'catching-up' : 'follower';
 }
 
-/** The state of this server. @param permille how much is restored; undefined if nothing is being restored */
+/**
+ * The state that this server reports for itself.
+ * @param permille the progress of a restore from a peer; undefined if none is running
+ */
 export function ownState(view: ReplicaView, permille: number | undefined, serving: boolean): ServerStatus['state'] {
   if (permille !== undefined) return 'restoring';
   // `peers` is the members without this server. If the two lists are equally long, this server is not a member.

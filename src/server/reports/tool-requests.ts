@@ -1,4 +1,7 @@
-/** Requests from command-line tools. Every reply is immediate, because peers share the socket and would be blocked. */
+/**
+ * Helpers for the requests of command-line tools such as `synod status`. Every request is answered immediately, because
+ * the peers use the same socket and would be blocked until then.
+ */
 import type { Checkup, PeerEnvelope, RoundTrip } from '../../protocol/wire/peer';
 
 type Message = PeerEnvelope['message'];

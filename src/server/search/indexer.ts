@@ -4,8 +4,8 @@
  *   index is of another log, or missed an erasure ─▶ clear     an erasure is due ─▶ erase
  *   the history has newer events ─▶ add                        otherwise ─▶ check, until all is checked
  *
- * Messages are indexed at most every few seconds, and not during a flood of posts. Nor are they while only a few are waiting, so
- * that the index thread of a quiet chat can exit. A search triggers indexing at once.
+ * Messages are indexed at most every few seconds, and not during a flood of posts. Indexing also waits while only a few
+ * messages are new, so that the index thread of a quiet chat can exit. A search triggers indexing at once.
  */
 
 import { SEARCHED } from '../../chat/api/event-kinds';
@@ -23,7 +23,10 @@ import type { ServerContext } from '../state/context';
 
 /** Events per indexing task, unless `endOfStep` extends it. Kept small because a search waits for the running task. */
 const STEP_EVENTS = 4096;
-/** A history block with at most this many bytes per message is indexed whole, as it has few other events to filter out. */
+/**
+ * A history block with at most this many bytes per message is passed to the index unfiltered, because it can contain
+ * few events other than messages.
+ */
 const DENSE_BYTES = 512;
 /** The pause after the index has caught up, or has failed. Milliseconds. */
 const PAUSE_MS = 5000;

@@ -52,7 +52,10 @@ export function* readFound(
   return { runs, before: 0, bytes };
 }
 
-/** Adds to each found message the forms of the searched words that it has, so that clients can highlight them without a stemmer. */
+/**
+ * Adds to each search result the inflected forms of the search terms that occur in it, so that clients can highlight
+ * them without a stemmer.
+ */
 export function withForms(runs: readonly WireRun[], text: string): readonly WireRun[] {
   const all = new Set(inflectedTermsOf(text).flatMap(({ forms = [] }) => forms));
   return runs.map((run) => {
@@ -61,7 +64,9 @@ export function withForms(runs: readonly WireRun[], text: string): readonly Wire
   });
 }
 
-/** The numbers of the people whose display names match a `from:` filter that is nobody's nick. */
+/**
+ * Resolves a `from:` filter that matches no nick, by returning the numbers of the people whose display names match it.
+ */
 export function authorsNamed(chat: ChatState, actor: Actor, from: string): readonly number[] {
   if (from === '' || visiblePerson(chat, actor, from)) return [];
   const keys = [...namedLike(chat, from)].filter((key) => maySee(chat, actor.person, key));

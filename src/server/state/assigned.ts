@@ -29,13 +29,15 @@ export interface AttachedGateway {
   readonly session: SessionId;
   readonly channels: Map<number, AssignedClient>;
   readonly outbox: ToGateway[];
-  /** The resumed clients that do not have their standard subscriptions yet. */
+  /** The hosted clients that were resumed after the gateway moved, and still need their standard subscriptions. */
   toSubscribe: AssignedClient[];
-  /** When its last heartbeat arrived. */
+  /** When the gateway's last heartbeat arrived. */
   heardMs: number;
 }
 
-/** What a client has asked for with its `login`, besides the session. */
+/**
+ * The requests that a client sends along with its `login` to save a round trip: a read of missed events, and commands.
+ */
 export type FirstRequests = Pick<LoginRequest, 'after' | 'groups'>;
 
 export interface AssignedClient {
@@ -44,7 +46,10 @@ export interface AssignedClient {
   readonly via: { readonly gateway: AttachedGateway; readonly channel: number } | undefined;
   /** The challenge that the client must sign to open a session; undefined until it requests one. */
   nonce: Uint8Array | undefined;
-  /** Whether the client's next `greet` has been answered already, by the answer to its `prelogin`. */
+  /**
+   * Whether to ignore the client's next `greet`, because the response to its `prelogin` already contained the
+   * challenge.
+   */
   skipsNextGreet: boolean;
   /** Rate limit for the client's attempts to open a session. */
   opens: TokenBucket | undefined;
@@ -66,7 +71,10 @@ export interface AssignedClient {
   watched: readonly string[];
   /** Whether the client has subscribed to changes of its sidebar. */
   watchesSidebar: boolean;
-  /** The scope of each subscribed query (sync.ts), and the ID of the request that listed them. */
+  /**
+   * The scope of each query that the client subscribes to (sync.ts). `lastSyncId` is the ID of the request that listed
+   * them.
+   */
   readonly scopes: Map<string, Scope>;
   lastSyncId: number;
   /** The sequence number of the last message sent to the client. */

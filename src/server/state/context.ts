@@ -35,7 +35,7 @@ import type { RateLimiter } from './rate-limiter';
 export interface ServerCoreOptions {
   readonly id: number;
   readonly cluster: string;
-  /** The IDs of the cluster's founding servers, ascending. `view()` has the current members. */
+  /** The IDs of the cluster's initial members, ascending. `view()` has the current members. */
   readonly servers: readonly number[];
   /** The number of membership changes that the cluster is known to have made. See `ReplicaOptions`. */
   readonly generation?: number | undefined;
@@ -54,14 +54,19 @@ export interface ServerCoreOptions {
   readonly balancerKey: () => string;
   /** The web app's configured URL. Passkeys work there even if they were created at another port. */
   readonly url?: string | undefined;
-  /** The host name that the chat had before. Its passkeys work only as long as it is configured. */
+  /**
+   * The chat's previous host name. Passkeys that were created under that name work only while it is configured here.
+   */
   readonly formerHost?: string | undefined;
-  /** The configured URLs that a login through a gateway may sign, the most used one first. */
+  /** The configured URLs that the signature of a login through a gateway may cover, the most common one first. */
   readonly loginUrls?: (() => readonly string[]) | undefined;
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
   readonly signIn?: SignInRules | undefined;
-  /** The cycle of the scrubber in milliseconds; undefined if the server keeps its data in memory. */
+  /**
+   * How long the scrubber takes to read all files once, in milliseconds; undefined if the server keeps its data in
+   * memory.
+   */
   readonly scrubMs?: number | undefined;
   /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */
   readonly limits: Pick<Limits, 'paxos' | 'chat' | 'server' | 'transport'>;
@@ -74,7 +79,10 @@ export interface ServerContext {
   history: History;
   readonly files: FileWork;
   readonly queries: QueryQueue;
-  /** Rate limits the checks of commands (message-checks.ts). It is apart from `queries`, so that no post waits for a query. */
+  /**
+   * Rate limits the checks of commands (message-checks.ts). It is separate from `queries`, so that no post waits for a
+   * query.
+   */
   readonly checks: QueryQueue;
   readonly clients: AssignedClients;
   readonly pending: Pending;

@@ -24,14 +24,20 @@ import type { AssignedClient, AssignedClients } from './assigned';
 /** Sending one more message costs about as much as adding this many recipients to a message. */
 const MESSAGE_COST = 4;
 
-/** An event that notifies somebody is encoded again for them, with at most this many bytes of the events around it. */
+/**
+ * An event that notifies somebody is encoded separately for that person. Deliveries are split into parts of this size,
+ * so that only the events in the same part have to be encoded again with it.
+ */
 const PART_BYTES = 16 * 1024;
-/** The approximate size of a run without its texts and details. */
+/** The approximate encoded size of a run (consecutive events by one author), excluding its texts and details. */
 const RUN_BYTES = 128;
-/** A round with more runs is sent in parts, because the round's budget does not cover the display names that `viewOf` adds. */
+/**
+ * A round with more runs of events than this is delivered in several messages. One message could be too large, because
+ * the round's size limit does not count the display names that `viewOf` adds.
+ */
 const MAX_UNSPLIT_RUNS = 4096;
 
-/** Events, and the clients that get them. */
+/** One message to send: a list of events, and the clients that receive exactly these events. */
 export interface Delivery {
   readonly clients: readonly AssignedClient[];
   readonly runs: readonly WireRun[];
@@ -48,7 +54,10 @@ export function deliveriesOf(applied: Applied, chat: ChatState, clients: Assigne
   }));
 }
 
-/** Splits deliveries, so that the clients of each are notified by the same events for the same reasons. */
+/**
+ * Splits deliveries so that all clients in one are notified by the same events for the same reasons (such as a
+ * mention), and can therefore share one encoded message.
+ */
 function splitByReason(deliveries: readonly Delivery[], chat: ChatState): readonly Delivery[] {
   return deliveries.flatMap(({ clients, runs: all }) =>
     inBatches(all, PART_BYTES, sizeOfRun).flatMap((runs) => {
@@ -68,7 +77,7 @@ export function sizeOfRun({ texts, details = '' }: EventRun): number {
   return RUN_BYTES + texts.bytes.length + details.length;
 }
 
-/** Groups the clients by the events that they get. The events are still as stored. */
+/** Groups the clients by the events that they receive. The events are still in their stored form, before `viewOf`. */
 function sharedDeliveries(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const { runs, audiences } = applied;
   const [audience] = audiences;
@@ -116,7 +125,10 @@ export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState)
   return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow, texts };
 }
 
-/** Events from before a room had guests say why others were removed or silenced. Later ones do not (`Application.addAbout`). */
+/**
+ * Hides from a guest why other people were removed or silenced. Only events from before the room had guests contain
+ * such reasons; later ones are written without them (`Application.addAbout`).
+ */
 function textsForGuest({ kind, seq, author, texts, details = '{}' }: EventRun, guest: number): Texts {
   if (seq > 0) return texts;
   if (kind === 'notice') return Texts.of(texts.toStrings().map(withoutCauses));
@@ -150,7 +162,8 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
   }
   const addressees = stretches.reduce((sum, { audience }) => sum + (live.get(audience)?.length ?? 0), 0);
   const isPersonal = runs.some(({ room }) => isConversation(room));
-  // A gateway decodes each copy of an event, whereas one more recipient costs it little.
+  // Count each copy of an event that goes through a gateway. The gateway has to decode every copy, whereas an
+  // additional recipient of the same copy costs it little.
   const copies = [...groups.values()].reduce((sum, group) => sum + (group.clients[0]?.via ? group.runs.length : 0), 0);
   const groupsCost = MESSAGE_COST * groups.size + stretchesFor.size + copies;
   if (!isPersonal && MESSAGE_COST * stretches.length + addressees < groupsCost) {
@@ -180,7 +193,10 @@ function stretchesOf(audiences: Applied['audiences']): readonly Stretch[] {
   return stretches;
 }
 
-/** The clients of those who are in the room as an event happens. Includes accounts deleted later in the round, to confirm their posts. */
+/**
+ * The clients of the people who were in the room when an event happened. This includes accounts that were deleted later
+ * in the same round, because receiving their own posts is how those clients learn that the posts succeeded.
+ */
 function readersOf(
   { room }: EventRun,
   audience: readonly PersonKey[],

@@ -14,7 +14,7 @@ import type { ServerEffect } from './context';
 /** Restarts work that waits for a file. */
 type Restart = () => void;
 
-/** What a piece of work has taken: the bytes that it read, and its steps (lib/steps.ts). */
+/** The cost of a piece of work: the bytes that it read, and the computation steps that it took (lib/steps.ts). */
 export type Spent = [bytes: number, steps: number];
 
 interface Held {
@@ -26,7 +26,7 @@ interface Held {
 interface Running {
   readonly next: (result: unknown) => void;
   readonly fail: (error: StorageError) => void;
-  /** Undefined if the work handles damage itself. */
+  /** Suspends the work until a damaged file is repaired. Undefined if the work handles damage itself. */
   readonly wait: ((file: string) => void) | undefined;
 }
 
@@ -42,7 +42,7 @@ export class FileWork {
   private unfinished = 0;
   private lastTask = 0;
 
-  /** @param onDamaged gets the name of each damaged file that work waits for */
+  /** @param onDamaged called with the name of each damaged file that work has run into, to start its repair */
   constructor(
     private readonly send: (effect: ServerEffect) => void,
     private readonly limits: Pick<ServerLimits, 'readings' | 'readingsAtOnce'>,
@@ -52,7 +52,7 @@ export class FileWork {
   /**
    * Runs a read for a client. Only a few reads run concurrently, because each keeps a page or more in memory.
    * @param begin creates the work; called again after a damaged file, when the chat state and history may have been replaced
-   * @param then gets the result and what it took; it may be called before this returns
+   * @param then called with the result and the cost of the read, possibly before this method returns
    * @param refuse is called instead if a file is lost
    * @returns false if too many reads are waiting; this one is then dropped, and the caller has to retry
    */
@@ -96,7 +96,7 @@ export class FileWork {
     this.drive(begin(), then, () => then(undefined), wait);
   }
 
-  /** Like `run`, but does not wait for a damaged file. Then the result is undefined. */
+  /** Like `run`, but does not wait for the repair of a damaged file. If the work needs one, its result is undefined. */
   runOnce<Result>(work: Work<Result>, then: (result: Result | undefined) => void): void {
     const giveUp = (file: string) => {
       this.onDamaged(file);
@@ -105,7 +105,10 @@ export class FileWork {
     this.drive(work, then, () => then(undefined), giveUp);
   }
 
-  /** Like `runOnce`, for work on a damaged file. The work gets the errors, and no repair is started. */
+  /**
+   * Like `runOnce`, but for work that reads a file known to be damaged. Read errors are thrown into the work, and start
+   * no repair.
+   */
   salvage<Result>(work: Work<Result>, then: (result: Result | undefined) => void): void {
     this.drive(work, then, () => then(undefined), undefined);
   }
@@ -128,7 +131,9 @@ export class FileWork {
     else running.wait(file);
   }
 
-  /** The file was replaced, or is not needed any more. Work that waited for it starts again. */
+  /**
+   * Call this when a damaged file has been replaced or is no longer needed. Restarts the work that was waiting for it.
+   */
   onRepaired(file: string): void {
     this.lost.delete(file);
     this.restart(file);

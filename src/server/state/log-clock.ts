@@ -45,11 +45,11 @@ export class LogClock {
   /** The offset of each peer's wall clock from the local monotonic clock, and when it was measured. */
   private readonly heard = new Map<number, { readonly offsetMs: number; readonly atMs: number }>();
   private readonly wrong = new Map<number, WrongClock>();
-  /** How many servers vote. */
+  /** The number of voting servers in the cluster. The clocks of a majority of them are needed for the median. */
   members: number;
 
   /**
-   * @param last the times of the last batch here; 0 if there is none
+   * @param last the timestamps of the last batch that this server applied; 0 if there is none
    * @param warn logs a problem with the clocks
    */
   constructor(
@@ -79,8 +79,8 @@ export class LogClock {
   }
 
   /**
-   * A message from a peer arrived.
-   * @param wallMs the time on the peer's clock when it was sent
+   * Records a peer's clock. Call this for each message from a peer.
+   * @param wallMs the time on the peer's clock when it sent the message
    */
   onHeard(peer: number, wallMs: number): void {
     this.heard.set(peer, { offsetMs: wallMs - this.nowMs, atMs: this.nowMs });
@@ -98,10 +98,7 @@ export class LogClock {
     this.atMs = this.nowMs;
   }
 
-  /**
-   * The leader has changed.
-   * @param leads whether this server leads now
-   */
+  /** Call this when the leader changes. @param leads whether this server is the new leader */
   onLeader(leads: boolean): void {
     this.leads = leads;
     this.leadsSinceMs = this.nowMs;

@@ -38,7 +38,7 @@ interface PendingGroup {
 }
 
 interface PendingSession {
-  /** Whose rate limit the session is charged to; undefined if it is exempt. */
+  /** The session's budget owner, whose rate limit it counts against; undefined if the session is exempt. */
   readonly payer: PersonKey | undefined;
   /** The session's uncommitted batches of commands, in sequence order. Their sequence numbers may overlap, but have no gaps. */
   groups: PendingGroup[];
@@ -105,7 +105,7 @@ export class Pending {
     return !waiting.payer || (this.bytesByPayer.get(waiting.payer) ?? 0) + bytes <= PERSON_BYTES_FACTOR * pendingBytes;
   }
 
-  /** Proposes as much as the replica has room for. */
+  /** Proposes queued commands until none is ready or the Paxos replica's queue is full. */
   proposeTo(
     replica: { readonly capacityBytes: number },
     propose: (groups: readonly Uint8Array[]) => void,
@@ -179,7 +179,8 @@ export class Pending {
     const waiting = this.sessions.get(session);
     const oldest = waiting?.groups[0];
     if (!waiting || !oldest) return;
-    // The command that the log expects is not here. The client will send it again, with all that follow.
+    // The command that the log expects next is not in this queue. Drop the queue; the client resends that command and
+    // all later ones.
     if (oldest.firstSeq > expectedSeq) return this.forget(session);
     if (waiting.overtakenAtMs > beforeMs) return;
     waiting.overtakenAtMs = nowMs;

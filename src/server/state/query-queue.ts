@@ -1,10 +1,11 @@
 /**
- * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each queue runs one query
- * at a time, and a few more may wait. A person's sessions and bots share a budget of bytes per second, which includes bytes read
- * from disk, and work. Exceeding a budget delays only those who share it.
+ * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each queue runs
+ * one query at a time, and a few more may wait. A person is the budget owner of their sessions and bots: these share a
+ * budget of bytes per second, which counts responses, disk reads and computation. Exceeding a budget delays only those
+ * who share it.
  *
- * The server also has a budget per tick, for which people take turns. Without it, a burst from many people would block the thread
- * for seconds. The server would be taken for dead, and its clients would repeat the burst on the next server.
+ * The server also has a budget per tick, which people use in turn. Without it, a burst from many people would block the
+ * thread for seconds. The server would be considered dead, and its clients would repeat the burst on the next server.
  */
 
 import type { QueryLimits, ServerLimits } from '../../config/server-limits';
@@ -39,7 +40,7 @@ interface Reader {
 }
 
 export class QueryQueue {
-  /** The people with recent queries, by payer key. The most recently served person comes last. */
+  /** The budget owners with recent queries, by key. The one that was served most recently comes last. */
   private readonly readers = new Map<string, Reader>();
   /** The time of the last tick; undefined before the first. */
   private nowMs: number | undefined;
@@ -53,17 +54,20 @@ export class QueryQueue {
     return this.tickBytes >= this.limits.answerBytesPerTick;
   }
 
-  /** Whether a payer has spent their own budget, so that their next query has to wait. */
+  /** Whether a budget owner has spent their budget, so that their next query has to wait. */
   isOverdrawn(payer: string): boolean {
     return (this.readers.get(payer)?.credit ?? 1) <= 0;
   }
 
   /**
-   * @param name names the queue, whose queries run one at a time, in order
-   * @param options.isUrgent exempts the queue from the server's budget, but not from the payer's. It must not vary within a queue
-   * @param options.cost what is known in advance of the query's cost, in bytes. It is charged before the query starts
-   * @param options.key identifies the request. If one with this key still waits, the new one takes its place
-   * @returns false if the queue is full, or the payer has too many queues; the query is then dropped
+   * Adds a query to a queue, and starts it at once if the queue is idle and the budgets allow it.
+   * @param name the name of the queue, whose queries run one at a time, in order
+   * @param options.isUrgent exempts the queue from the server's budget, but not from the budget owner's. It must be the
+   * same for all queries of a queue
+   * @param options.cost the part of the query's cost that is known in advance, in bytes. It is charged before the query
+   * starts
+   * @param options.key identifies the request. If a request with this key is still waiting, the new one takes its place
+   * @returns false if the queue is full, or the budget owner has too many queues; the query is then dropped
    */
   enqueue(name: string, start: Start, payer: string, { isUrgent = false, cost = 0, key = '' } = {}): boolean {
     const reader = this.readers.get(payer) ?? {
@@ -108,7 +112,8 @@ export class QueryQueue {
     if (!query) return;
     queue.isBusy = true;
     reader.busy += 1;
-    // An urgent query does not use up the person's turn, or a busy bot could starve its owner's other queries.
+    // Move the person to the back of the round-robin order, except for an urgent query. Otherwise a busy bot could
+    // starve its owner's other queries.
     if (!queue.isUrgent) {
       this.readers.delete(reader.payer);
       this.readers.set(reader.payer, reader);
@@ -130,7 +135,10 @@ export class QueryQueue {
   }
 }
 
-/** The limits for checking commands: those of queries, raised as far as the operator has raised `postsPerSecond` above 100. */
+/**
+ * The budgets for checking commands (message-checks.ts). They equal those of queries, scaled up in proportion if the
+ * operator has raised `postsPerSecond` above 100.
+ */
 export function checkLimits(limits: ServerLimits): QueryLimits {
   const factor = Math.max(1, limits.postsPerSecond / 100);
   return {

@@ -7,7 +7,7 @@ export interface ExaminedServer extends Examined {
   readonly id: number;
 }
 
-/** @returns one line of text per difference */
+/** Compares the stores of each pair of servers. @returns one line of text for each difference */
 export function disagreements(servers: readonly ExaminedServer[]): readonly string[] {
   return servers.flatMap((one, at) => servers.slice(at + 1).flatMap((other) => between(one, other)));
 }
@@ -25,7 +25,9 @@ export function comparedThrough(servers: readonly ExaminedServer[]): ReadonlyMap
   return through;
 }
 
-/** The last committed round that both servers have, or −1. A shared snapshot stands for all rounds before it. */
+/**
+ * The last committed round that both servers have, or −1. An identical snapshot counts as having all rounds before it.
+ */
 function lastInCommon(one: ExaminedServer, other: ExaminedServer): number {
   let last = -1;
   for (const [round, { committed }] of one.values) {
@@ -39,7 +41,9 @@ function between(one: ExaminedServer, other: ExaminedServer): readonly string[] 
   const problems: string[] = [];
   const pair = `servers ${one.id} and ${other.id}`;
   if (areOtherLogs(one.logId, other.logId)) {
-    problems.push(`${pair} have different logs: their log IDs differ`);
+    problems.push(
+      `${pair} have different logs: their log IDs differ, so they belong to different clusters or restores`,
+    );
   }
   for (const [round, value] of one.values) {
     const held = other.values.get(round);
@@ -55,7 +59,10 @@ function between(one: ExaminedServer, other: ExaminedServer): readonly string[] 
   return problems;
 }
 
-/** Whether Paxos requires equal values: a ballot has one value per round, and higher ballots repeat a chosen value. */
+/**
+ * Whether Paxos requires two servers' values for one round to be equal. It does if they have the same ballot, and also
+ * if one was chosen and the other has a higher ballot, because every later ballot must propose the chosen value again.
+ */
 function mustAgree(one: HeldValue, other: HeldValue): boolean {
   const order = compareBallots(one.ballot, other.ballot);
   if (order === 0 || (one.committed && other.committed)) return true;

@@ -18,7 +18,7 @@ import { numberOf, type Storage, StorageError } from '../journal/storage';
 import { endOf, gapIn, openStored } from './load';
 import type { Snapshot } from './snapshot-file';
 
-/** A value that the store has for a round. */
+/** The value that a server's journal holds for one round, reduced to a digest for comparison with other servers. */
 export interface HeldValue {
   readonly ballot: Ballot;
   readonly digest: string;
@@ -41,11 +41,11 @@ export interface Examined {
   readonly summary: string;
   /** The problems found, as one line of text each. */
   readonly problems: readonly string[];
-  /** The messages that are lost because of these problems. */
+  /** The messages that cannot be read because of the damage in `problems`. */
   readonly lost: readonly LostMessages[];
   /** The values in the journal, by round. */
   readonly values: ReadonlyMap<number, HeldValue>;
-  /** The names of the snapshots that must be equal on all servers, by round. */
+  /** The file name of each snapshot, by round. The name includes a hash, so it must be the same on all servers. */
   readonly snapshots: ReadonlyMap<number, string>;
   /** The log ID, or '' if the store has no snapshot. */
   readonly logId: string;
@@ -60,7 +60,10 @@ export const NOTHING_EXAMINED: Examined = {
   logId: '',
 };
 
-/** @throws StorageError if the store cannot be read at all */
+/**
+ * Checks a server's journal, snapshots and history without changing them.
+ * @throws StorageError if the store cannot be read at all
+ */
 export async function examine(storage: Storage): Promise<Examined> {
   const { log, damage } = await loadLog(storage);
   if (!log) return NOTHING_EXAMINED;
@@ -75,7 +78,8 @@ export async function examine(storage: Storage): Promise<Examined> {
     // An abandoned transfer or an interrupted clean-up can leave a snapshot without its parts. That is harmless if the snapshot
     // is older than the log's first round, because a server cannot start from it anyway.
     if ('bad' in opened && numberOf(file.name) < log.first) continue;
-    // A snapshot that an intact log does not reach came from a peer. The server relies on it only once all its files have arrived.
+    // A snapshot that is ahead of an intact log was downloaded from a peer. The server does not rely on it until all
+    // its files have arrived, so missing files mean an unfinished transfer and not damage.
     const isFetched = damage === undefined && numberOf(file.name) > endOf(log, log.state.committed);
     if (isFetched && ('bad' in opened || opened.segments.some(({ name }) => !segments.has(name))))
       transfer = `; the transfer of ${file.name} is unfinished`;
@@ -87,7 +91,7 @@ export async function examine(storage: Storage): Promise<Examined> {
   }
   const round = latest?.round ?? 0;
   if (log.first > round)
-    problems.push(`rounds are missing: the log begins at round ${log.first}, the last snapshot ends at ${round}`);
+    problems.push(`rounds are missing: the log begins at round ${log.first}, but the last snapshot ends at ${round}`);
   const history = latest && (await historyOf(latest, storage));
   problems.push(...(history?.problems ?? []));
   const { committed: end } = log.state;
@@ -154,7 +158,7 @@ async function historyOf(
   }
 }
 
-/** Checks the segments that a snapshot lists. @throws HistoryError */
+/** Checks a snapshot's history segments against the rooms and uploaded files in its state. @throws HistoryError */
 export function checkSegments({ chat, segments }: Pick<Snapshot, 'chat' | 'segments'>): Work<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
   const stored = chat.table(Files).rows();
@@ -180,13 +184,13 @@ export function lostMessagesOf(
   });
 }
 
-/** Sums up lost messages for the admins, without the names of rooms. */
+/** Describes how many messages are lost and when they were posted. It is shown to the admins, so it names no rooms. */
 export function summaryOfLost(lost: readonly LostMessages[]): string {
   if (lost.length === 0) return 'no messages, but perhaps reactions, edits or other events';
   const ranges = lost.filter(({ isFile }) => !isFile);
   const messages = ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
   const files = new Set(lost.flatMap(({ isFile, room, from }) => (isFile ? `${room} ${from}` : []))).size;
-  // The chunks of a file do not say when it was uploaded, so the times of messages are more precise.
+  // The stored chunks of an uploaded file do not record when it was uploaded, so prefer the times of lost messages.
   const dated = ranges.length > 0 ? ranges : lost;
   const sinceMs = dated.reduce((min, one) => Math.min(min, one.sinceMs), Number.POSITIVE_INFINITY);
   const untilMs = dated.reduce((max, one) => Math.max(max, one.untilMs), 0);

@@ -16,11 +16,13 @@ export interface StoredServer {
   readonly missing: readonly KeptFile[];
   /** The ID of the last erasure of deleted content that the store has completed (`Storage.erase`). */
   readonly erased?: string | undefined;
-  /** Whether the folder has the permit to begin a new chat. */
+  /** Whether the folder contains the file `founding-permit`, which allows the server to bootstrap a new cluster. */
   readonly mayFound: boolean;
-  /** Which committed rounds are in neither the snapshot nor the log, if any. Only a peer can supply them. */
+  /**
+   * Describes the committed rounds that are in neither the snapshot nor the log, if any. Only a peer can supply them.
+   */
   readonly gap?: string | undefined;
-  /** The notes `scrubbed` and `incidents`. */
+  /** The contents of the files `scrubbed` (the scrubber's position) and `incidents` (disk events still to report). */
   readonly scrubbed?: string | undefined;
   readonly incidents?: string | undefined;
 }
@@ -39,14 +41,15 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
   if (!('bad' in start)) return { ...notes, ...start, log, gap: gapIn(log, start.snapshot?.round ?? 0) };
   const gap = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${start.bad}`;
   if (!mayHaveGaps(log.state)) throw new StorageError('corrupt', gap);
-  // The journal still has every promise and vote, so the truncated rounds are fetched like any others that are missing.
+  // The journal still has every promise and vote, so the server can keep it. The rounds that only the damaged snapshots
+  // covered are fetched from a peer, like any other missing rounds.
   return { ...notes, ...NO_SNAPSHOT, log: { ...log, first: 0 }, gap };
 }
 
 type Start = Pick<StoredServer, 'snapshot' | 'missing'>;
 const NO_SNAPSHOT: Start = { snapshot: undefined, missing: [] };
 
-/** The snapshot from which the log continues. */
+/** Chooses the snapshot that the server starts from: the newest usable one that the stored log continues. */
 async function startOf(storage: Storage, log: StoredState): Promise<Start | Bad> {
   const files = new Set(await storage.names('history'));
   let bad = 'there is none';
@@ -78,7 +81,9 @@ export function endOf({ accepted }: StoredState, from: number): number {
   return end;
 }
 
-/** Names the first committed round at or after `from` that the log lacks. */
+/**
+ * An error text that names the first committed round at or after `from` that the log lacks; undefined if it has all.
+ */
 export function gapIn(log: StoredState, from: number): string | undefined {
   const end = endOf(log, from);
   return end < log.state.committed ? `the journal is damaged, and lacks the committed round ${end}` : undefined;
@@ -94,7 +99,7 @@ export async function openStored(storage: Storage, file: KeptFile, mode?: OpenMo
   return (await finish(unlessDamaged(openSnapshot(file, mode)), storage)) ?? { bad: 'it is damaged' };
 }
 
-/** Like `openStored`, but replaces damaged parts with their other copies if necessary. */
+/** Like `openStored`, but if a part file of the snapshot is damaged, first restores it from its second copy. */
 export async function openRepaired(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
   const opened = await openStored(storage, file);
   if (!('bad' in opened)) return opened;
@@ -102,7 +107,10 @@ export async function openRepaired(storage: Storage, file: KeptFile): Promise<Sn
   return !('bad' in salvaged) && (await repairParts(storage, salvaged)) ? openStored(storage, file) : opened;
 }
 
-/** Replaces the damaged parts of a salvaged snapshot with the copies that were read. @returns whether any was replaced */
+/**
+ * Overwrites each damaged part file of a snapshot with the intact second copy that was read in `salvage` mode.
+ * @returns whether any file was replaced
+ */
 export async function repairParts(storage: Storage, { file, parts }: Snapshot): Promise<boolean> {
   let hasReplaced = false;
   for (const [at, { name }] of (await finish(partsOf(file), storage)).entries()) {

@@ -28,13 +28,18 @@ import { historyOf, type Snapshot, snapshotChunks } from './snapshot-file';
 export interface Repair {
   /** The messages that cannot be recovered. */
   readonly lost: readonly LostMessages[];
-  /** Whether messages come from other files of the backup than the damaged ones, which may predate an edit or deletion. */
+  /**
+   * Whether some messages are recovered from other files of the backup than exact copies of the damaged ones. Those
+   * files may be older than an edit or deletion of the messages.
+   */
   readonly hasBorrowed: boolean;
   /** If the journal is damaged, everything after this time (epoch milliseconds) may be lost. Undefined if its end is intact. */
   readonly keptUntilMs: number | undefined;
-  /** What became of the rounds after a lost one; undefined if none is lost. */
+  /** The result of replaying the rounds that follow a lost round; undefined if no round is lost. */
   readonly replayed: Replayed | undefined;
-  /** Whether the repair starts from a backup that ends before the log begins, and so gives up the history in between. */
+  /**
+   * Whether the repair starts from a backup that ends before the local log begins, so the history in between is lost.
+   */
   readonly dropsHistory: boolean;
   /** When the last backup was made, in epoch milliseconds; 0 if none is recorded. */
   readonly lastBackupMs: number;
@@ -53,7 +58,7 @@ export interface RepairSource {
   readonly snapshot: Snapshot;
 }
 
-/** A candidate point from which the server can resume. */
+/** A snapshot from which the repaired server could resume, and how far the log continues after it. */
 interface Start {
   /** Undefined to replay the log from its beginning. */
   readonly snapshot: Snapshot | undefined;
@@ -63,20 +68,22 @@ interface Start {
   readonly isOfBackup?: true;
 }
 
-/** What the data folder has to start from. */
+/** The result of scanning the data folder: the snapshots that the server could resume from, and the damaged files. */
 interface Inventory {
-  /** The newest first. */
+  /** The candidates to resume from, newest first. */
   readonly starts: readonly Start[];
   /** The names of the damaged snapshots and segments. */
   readonly damaged: readonly string[];
-  /** Whether a damaged file was replaced from another copy. */
+  /** Whether the scan has already restored a damaged file, from its second copy or from the backup. */
   readonly hasMended: boolean;
 }
 
 /**
- * Plans a repair. Meanwhile it only adds good data: from the other copy of a snapshot's part, and from the backup.
- * @param founding the entry that begins the log, in case the original is lost
- * @returns undefined if nothing is damaged @throws StorageError if it is beyond repair
+ * Plans the repair of a data folder. Planning discards nothing. It only restores damaged files for which an intact copy
+ * exists, either as the second copy of a snapshot's part or in the backup.
+ * @param founding a replacement for the log's first entry, which sets the log ID. It is used if the original is lost
+ * @returns undefined if nothing is damaged
+ * @throws StorageError if the folder cannot be repaired
  */
 export async function planRepair(
   storage: Storage,
@@ -95,7 +102,7 @@ export async function planRepair(
   const start = isBackupAhead ? await startFrom(backup, log, storage) : own;
   if (!start) {
     const advice = 'name a backup with --from, or restore one';
-    throw new StorageError('corrupt', `no snapshot is intact, and the log alone is not enough; ${advice}`);
+    throw new StorageError('corrupt', `cannot repair: no snapshot is intact, and the log is incomplete; ${advice}`);
   }
   const { snapshot, check, isOfBackup = false } = start;
   const first = snapshot?.round ?? 0;
@@ -111,7 +118,8 @@ export async function planRepair(
   const writesSnapshot = mustReplay || (check?.damaged.length ?? 0) > 0;
   const unneeded = [
     ...damaged,
-    // The server would prefer a newer snapshot to the chosen one.
+    // Remove the other snapshots if a newer one exists, because the server would start from it and not from the chosen
+    // one.
     ...snapshots.filter((name) => writesSnapshot || (start !== starts[0] && name !== snapshot?.file.name)),
     ...(isOfBackup ? await storage.names('history') : []),
   ];
@@ -155,7 +163,7 @@ async function inventoryOf(
     const check = snapshot && (await finish(checkSegments(snapshot), storage));
     damaged.push(...(check?.damaged ?? []).map(({ name }) => name));
     starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
-    // With this snapshot nothing is lost, so an older one cannot be better.
+    // Stop at a snapshot from which nothing is lost, because an older one cannot be better.
     if (isLogWhole && lostIn(check) === 0 && check?.damaged.length === 0) break;
   }
   return { starts, damaged, hasMended };
@@ -180,7 +188,10 @@ async function writeFiles(
   return [file, ...segments].map(({ name }) => name);
 }
 
-/** Takes what is damaged in a snapshot's segments from a backup. @returns the names of the segments that are whole again */
+/**
+ * Repairs a snapshot's damaged segments from a backup's copies.
+ * @returns the names of the segments that are now intact
+ */
 export async function mendSegments(
   storage: Storage,
   { segments }: Snapshot,
@@ -193,7 +204,7 @@ export async function mendSegments(
   return mended;
 }
 
-/** How many of the messages that are damaged in a snapshot's segments a backup has, in whichever files. */
+/** Counts the messages that are unreadable in a snapshot's segments, but can be found in any file of the backup. */
 export async function countInBackup(storage: Storage, snapshot: Snapshot, backup: RepairSource): Promise<number> {
   if (!areSameLog(snapshot.chat, backup.snapshot.chat)) return 0;
   const check = await finish(checkSegments(snapshot), storage);
@@ -201,8 +212,9 @@ export async function countInBackup(storage: Storage, snapshot: Snapshot, backup
 }
 
 /**
- * Without a snapshot of its own, a folder is known by a segment or a session that it has in common with the backup.
- * @throws StorageError unless the backup is of this chat
+ * Checks that the backup belongs to the same cluster as the data folder. If the folder has no usable snapshot whose log
+ * ID could be compared, it is enough that the two share a segment or a session.
+ * @throws StorageError if the backup belongs to another cluster
  */
 function refuseOtherChat(
   backup: Snapshot,
@@ -220,11 +232,13 @@ function refuseOtherChat(
   if (own ? areSameLog(own.chat, backup.chat) : hasCommon()) return;
   throw new StorageError(
     'foreign',
-    'the backup has nothing in common with this data folder; name another one, or restore it',
+    'the backup has nothing in common with this data folder, so it may be of another cluster; name another backup, or run synod restore',
   );
 }
 
-/** Copies the backup's segments, which mends those that the folder has too. */
+/**
+ * Prepares to resume from the backup's snapshot. Copies its segments into the folder, replacing damaged local copies.
+ */
 async function startFrom({ files, snapshot }: RepairSource, log: StoredState, storage: Storage): Promise<Start> {
   await mendSegments(storage, snapshot, files);
   const check = await finish(checkSegments(snapshot), storage);
@@ -252,7 +266,7 @@ function batchesIn(rounds: StoredState['accepted']): readonly Batch[] {
   return rounds.map(({ value }) => decodeBatch(value)).flatMap((batch) => ('bad' in batch ? [] : batch));
 }
 
-/** The start that reaches furthest, and then the one that has lost the fewest messages. Of equal ones, the first. */
+/** Chooses the candidate whose log reaches furthest. Ties go to the fewest lost messages, and then to the newest. */
 function bestOf(starts: readonly Start[]): Start | undefined {
   return starts.toSorted((a, b) => b.end - a.end || lostIn(a.check) - lostIn(b.check))[0];
 }

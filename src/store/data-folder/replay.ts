@@ -1,11 +1,12 @@
 /**
- * Applies a single server's log although some of its rounds are lost (ADR 72). Later entries were made for a state that includes
- * these rounds, so they are adjusted:
+ * Replays the log of a single-server cluster after disk damage has destroyed some of its rounds (ADR 72). The entries
+ * after the gap were written for a state that included the lost rounds, so they are adjusted before they are applied:
  *
- * - A session's lost commands are replaced by placeholders, or all its later ones would wait for them.
- * - A room may have lost messages, so the numbers of later ones may be off. A command that names such a message is dropped,
- *   because it could hit another one. A reply to one becomes a plain message.
- * - What the clients say they have seen is ignored, and they are told that the log was rolled back.
+ * - A session's commands apply in sequence, so each lost one is replaced by a placeholder. Otherwise all later commands
+ *   of that session would wait for it.
+ * - If a room has lost messages, its later messages get other numbers than they first had. A command that refers to such
+ *   a number is dropped, because it could affect the wrong message. A reply to one becomes a plain message.
+ * - The log positions that clients claim to have seen are ignored, and the clients are told that the log was rolled back.
  */
 
 import {
@@ -31,15 +32,19 @@ import type { AcceptedValue } from '../../paxos/messages';
 import { decodeBatch } from '../../protocol/wire/batch';
 import type { History } from '../history/history';
 
-/** The commands that only move a read marker. It does no harm if that is a few messages off. */
+/**
+ * The commands that only move a read marker. They are kept, because a marker that is a few messages off does no harm.
+ */
 const MARKERS = ['read', 'read-thread', 'close-conversation'];
 const NO_OP = PLACEHOLDER as GroupCommand;
-/** The commands that nobody misses if they are refused. */
+/** The commands whose refusal during the replay is not reported, because nothing of value is lost with them. */
 const HARMLESS = [...MARKERS, NO_OP.type, 'close'];
 
 /** A message that was refused, for example because its room or its author's session began in a lost round. */
 export interface UnappliedMessage {
-  /** The name of its room, as far as that is known, and whether the room exists and is open to all. */
+  /**
+   * The name of the message's room, as far as it is known. `isPublic` says whether that room exists and is open to all.
+   */
   readonly room: string;
   readonly isPublic: boolean;
   /** The author's nick; '' if it is unknown. */
@@ -49,22 +54,27 @@ export interface UnappliedMessage {
 }
 
 export interface Replayed {
-  /** The times of the rounds before the first lost round and after the last one, in milliseconds since the epoch. */
+  /** The log times just before the first lost round and just after the last one, in milliseconds since the epoch. */
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly lostRounds: number;
-  /** How many messages and other commands the lost rounds are known to have had. */
+  /**
+   * The number of messages and other commands known to be lost, counted from gaps in the sessions' sequence numbers.
+   */
   readonly lostCommands: number;
-  /** How many later commands were dropped, and how many replies have left their threads. */
+  /** How many commands after the gap were dropped, including the replies that became plain messages. */
   readonly dropped: number;
   readonly unapplied: readonly UnappliedMessage[];
-  /** The times of the later commands, other than messages, that were refused. Some may have been refused the first time too. */
+  /**
+   * The times of the commands after the gap, other than messages, that the replay refused. Some of them may also have
+   * been refused when they were first applied.
+   */
   readonly refusedAtMs: readonly number[];
 }
 
 /**
- * Applies `values`, which are the readable rounds from `first` on, to the chat and its history.
- * @param founding the entry that begins the log, in case the original is lost
+ * Applies `values`, the rounds from `first` on that are still readable, to the chat state and its history.
+ * @param founding a replacement for the log's first entry, which sets the log ID. It is used if the original is lost
  */
 export function replay(
   chat: ChatMachine,
@@ -78,9 +88,15 @@ export function replay(
 
 class Replay {
   private readonly found = { sinceMs: 0, untilMs: 0, lostRounds: 0, lostCommands: 0 };
-  /** The number of messages in each room before the first lost round; undefined until then. */
+  /**
+   * Each room's message count before the first lost round, up to which message numbers are certain. Undefined until
+   * that round.
+   */
   private certain: ReadonlyMap<string, number> | undefined;
-  /** The readable commands, the dropped ones, and those that are not applied yet: all by session and sequence number. */
+  /**
+   * The commands that are readable, were dropped, or are not applied yet. All three are keyed by session and sequence
+   * number.
+   */
   private readonly readable = new Set<string>();
   private readonly dropped = new Set<string>();
   private readonly unapplied = new Map<string, { readonly time: number; readonly messages: UnappliedMessage[] }>();
@@ -123,7 +139,9 @@ class Replay {
   }
 
   private apply(round: number, batch: Batch, entries: readonly Entry[]): void {
-    // Nothing is erased before the server runs again. A backup's snapshot does not know the last erasure, so no entry may cite it.
+    // The replay skips erasures, which the server performs once it runs again. Entries that refer to the last erasure
+    // are given the one that this state knows, because a backup's snapshot may be older than the erasure that they
+    // name.
     const erasedAt = this.chat.lastErasure.round;
     const kept = entries.flatMap((one) => (one.type === 'erase' ? [] : 'erasedAt' in one ? { ...one, erasedAt } : one));
     const applied = this.chat.apply(round, { ...batch, entries: kept });
@@ -167,7 +185,9 @@ class Replay {
     return (inner && command.type === 'once' ? { ...command, command: inner } : asPlain(command)) ?? NO_OP;
   }
 
-  /** Whether a command names a message that was posted after a lost round. */
+  /**
+   * Whether a command refers to a message that was posted after a lost round, and whose number may therefore be wrong.
+   */
   private namesDoubtful(session: string, command: GroupCommand | Command): boolean {
     const {
       type,

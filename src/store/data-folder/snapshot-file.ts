@@ -24,7 +24,7 @@ const CHUNK_ITEMS = 1000;
 /** Decoding needs no size limits: only servers write snapshots, and the hash in the file name protects them in transit. */
 const ANY_SIZE = Number.POSITIVE_INFINITY;
 
-/** The length that the head gives for a chunk that is stored in a part. */
+/** A chunk length of 0 in the snapshot's head means that the chunk is stored in a separate file, called a part. */
 const IN_PART = 0;
 
 const Head = record({
@@ -36,13 +36,16 @@ const Head = record({
   size: count,
   /** All segments, ordered by position. Together they hold every retained event. */
   segments: listOf(SegmentInfo, ANY_SIZE),
-  /** The position after which the last, partly filled segment begins. The next snapshot merges new events into that segment. */
+  /**
+   * The event position after which the newest, partly filled history segment begins. The next snapshot merges new
+   * events into that segment.
+   */
   since: count,
   /** Deletions that could not be erased from disk yet, because a segment that they affect is damaged. Usually empty. */
   owed: listOf(StoredErasure, ANY_SIZE),
   /** The size in bytes of each chunk of the chat state, or `IN_PART`. */
   chunks: listOf(count, ANY_SIZE),
-  /** The replaced texts of each erasure in `owed`. */
+  /** For each erasure in `owed`, the texts that were replaced by edits and must be erased too. */
   replaced: listOf(listOf(ReplacedText, ANY_SIZE), ANY_SIZE),
   /** The file of each chunk that is `IN_PART`, in order. */
   parts: listOf(record({ name: text, bytes: count }), ANY_SIZE),
@@ -64,7 +67,7 @@ export interface Snapshot extends Omit<Head, 'chunks'> {
  */
 type NewHead = Omit<Head, 'chunks' | 'parts' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
 
-/** The range of rows that a part was found to hold. `end` is exclusive. */
+/** The rows of one list of the state that were read from a part file. `end` is exclusive. */
 interface PartRange {
   readonly file: KeptFile;
   readonly list: string;
@@ -101,13 +104,16 @@ export function* snapshotChunks(
   yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks, replaced, parts })]);
 }
 
-/** The parts that must be on disk before a snapshot can be opened. Empty if its head is invalid, which `openSnapshot` reports. */
+/**
+ * The part files that must be on disk before a snapshot can be opened. Empty if the snapshot's head is invalid;
+ * `openSnapshot` then reports that.
+ */
 export function* partsOf(file: KeptFile): Work<readonly KeptFile[]> {
   const head = yield* headOf(file);
   return 'bad' in head ? [] : head.parts;
 }
 
-/** The parts and the segments that a snapshot lists. */
+/** The other files that a snapshot needs: its parts and its history segments. */
 export function* filesOf(file: KeptFile): Work<readonly KeptFile[] | Bad> {
   const head = yield* headOf(file);
   return 'bad' in head ? head : [...head.parts, ...head.segments];
@@ -142,7 +148,11 @@ export function* openSnapshot(file: KeptFile, mode: OpenMode = 'quick'): Work<Sn
   return { ...head, file, parts, chat };
 }
 
-/** Validates a new snapshot like `openSnapshot`, except for its reused parts. @returns undefined if it is usable */
+/**
+ * Reads a newly written snapshot back, to check that a server could start from it. Parts that were reused from an
+ * earlier snapshot are skipped.
+ * @returns the problem, or undefined if the snapshot is usable
+ */
 export function* checkSnapshot(file: KeptFile, parts: readonly SnapshotPart[]): Work<Bad | undefined> {
   const head = yield* headOf(file);
   if ('bad' in head) return head;
@@ -151,7 +161,10 @@ export function* checkSnapshot(file: KeptFile, parts: readonly SnapshotPart[]): 
   return 'bad' in read ? read : undefined;
 }
 
-/** @param skipped the parts that are not read, by name */
+/**
+ * Decodes a snapshot's chunks into an image of the state.
+ * @param skipped the parts that need not be read, by file name
+ */
 function* readChunks(
   { name }: KeptFile,
   head: Head,
@@ -183,7 +196,7 @@ function* readChunks(
   }
 }
 
-/** Gives a part to the reader as the chunk with this number. @throws SchemaError */
+/** Reads a part file, and passes it to `reader` as chunk `number` of the snapshot. @throws SchemaError */
 function* readPart(file: KeptFile, number: number, reader: SnapshotReader): Work<PartRange> {
   const bytes = yield* unlessDamaged(call('readLast', file.name));
   if (!bytes) throw new SchemaError(`${file.name} is missing or damaged`);
@@ -205,7 +218,8 @@ function* headOf({ name }: KeptFile): Work<Head | Bad> {
 }
 
 function readHead([version, ...row]: readonly unknown[]): Head {
-  if (version !== VERSION) throw new SchemaError('the snapshot has an unknown format version');
+  if (version !== VERSION)
+    throw new SchemaError('the snapshot has an unknown format version; a newer Synod may read it');
   const { replaced, ...head } = fromRow(Head, row, 'the head of a snapshot');
   return { ...head, owed: head.owed.map((erasure, at) => ({ ...erasure, replaced: replaced[at] ?? [] })) };
 }

@@ -13,29 +13,37 @@ import { pack } from '../../protocol/wire/msgpack';
 import { call, type Work } from '../journal/file-tasks';
 import { type KeptFile, withNumber } from '../journal/storage';
 
-/** A part can exist in this many copies, which differ only in the number in their names. */
+/** A part file is stored in up to this many identical copies. Their file names differ only in the copy number. */
 export const PART_COPIES = 2;
-/** The smallest and the largest part, as multiples of `partBytes`. The last row may exceed the maximum. */
+/**
+ * The minimum and maximum size of a part file, as multiples of `partBytes`. A part's last row may take it over the
+ * maximum.
+ */
 const [MIN_FACTOR, MAX_FACTOR] = [1 / 2, 4];
 
 export interface SnapshotPart extends KeptFile {
   readonly list: string;
-  /** The objects of the chat state that the file holds. The state replaces a row to change it, so identity means equal content. */
+  /**
+   * The rows of the chat state that this file holds. Rows are replaced and never mutated, so an identical object means
+   * unchanged content.
+   */
   readonly rows: readonly unknown[];
-  /** Whether the file was validated for an earlier snapshot. */
+  /** Whether the file is taken over from an earlier snapshot, and so has been validated already. */
   readonly isReused: boolean;
 }
 
 export interface PartOptions {
   /** The approximate size of a part. It must be the same on all servers. */
   readonly partBytes: number;
-  /** Which copy of each part the snapshot uses, below `PART_COPIES`. */
+  /** Which of the `PART_COPIES` copies of each part file this snapshot uses, counted from 0. */
   readonly copy: number;
   /** The parts of an earlier snapshot of the same state object, which are reused if their rows have not changed. */
   readonly earlier: readonly SnapshotPart[];
 }
 
-/** Makes all parts of a state durable. The rows after the last part of each list are left to the snapshot file. */
+/**
+ * Writes the part files of a snapshot durably. The rows after each list's last part go into the snapshot file itself.
+ */
 export function* writeParts({ lists }: ChatImage, options: PartOptions): Work<readonly SnapshotPart[]> {
   const parts: SnapshotPart[] = [];
   for (const { name: list, row } of TABLES) {
@@ -63,7 +71,10 @@ export function copiesOf({ name }: KeptFile): readonly string[] {
   return Array.from({ length: PART_COPIES }, (_, copy) => withNumber(name, copy));
 }
 
-/** The part itself if its hash is right, or else its other copy. Undefined if both are missing or damaged. */
+/**
+ * Finds a copy of a part file that matches its hash, trying the given one first. Undefined if both are missing or
+ * damaged.
+ */
 export function* intactCopyOf(part: KeptFile): Work<KeptFile | undefined> {
   for (const name of new Set([part.name, ...copiesOf(part)]))
     if (yield* call('hasItsHash', name)) return { ...part, name };
@@ -71,8 +82,9 @@ export function* intactCopyOf(part: KeptFile): Work<KeptFile | undefined> {
 }
 
 /**
- * Reuses a copy of an unchanged part. Its checksum is verified, because the new snapshot allows the log to be truncated.
- * @returns undefined if that copy is missing or damaged
+ * Reuses the existing file of a part whose rows have not changed. Its checksum is verified first, because once the new
+ * snapshot exists, the log from which the part could be rebuilt is truncated.
+ * @returns undefined if that copy of the file is missing or damaged
  */
 function* reuse(part: SnapshotPart, copy: number): Work<SnapshotPart | undefined> {
   const name = withNumber(part.name, copy);

@@ -24,6 +24,7 @@ export const BLOCK_BYTES = 32 * 1024;
 const NUMBERS_BYTES = 80;
 /** The most bytes that one UTF-16 code unit takes in UTF-8. Also used as the space to reserve for a text's length prefix. */
 const UNIT_BYTES = 3;
+/** The initial capacity of a block's buffer, in bytes. */
 const FIRST_BYTES = 256;
 /** Texts of at least this size are referenced, not copied: the log keeps them in memory until their segment is written. */
 const MIN_VIEW_BYTES = 4096;
@@ -192,7 +193,10 @@ export function blocksIn(chunk: Uint8Array): readonly Block[] {
   return blocks;
 }
 
-/** @throws HistoryError */
+/**
+ * Decodes the header of the next block, and returns the block with a view of its encoded events.
+ * @throws HistoryError
+ */
 export function readBlock(reader: ByteReader): Block {
   const room = reader.text();
   const messagesBefore = reader.number();
@@ -203,7 +207,10 @@ export function readBlock(reader: ByteReader): Block {
   return { room, messagesBefore, messages, position, last, buffers: [reader.raw(bytes)], bytes };
 }
 
-/** Decoding a run takes about as long as this many lookups, and one more for each of its events. */
+/**
+ * The cost of decoding a run, in steps of the work budget (one step is about one map lookup). Each of its events adds
+ * one.
+ */
 const RUN_STEPS = 3;
 
 /** Decodes a block's runs. Their texts are views of the block's bytes. @throws HistoryError */

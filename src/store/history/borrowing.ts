@@ -1,6 +1,8 @@
 /**
- * Fills holes in a history from an earlier copy of it, such as a backup. That copy may have the same events in other files, because
- * segments are merged and rewritten. Positions never change, so they say which events belong into a hole.
+ * Recovers unreadable messages from an earlier copy of the history, such as a backup. A hole is a range of a room's
+ * messages that was lost to disk damage. The copy may have those events in differently named files, because segments
+ * are merged and rewritten over time. An event's position never changes, so positions identify the events that belong
+ * in a hole.
  */
 import { ALL_MESSAGE_KINDS } from '../../chat/api/event-kinds';
 import { scrub } from '../../chat/api/scrub';
@@ -14,11 +16,14 @@ import { roomOfIndex } from './target-index';
 
 export interface Borrowed {
   readonly runs: readonly EventRun[];
-  /** What is still missing. */
+  /** The ranges of messages that the earlier copy could not supply either. */
   readonly holes: readonly Hole[];
 }
 
-/** What a history says was deleted, so that an earlier copy does not bring it back. */
+/**
+ * Collects the deletions that a history records, so that recovering from an earlier copy does not bring deleted
+ * messages back.
+ */
 export function* deletionsIn(segments: readonly SegmentInfo[]): Work<Erasure> {
   const messages = new Map<string, StoredErasure['messages'][number]>();
   const authors = new Map<number, StoredErasure['authors'][number]>();
@@ -36,7 +41,10 @@ export function* deletionsIn(segments: readonly SegmentInfo[]): Work<Erasure> {
   return new Erasure({ messages: [...messages.values()], authors: [...authors.values()], ...nothingElse });
 }
 
-/** Takes the beginning of each hole from the segments of the earlier copy, as far as they have it without a gap. */
+/**
+ * Fills each range of lost messages from the segments of an earlier copy, from its start up to the first message that
+ * the copy lacks too.
+ */
 export function* borrow(segments: readonly SegmentInfo[], holes: readonly Hole[], deleted: Erasure): Work<Borrowed> {
   const left = [...holes];
   const runs: EventRun[] = [];

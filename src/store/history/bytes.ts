@@ -3,7 +3,10 @@
  * first, with the high bit set if another byte follows.
  */
 
-/** A segment's content is invalid although its checksums are right, so another server or version must have written it. */
+/**
+ * Thrown if a history segment cannot be decoded although its checksums are right. That is not disk damage: another
+ * version of Synod, or a bug, must have written it.
+ */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
 }

@@ -14,10 +14,13 @@ export interface HistoryCheck {
   readonly bytes: number;
   /** The number of retained events. */
   readonly events: number;
-  /** The placeholders among these events, for messages lost to earlier damage. */
+  /** The placeholders in the history that stand for messages which an earlier repair could not recover. */
   readonly lost: readonly { readonly position: number; readonly messages: number }[];
   readonly damaged: readonly SegmentInfo[];
-  /** How many bytes of the damaged segments can be read. It falls when they are damaged further. */
+  /**
+   * How many bytes of the damaged segments are still readable. A lower value in a later check shows that the damage has
+   * grown.
+   */
   readonly salvageable: number;
   /** The ranges of missing messages. */
   readonly holes: readonly Hole[];
@@ -42,7 +45,11 @@ interface Reached extends Moment {
   readonly messages: number;
 }
 
-/** @param segments the segments that a snapshot lists @param rooms the rooms as of the same snapshot */
+/**
+ * Reads the whole history and checks it.
+ * @param segments the segments that a snapshot lists
+ * @param rooms the rooms in that snapshot
+ */
 export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly RoomMessages[]): Work<HistoryCheck> {
   const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
@@ -65,7 +72,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     // Skip leftover blocks of expired messages and of rooms that no longer exist.
     if (last <= (floors.get(room)?.position ?? last)) return;
     const known = reached.get(room)?.messages ?? 0;
-    if (block.messagesBefore < known) problems.push(`${room}: message ${known} appears twice`);
+    if (block.messagesBefore < known) problems.push(`${room}: message ${known} appears twice in the history`);
     const runs = runsOf(block);
     onNext(room, block.messagesBefore, { position, time: runs[0]?.time ?? 0 });
     for (const run of runs) {

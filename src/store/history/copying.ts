@@ -1,4 +1,7 @@
-/** Completes copies of files. Several damaged copies of a segment give a whole one, if each chunk is intact in one of them. */
+/**
+ * Copies immutable files between servers and backups. Several damaged copies of a segment can be combined into an
+ * intact one, provided that each chunk is intact in at least one of them.
+ */
 import { call, finish, unlessDamaged, type Work } from '../journal/file-tasks';
 import type { KeptFile, Storage } from '../journal/storage';
 import { Segment } from './segment';
@@ -15,7 +18,10 @@ export function completeFile(file: KeptFile): Work<boolean> {
   return call('complete', file, isSegment(file) ? offsetsIn : undefined);
 }
 
-/** A range of a file as it is sent to others. Zeros stand for what is cut off, so that the rest can be used. */
+/**
+ * Reads a byte range of a file for a peer or a backup. If the file is truncated, the range is padded with zeros, so
+ * that the receiver can still use the intact chunks.
+ */
 export function* readForCopy({ name, bytes }: KeptFile, offset: number, maxLength: number) {
   const length = Math.max(0, Math.min(maxLength, bytes - offset));
   const range = yield* call('readRange', name, offset, length);

@@ -52,7 +52,10 @@ export function* readBlocks(info: SegmentInfo, onBlock: (block: Block) => void):
   return false;
 }
 
-/** Writes a segment again if only its directory is damaged, without which no message can be found. @returns whether it did */
+/**
+ * Rewrites a segment whose blocks are intact but whose directory, which is needed to locate any message, is damaged.
+ * @returns whether the segment was restored
+ */
 export function* rebuildDirectory(info: SegmentInfo): Work<boolean> {
   const blocks: Block[] = [];
   const isWhole = yield* readBlocks(info, (block) => blocks.push(block));
@@ -144,7 +147,8 @@ function* rewriteDamaged(
   yield* readBlocks(info, (block) => blocks.push(block));
   const added = new Events(info.after);
   for (const run of borrowed) if (run.position > info.after && run.position <= info.through) added.add(run);
-  // The indexes of the borrowed events are made anew, unless they have survived.
+  // `added` also has index blocks for the events recovered from the earlier copy. Use an index block only if the
+  // damaged segment has lost its own.
   const [rooms, survived] = [new Set(borrowed.map(({ room }) => room)), new Set(blocks.map(({ room }) => room))];
   for (const block of added.blocks()) if (rooms.has(block.room) || !survived.has(block.room)) blocks.push(block);
   const others = holes.flatMap((hole) => {

@@ -12,7 +12,10 @@ import type { History } from './history';
 import { hashOf, inOrder, keepSegment, Segment, type SegmentInfo } from './segment';
 import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './target-index';
 
-/** Edits do not enlarge a segment of this size, because it must fit in memory. Otherwise one member could inflate it without end. */
+/**
+ * Edits are no longer merged into a segment that has reached this size. A segment must fit in memory, and one member
+ * could otherwise make it grow without limit by editing old messages.
+ */
 export const MAX_GROWN_BYTES = 64 * 1024 * 1024;
 
 /** Consecutive segment files (`old`) and their replacement (`by`), which is undefined if all their events were deleted. */
@@ -56,8 +59,9 @@ export function* rewrite(
 }
 
 /**
- * The position from which a checkpoint that is not full merges segments: the start of the first one after `since` that has no more
- * events than follow it. So n events lie in at most log₂ n files, and an erasure usually rewrites only the newest, smallest ones.
+ * Chooses which recent segments a partial checkpoint (one taken before a segment is full) merges. Returns the start of
+ * the first segment after `since` that has no more events than all later ones together. As a result, n events occupy at
+ * most log₂ n files, and an erasure usually rewrites only the newest, smallest ones.
  */
 export function startOfMerge({ segments }: History, since: number, end: number): number {
   return segments.find(({ after, through }) => after >= since && through - after <= end - through)?.after ?? end;
@@ -149,7 +153,8 @@ function* withReplacedTexts(
     const key = isTopic ? room : indexKey(room, index);
     if (searched.has(key)) continue;
     searched.add(key);
-    // An index has only a segment's last edit of each message, so even the edit that stays may hide earlier ones.
+    // The index lists only a segment's last edit of each message. So a segment with any edit of the message must be
+    // rewritten, even if that edit is the current one, because it may also hold earlier edits.
     const isWanted = (run: EventRun) =>
       isTopic
         ? run.kind === 'topic' && isSuperseded(erasure, run, room)
@@ -157,14 +162,17 @@ function* withReplacedTexts(
     for (const info of later.toReversed()) {
       const first = yield* unlessDamaged(firstPosition(history, info, key, isWanted));
       if (first !== 0) found.add(info);
-      // Topics before the previous one were erased when that was set.
+      // Stop at the previous topic. The topics before it were already erased when it was set.
       if (first && first < position && isTopic) break;
     }
   }
   return found;
 }
 
-/** The position of the first wanted event of a room or an index in a segment; 0 if there is none. */
+/**
+ * The position of the first event in a segment that belongs to the room or index `key` and satisfies `isWanted`; 0 if
+ * none does.
+ */
 function* firstPosition(
   history: History,
   info: SegmentInfo,

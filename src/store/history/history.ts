@@ -16,7 +16,10 @@ import { Events, openSegment, type RoomPart, type Segment, type SegmentInfo } fr
 
 /** The maximum number of entries in each of the caches `located` and `fragments`. */
 const MAX_CACHED = 1024;
-/** A room's blocks in a chunk are cached only up to this size. Reading larger ones wastes little, and must count as work. */
+/**
+ * A room's blocks from one chunk are cached only up to this total size. Larger ones gain little from the cache, since
+ * they fill much of the chunk that is read, and reading them must count against the reader's budget.
+ */
 const MAX_FRAGMENT_BYTES = 2048;
 
 export class History {
@@ -24,7 +27,10 @@ export class History {
   private readonly opened = new CountingMap<string, Segment>();
   /** A cache of which segments hold a room or index, by the hash of its key. It is valid for one list of segments. */
   private located = { segments: [] as readonly SegmentInfo[], byHash: new Map<number, readonly SegmentInfo[]>() };
-  /** A cache of recently read blocks. A page of a quiet room or a slow thread takes a few bytes from each of many files. */
+  /**
+   * A cache of recently read small blocks. Without it, each page of a quiet room or a slow thread would read many files
+   * for a few bytes each.
+   */
   private readonly fragments = new CountingMap<string, readonly Block[]>();
   /** Events in memory: the batches waiting to be written as segments, and last the batch that receives new events. */
   private unwritten: readonly Events[];
@@ -58,7 +64,10 @@ export class History {
     return [...this.segments, ...this.unwritten];
   }
 
-  /** The sources that may have events of a room or index after a position, in order. @param hash of its key */
+  /**
+   * The segments and in-memory batches that may have events of a room or index after position `after`, in order.
+   * @param hash the hash of the room's or index's key
+   */
   sourcesWith(hash: number, after = -1): History['sources'] {
     const { segments, opened } = this;
     if (this.located.segments !== segments) this.located = { segments, byHash: new Map() };
@@ -72,14 +81,14 @@ export class History {
     return [...found, ...this.unwritten].filter(({ through }) => through > after);
   }
 
-  /** Like `part.read`, with a cache. */
+  /** Reads a room's blocks from one chunk of a segment, like `part.read`, but caches small results. */
   *read(part: RoomPart, chunk: number): Work<readonly Block[]> {
     const key = `${part.id} ${chunk}`;
     let blocks = this.fragments.get(key);
     if (!blocks) {
       blocks = yield* part.read(chunk);
       if (!part.id || blocks.reduce((sum, { bytes }) => sum + bytes, 0) > MAX_FRAGMENT_BYTES) return blocks;
-      // A view would keep the whole chunk in memory.
+      // Copy the bytes before caching them, because a view would keep the whole chunk in memory.
       blocks = blocks.map((block) => ({ ...block, buffers: block.buffers.map((view) => new Uint8Array(view)) }));
     }
     setBounded(this.fragments, key, blocks, MAX_CACHED);

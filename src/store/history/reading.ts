@@ -24,7 +24,10 @@ import {
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
 const OTHER_EVENTS_PER_MESSAGE = 3;
-/** Once a page has read this many bytes of blocks without a message, it skips such blocks. It is more than a response can hold. */
+/**
+ * A page decodes at most this many bytes of blocks that contain no message, and then skips such blocks. A response
+ * could not hold more of them anyway.
+ */
 export const MAX_OTHER_BYTES = 1024 * 1024;
 /** The maximum number of later events (such as reactions to its messages) returned with a page. */
 export const MAX_LATER = 2048;
@@ -174,7 +177,7 @@ export function thinned(runs: readonly EventRun[], max: number, counts = (_: Eve
   const others = runs.filter((run) => !isMessage(run) && run.kind !== 'omitted' && counts(run));
   if (others.length <= max) return runs;
   const dropped = new Set([...others.slice(0, others.length - max), ...runs.filter(({ kind }) => kind === 'omitted')]);
-  // An event that has a target leaves no gap, because it is also read with that message.
+  // Only events without a target message need an `omitted` marker. The others are loaded together with their target.
   const last = runs.findLast((run) => dropped.has(run) && !run.target);
   return runs.filter((run) => run === last || !dropped.has(run)).map((run) => (run === last ? gapAt(run) : run));
 }
@@ -231,7 +234,8 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   const to = last.index + last.texts.count - 1;
   let from = first.index;
   let [later, edits]: [EventRun[], EventRun[]] = [[], []];
-  // Repeat until no new event arrived during the read. The last pass reads only memory, so the result is up to date.
+  // Repeat until no new event has arrived during the read. The last pass needs no disk access, so its result is up to
+  // date.
   for (let after = first.position; after < history.position; ) {
     const through = history.position;
     for (let index = to; index >= from; index -= 1 + (index % INDEXED_MESSAGES)) {
@@ -249,7 +253,7 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   const excess = later.sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || b.position - a.position)[MAX_LATER];
   from = Math.max(from, Math.min(to, (excess?.target ?? 0) + 1));
   later = later.filter(({ target = 0 }) => target >= from);
-  // Replies that their thread also lists are dropped first, because that loses nothing.
+  // Drop replies before reactions. A reply is also in its thread's own list, so leaving it out here loses nothing.
   if (later.length > MAX_LATER)
     later = [...later.filter((run) => !isInThreadList(run)), ...later.filter(isInThreadList)];
   const kept = [...later.slice(0, MAX_LATER), ...gapsFor(later.slice(MAX_LATER))];
@@ -379,7 +383,8 @@ function* readUp(history: History, { room, from, to }: Interval, max: number, pa
   const hash = hashOf(room);
   const events: ChatEvent[] = [];
   let [blocks, bytes, isFull] = [0, 0, false];
-  // Report this room as read up to just before its next event, since the merged page ends at the lowest `through` of any room.
+  // Report this room as read up to just before its next unread event. The merged page ends at the lowest `through` of
+  // any room, so a lower value would shorten it needlessly.
   const endBefore = (position: number) => ({ events, through: Math.min(to, position - 1) });
   for (const source of history.sourcesWith(hash, from - 1)) {
     if (source.after >= to) break;

@@ -67,7 +67,9 @@ export type SegmentInfo = Of<typeof SegmentInfo>;
 
 /** One room's events within a segment file or an in-memory batch. They are read one chunk at a time. */
 export interface RoomPart {
-  /** A cache key that begins with the file's name and a space. An in-memory batch has none, because it still changes. */
+  /**
+   * A cache key that begins with the file's name and a space. Undefined for an in-memory batch, which can still change.
+   */
   readonly id?: string;
   readonly chunks: number;
   /** The last chunk that begins at or before `position`, or 0 if there is none. */
@@ -76,7 +78,10 @@ export interface RoomPart {
   chunkWith(index: number): number;
   /** The position of a chunk's first event. For chunk 0 this is only a lower bound. */
   startOf(chunk: number): number;
-  /** For a target index: the messages that a chunk refers to, if that is known without reading it. */
+  /**
+   * For an index of edits, reactions and replies: which messages a chunk refers to, if that is known without reading
+   * it.
+   */
   targetsIn?(chunk: number): Targets | undefined;
   /** Reads the room's blocks in a chunk, in order. @throws HistoryError */
   read(chunk: number): Work<readonly Block[]>;
@@ -103,7 +108,7 @@ class TargetCache {
     const sizes = new Map<string, number>();
     for (const { room, bytes } of blocks) if (isTargetIndex(room)) addCount(sizes, room, bytes);
     for (const [key, bytes] of sizes) {
-      // Most indexes are small, and are not worth the memory.
+      // Cache only large indexes. Most are small, and skipping those would not be worth the memory.
       if (bytes < CHUNK_BYTES / 2 || this.get(chunk, key)) continue;
       this.known.set(`${chunk} ${key}`, targetsOf(blocks.filter(({ room }) => room === key).flatMap(runsOf)));
     }
@@ -167,7 +172,7 @@ export class Segment {
   *loadTargets(): Work<void> {
     for (let chunk = 0; chunk < this.chunks; chunk += 1) {
       const lastRoom = (this.startOf(chunk + 1) - 1) >>> 1;
-      // The directory has no keys, but an index is recognizable by having no messages.
+      // The directory does not store keys, but an index can be told from a room because its message count is 0.
       if (this.lengthOf(chunk) >= BLOCK_BYTES && messagesAt(this.rooms, ROOM_WORDS * lastRoom) === 0)
         this.targets.add(chunk, yield* this.readChunks(chunk, 1));
     }

@@ -81,7 +81,10 @@ export const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const NOTICE = { ...NOBODY, seq: 0, texts: Texts.of(['']), details: undefined };
 type EventPlace = Pick<EventRun, 'room' | 'index' | 'position' | 'round' | 'time' | 'target'>;
 
-/** The event that tells readers of a gap: in the events about the message `target`, or without a target, in a page's other events. */
+/**
+ * Creates a placeholder that tells readers that events were left out: `incomplete` if those events refer to the message
+ * `target`, or `omitted` if they are a page's other events, such as joins.
+ */
 export function gapAt(place: EventPlace): EventRun {
   return { ...place, ...NOTICE, kind: place.target ? 'incomplete' : 'omitted' };
 }
@@ -103,7 +106,10 @@ export class TargetIndex {
   private readonly byAuthor = new Map<number | string, EventRun[]>();
   /** The latest edit of each message. Edits are exempt from the limits, so they are never evicted. */
   private readonly edits = new Map<number | undefined, EventRun>();
-  /** One evicted event of each message that has lost any. */
+  /**
+   * For each message that has had events evicted by the limits, one of those events, from which its `incomplete` marker
+   * is made.
+   */
   private readonly evicted = new Map<number | undefined, EventRun>();
 
   constructor(private readonly key: string) {}

@@ -18,17 +18,19 @@ import {
 import { hashOf } from './segment';
 import { INDEXED_MESSAGES, indexKey, threadKey } from './target-index';
 
-/** A room as readers may see it now. */
+/**
+ * The access to one room's history that reading a thread needs, with the room's current retention floor and deletions.
+ */
 export interface RoomView extends Pick<PageQuery, 'room' | 'floor'> {
-  /** The index of the last message below the floor. */
+  /** The index of the last message that has expired under the retention limit. */
   readonly floorIndex?: number;
   readonly history: History;
-  /** Removes what is deleted, but not yet erased from the files. */
+  /** Filters out content that is deleted, but not yet erased from the files. */
   shown(runs: readonly EventRun[]): readonly EventRun[];
   nickNow(run: EventRun): string | undefined;
 }
 
-/** The `limit` replies that are nearest to `position`, on one side of it. */
+/** Selects the `limit` replies nearest to `position`: those after it if `isForward`, and otherwise those before it. */
 interface Span {
   readonly position: number;
   readonly isForward: boolean;
@@ -37,7 +39,7 @@ interface Span {
 
 const COUNTED: Span = { position: Number.POSITIVE_INFINITY, isForward: false, limit: MAX_COUNTED_REPLIES };
 
-/** The segments that may have replies to a message, or to others in the range of its target index. */
+/** The segments that may have replies to message `index`, or to other messages that the same target index covers. */
 function* sourcesOf({ history, room }: RoomView, index: number, after: number): Work<History['sources']> {
   const key = indexKey(room, index);
   const hash = hashOf(key);
@@ -72,7 +74,10 @@ function* listReplies(
   return found.sort((a, b) => step * (a.position - b.position)).slice(0, limit);
 }
 
-/** Reads a page of a room, with a `thread` event for each message that has replies. Very long threads make the page shorter. */
+/**
+ * Reads a page of a room, and adds a `thread` event that summarises the replies of each message that has any. The page
+ * is cut short if its threads have too many replies to count.
+ */
 export function* readPageWithThreads(view: RoomView, before: number, limit: number): Work<PageWithLater> {
   const query = { ...view, before, limit };
   const page = yield* readPageWithLater(view.history, query);
@@ -106,7 +111,10 @@ export function* readPageWithThreads(view: RoomView, before: number, limit: numb
   return { ...(shorter || page), later: later.concat(yield* readSince(view, indexes, since)) };
 }
 
-/** The events about these messages that arrived during a read. A client ignored them, because it did not have the messages yet. */
+/**
+ * Reads the edits, reactions and replies to these messages that arrived while the read was running. The client received
+ * them live, but ignored them, because it did not have the messages yet.
+ */
 function* readSince({ history, room }: RoomView, indexes: readonly number[], since: number): Work<readonly EventRun[]> {
   let found: EventRun[] = [];
   for (let after = since; after < history.position; ) {
@@ -139,7 +147,8 @@ export function* readThread(
   const { history, room, floorIndex = 0 } = view;
   let root = index;
   let first = annotated(yield* readPageWithThreads(view, root + 1, 1), root);
-  // A reply that was answered while its segment was damaged is the root of those answers.
+  // If the message is itself a reply, show the thread that it belongs to. The exception is a reply with a thread of its
+  // own, which arises when people answer it while its segment is damaged and its root cannot be looked up.
   if (first[0]?.target && !first.some(({ kind }) => kind === 'thread')) {
     root = replyDetailsIn(first[0].details).root ?? first[0].target;
     first = annotated(yield* readPageWithThreads(view, root + 1, 1), root);

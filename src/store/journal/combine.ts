@@ -3,9 +3,11 @@ import { crc32 } from 'node:zlib';
 import { CHUNK_EXTRA_BYTES, type ChunkOffsets, TRAILER_BYTES } from './storage';
 
 /**
- * @param own, other the copies, each with the right length
- * @param sum the initial value of the file's checksums
- * @returns `own`, with each chunk intact that is so in either copy. Without an intact last chunk no other can be located
+ * Builds the best file that two damaged copies allow. The last chunk lists the offsets of all others, so nothing can be
+ * combined if it is damaged in both copies.
+ * @param own, other the two copies, each padded or cut to the file's correct length
+ * @param sum the seed of the file's checksums
+ * @returns a copy of `own` in which each damaged chunk is replaced, if `other` has it intact
  */
 export function combine(own: Buffer, other: Buffer, sum: number, offsetsIn: ChunkOffsets): Buffer {
   const result = Buffer.from(own);

@@ -7,11 +7,13 @@
 
 import { errorCode } from '../../lib/files';
 
-/** The unit in which reads fail. */
+/** The size of a disk page. A bad sector makes the whole page that contains it unreadable. */
 export const PAGE_BYTES = 4096;
-/** How disks report a bad sector. */
+/** The error codes with which a read reports a bad sector. */
 const UNREADABLE_CODES = ['EIO', 'ENODATA', 'EILSEQ'];
-/** EBADMSG and EUCLEAN, with which ext4 and XFS report their own damage. Node has no names for them. */
+/**
+ * The numbers of EBADMSG and EUCLEAN, with which ext4 and XFS report a corrupt file system. Node has no names for them.
+ */
 const UNREADABLE_NUMBERS = [-74, -117];
 
 export interface Disk {
@@ -55,7 +57,10 @@ export async function using<Result>(file: DiskFile, use: (file: DiskFile) => Pro
   }
 }
 
-/** The result of a call, or undefined if its file does not exist. Listing the folder first would miss a deletion in between. */
+/**
+ * Resolves with the result of a file operation, or with undefined if the file does not exist. Checking for the file
+ * beforehand would not be enough, because it could be deleted in between.
+ */
 export function unlessMissing<Result>(call: Promise<Result>): Promise<Result | undefined> {
   return call.catch((error) => (errorCode(error) === 'ENOENT' ? undefined : Promise.reject(error)));
 }
@@ -66,8 +71,8 @@ export function isUnreadable(error: unknown): boolean {
 }
 
 /**
- * Like `file.read`, but gives zeros for unreadable pages, which checksums then treat like any other damage.
- * @returns also the offset at which the last unreadable page ends; 0 if there is none
+ * Like `file.read`, but fills unreadable pages with zeros, so that the checksums detect them like any other damage.
+ * @returns the bytes, and the offset at which the last unreadable page ends (0 if all pages were readable)
  */
 export async function readAround(file: DiskFile, offset: number, length: number, isUncached = false) {
   const end = Math.max(offset, Math.min(offset + length, await file.size()));

@@ -38,6 +38,7 @@ const FILE_BYTES_PER_LOG_BYTE = 4;
 const SYNC_BYTES = 1024 * 1024;
 const HASHED_AT_ONCE = 256 * 1024;
 
+/** Writes, reads, verifies and removes the immutable files of one data folder or backup. */
 export class KeptFiles {
   /** The total size of the values written to the log so far. Used to pace file writes. */
   protected logBytes = 0;
@@ -173,7 +174,10 @@ export class KeptFiles {
     });
   }
 
-  /** Adds the intact chunks of the received copy to this disk's copy. @returns whether that is whole now */
+  /**
+   * Repairs the local copy of a file with the intact chunks of a peer's damaged copy.
+   * @returns whether it is now intact
+   */
   private async mend({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets): Promise<boolean> {
     const [own, received] = [await this.contentOf(name, bytes), await this.contentOf(name + PART, bytes)];
     if (!received) return false;
@@ -184,7 +188,10 @@ export class KeptFiles {
     return isWhole;
   }
 
-  /** What is readable of a file, filled with zeros up to its right size; undefined if it is missing. */
+  /**
+   * Reads a file, with zeros in place of unreadable or missing bytes up to its correct size. Undefined if it does not
+   * exist.
+   */
   private async contentOf(path: string, bytes: number): Promise<Buffer | undefined> {
     const file = await this.openIfExists(path);
     return file && Buffer.concat([(await using(file, () => readAround(file, 0, bytes))).bytes], bytes);
@@ -213,7 +220,8 @@ export class KeptFiles {
 
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void> {
     return this.writing(async () => {
-      // A repair that ended after the removal would bring back the messages that an erasure has deleted.
+      // Wait for running repairs. One that finished after the removal would recreate its file, with messages that were
+      // erased.
       await Promise.allSettled(this.repairs);
       for (const path of (await this.disk.list(kind)).map((name) => `${kind}/${name}`)) {
         const name = path.endsWith(PART) ? path.slice(0, -PART.length) : path;
@@ -264,7 +272,7 @@ export class KeptFiles {
     yield buffer.subarray(0, buffer.writeUInt32BE(last, length));
   }
 
-  /** Keeps `work` in a set until it has ended. */
+  /** Tracks `work` in `set` while it runs, so that `stop` or `removeOthers` can wait for it. */
   private async during<Result>(work: Promise<Result>, set = this.running): Promise<Result> {
     set.add(work);
     try {
@@ -304,7 +312,9 @@ export class KeptFiles {
 
 class DamagedChunk extends Error {}
 
-/** Whether the error means that a file is gone, or as good as gone. */
+/**
+ * Whether the error means that a file does not exist or has an unreadable sector. Both are handled as a missing file.
+ */
 function isMissing(error: unknown): boolean {
   return errorCode(error) === 'ENOENT' || isUnreadable(error);
 }
@@ -362,7 +372,7 @@ async function writeContent(file: DiskFile, writes: Iterable<Buffer>): Promise<{
   return { hash: hashText(hash), bytes };
 }
 
-/** @returns a text that is no hash if a sector is unreadable */
+/** Hashes a file's content. If a sector is unreadable, returns 'unreadable', which matches the hash in no file name. */
 async function hashOf(file: DiskFile, bytes: number, isUncached = false): Promise<string> {
   const hash = createHash('sha256');
   try {

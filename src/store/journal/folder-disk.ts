@@ -1,4 +1,4 @@
-/** A real folder as a `Disk`. */
+/** Implements `Disk` on a folder of the real file system. */
 
 import fs from 'node:fs';
 import path from 'node:path';
@@ -16,7 +16,7 @@ const read = promisify(fs.read);
 const writev = promisify(fs.writev);
 const datasync = promisify(fs.fdatasync);
 
-/** The types of Node lack this. */
+/** Declared here because Node's type definitions do not include the WebAssembly global. */
 declare const WebAssembly: { Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer } };
 
 /** The size of one uncached read, in WebAssembly's pages of 64 KiB. */
@@ -98,7 +98,8 @@ class FolderFile implements DiskFile {
   async writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
     this.durable ??= await unlessMissing(open(this.path, fs.constants.O_WRONLY | fs.constants.O_DSYNC));
     if (this.durable !== undefined) return writeAll(this.durable, offset, buffers);
-    // The file was deleted after it was opened. That must not fail here, because a deletion a moment later does not either.
+    // The file was deleted after it was opened, so write through the old descriptor. This is not an error, because a
+    // write would also succeed if the file were deleted a moment later.
     await this.write(offset, buffers);
     await this.sync();
   }
@@ -112,7 +113,11 @@ class FolderFile implements DiskFile {
     if (this.durable !== undefined) await close(this.durable);
   }
 
-  /** @returns undefined if the file system lacks O_DIRECT, or the address space is too small for WebAssembly */
+  /**
+   * Reads from the device with O_DIRECT, bypassing the page cache.
+   * @returns undefined if the file system lacks O_DIRECT, or if the address space is too small to allocate an aligned
+   * buffer through WebAssembly
+   */
   private async readUncached(offset: number, length: number): Promise<Buffer | undefined> {
     const aligned =
       alignedBuffers.pop() ?? attempt(() => Buffer.from(new WebAssembly.Memory({ initial: UNCACHED_PAGES }).buffer));

@@ -8,9 +8,9 @@
  *   history/, snapshots/, parts/   immutable files (files.ts)
  *   search/      the search index, which is rebuilt if it is lost (src/store/search)
  *   erased       identifies the last completed erasure (ADR 37)
- *   founding-permit   allows a server without data to begin a new chat, and is deleted once the log has an ID (ADR 72)
+ *   founding-permit   allows a server without data to bootstrap a new cluster; deleted once the log has an ID (ADR 72)
  *   scrubbed     the last file that the scrubber has read
- *   incidents    what a repair has found while the server was stopped, until that is in the log or acknowledged
+ *   incidents    the disk events (losses, reverts, repairs) that are not yet in the log, or await acknowledgement
  *   damaged/     damaged data that was set aside (set-aside.ts)
  *
  * A crash during creation leaves the folder new or "creating". Both are safe: the server has made no Paxos promise yet.
@@ -67,7 +67,10 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   return 'new';
 }
 
-/** Whether a folder entry is server data. Quarantined data, the search index, the lock, the permit and `lost+found` are not. */
+/**
+ * Whether a folder entry is server data. Quarantined data, the search index, the lock, the bootstrap permit and
+ * `lost+found` are not.
+ */
 export function isOfServer(entry: string): boolean {
   return !['lost+found', LOCK, SEARCH, PERMIT, UNFINISHED].includes(entry) && !isAside(entry);
 }
@@ -76,7 +79,11 @@ export function isAside(entry: string): boolean {
   return entry.replace(/-\d+$/, '') === ASIDE;
 }
 
-/** The text of a note; undefined if it is missing or unreadable. @param folder a subfolder, ending in `/` @throws never */
+/**
+ * Reads a note, one of the small text files in the data folder. Never throws.
+ * @param folder the subfolder that contains the note, ending in `/`
+ * @returns undefined if the file is missing or unreadable
+ */
 export async function readNote(disk: Disk, note: Note, folder = ''): Promise<string | undefined> {
   try {
     return String(await using(await disk.open(folder + note, false), (file) => file.read(0, MAX_NOTE_BYTES)));
@@ -85,7 +92,10 @@ export async function readNote(disk: Disk, note: Note, folder = ''): Promise<str
   }
 }
 
-/** Replaces a note durably, but not atomically. Without a text it is deleted. @throws system errors */
+/**
+ * Replaces a note (a small text file) durably but not atomically, or deletes it if `text` is undefined.
+ * @throws system errors
+ */
 export async function writeNote(disk: Disk, note: Note, text?: string): Promise<void> {
   await disk.remove(note);
   if (text !== undefined) await using(await disk.open(note, true), (file) => file.writeDurably(0, [Buffer.from(text)]));
@@ -131,8 +141,10 @@ export async function raiseFormat(disk: Disk, place: string): Promise<void> {
 }
 
 /**
- * Refuses a data folder or backup that is too old, without locking or changing it. Other problems are left to whoever opens it.
- * @param name the file that records the format @throws StorageError
+ * Refuses a data folder or backup whose format is too old, without locking or changing it. Any other problem is ignored
+ * here, and is reported when the folder is opened.
+ * @param name the file that records the format
+ * @throws StorageError
  */
 export async function refuseOldFormat(disk: Disk, place: string, name = OWNER): Promise<void> {
   const format = (await readJson(disk, name).catch(() => undefined))?.format;
@@ -164,7 +176,7 @@ function otherFormat(place: string, format: number): StorageError {
   const what =
     format > FORMAT
       ? 'which is newer than this version of Synod; install the newer version again. ' +
-        `If none has ever run here, ${OWNER} is damaged: delete it, and the server writes it again`
+        `If no newer version has ever run here, ${OWNER} is damaged: delete it, and the server writes it again`
       : 'which is too old for this version of Synod; upgrade through 0.5.0 first (docs/how-to/upgrade.md)';
   return new StorageError('foreign', `${place}: holds data of format ${format}, ${what}`);
 }

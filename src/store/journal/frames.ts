@@ -4,10 +4,10 @@
  *   frame   seed u32 · CRC-32 u32 · number u48 · length of the metadata u32 · length of the values u32 · metadata · values
  *   value   round f64 · counter of the ballot f64 · its server u16 · length u32 · bytes
  *
- * The metadata (a JSON array) is the complete state at the time of the write. The first value is no vote: its round is -1, and
- * its counter is one above the highest round ever written. Frames of 0.4.0 lack it. Numbers are big-endian.
+ * The metadata (a JSON array) is the complete state at the time of the write. The first value is a marker, not a vote: its
+ * round is -1, and its counter is one above the highest round ever written. Frames of 0.4.0 lack it. Numbers are big-endian.
  *
- * The seed is random, so a posted text cannot imitate a frame.
+ * Frames are found by searching for the seed. It is random, so that nobody can post a text that looks like a frame.
  */
 import { crc32 } from 'node:zlib';
 import { count, fromRow, listOf, type Of, optional, record, text, toRow } from '../../lib/schema';
@@ -19,7 +19,7 @@ const HEAD_BYTES = 22;
 const VALUE_HEAD_BYTES = 22;
 /** The offset in a frame at which the checksummed bytes begin. */
 const CHECKED_FROM = 8;
-/** The round of the value that says where the log ends. */
+/** The round number of the marker value with which each frame records where the log ends. */
 const END_OF_LOG = -1;
 
 const Metadata = record({
@@ -40,13 +40,18 @@ const Metadata = record({
 });
 export type Metadata = Of<typeof Metadata>;
 
-/** What all frames of a file have in common: the seed, and the initial value of their checksums. */
+/**
+ * The values needed to find and verify the frames of one journal file: their common seed, and the initial CRC value.
+ */
 export interface FileKey {
   readonly seed: Buffer;
   readonly sum: number;
 }
 
-/** An intact frame: its sequence number, the content of its file, and its offsets in that. */
+/**
+ * A journal frame with a valid checksum: its sequence number, the content of the whole file, and its offsets in the
+ * file.
+ */
 export interface Frame {
   readonly number: number;
   readonly bytes: Buffer;
@@ -74,7 +79,11 @@ function headOf({ round, ballot, value }: AcceptedValue): Buffer {
   return head;
 }
 
-/** @param values from `encodeValues` @returns the frame as a list of buffers, of which the first is its head */
+/**
+ * Encodes one journal write.
+ * @param values the result of `encodeValues`
+ * @returns the frame as a list of buffers, head first
+ */
 export function encodeFrame(
   { seed, sum }: FileKey,
   number: number,
@@ -99,7 +108,8 @@ export function encodeFrame(
 /** The intact frames in the content of a file. They are found by searching for the seed, their common prefix. */
 export function framesIn(bytes: Buffer, key: FileKey): readonly Frame[] {
   const frames: Frame[] = [];
-  // Zeros are what an unwritten or unreadable sector holds. Anybody could guess that seed.
+  // A seed of zeros comes from an unwritten or unreadable sector. Reject it, because anybody could forge frames with
+  // that seed.
   if (key.seed.every((byte) => byte === 0)) return frames;
   for (let at = bytes.indexOf(key.seed); at !== -1; ) {
     const frame = frameAt(bytes, at, key);

@@ -49,7 +49,7 @@ export interface StorageOptions {
   randomBytes(length: number): Uint8Array;
 }
 
-/** A file of the journal. */
+/** What is known about one file of the journal. */
 interface Part extends FileKey {
   readonly name: string;
   /** The number of the file's first frame, or 0 if it has none. */
@@ -68,16 +68,19 @@ interface Part extends FileKey {
 interface FoundPart {
   readonly part: Part;
   readonly frames: readonly Frame[];
-  /** Whether a sector after the last frame is unreadable, and so may hide another one. */
+  /** Whether a sector after the last readable frame is unreadable. It might contain a later frame. */
   readonly mayHideMore: boolean;
 }
 
 export class Journal {
   private metadata: Omit<Metadata, 'state'> & Partial<Metadata> = { first: 0, oldest: 0 };
   private number = 0;
-  /** The live values, from which `rewrite` writes the journal anew. Paxos holds the same objects, so they take no extra memory. */
+  /**
+   * The accepted values that are not truncated yet, from which `rewrite` rebuilds the journal. Paxos holds the same
+   * objects, so they take no extra memory.
+   */
   private values = new Map<Round, AcceptedValue>();
-  /** One above the highest round that was written. */
+  /** One above the highest round that was ever written to the journal. */
   private logEnd = 0;
   /** The files in use, oldest first. Writes go to the last one. */
   private parts: Part[] = [];
@@ -86,7 +89,7 @@ export class Journal {
   private free: Part[] = [];
   private highestName = 0;
   private lastWriteMarker: LastWriteMarker | undefined;
-  /** Whether `load` has found frames missing, and the journal has not been rewritten since. */
+  /** Whether `load` found that damage has destroyed some frames, and the journal has not been rewritten since. */
   private lacksFrames = false;
   /**
    * The rounds that were uncommitted at the last `rewrite`. Their values may contain text that users have deleted, so if one is
@@ -123,7 +126,7 @@ export class Journal {
     const lost = lastWriteMarker.number - (last?.number ?? 0);
     if (lost > 0) throw this.damage(`the last ${lost} of ${lastWriteMarker.number} journal writes are missing`);
     if (found.slice(newest ? found.indexOf(newest) : 0).some(({ mayHideMore }) => mayHideMore))
-      throw this.damage('the end of the journal cannot be read');
+      throw this.damage('the end of the journal cannot be read, so its last writes may be lost');
     const metadata = last && metadataOf(last);
     const needed = found.filter(({ part }) => metadata && part.first >= metadata.oldest);
     this.free = found.filter((one) => !needed.includes(one)).map(({ part }) => part);
@@ -214,8 +217,9 @@ export class Journal {
   }
 
   /**
-   * Whether the disk still has what was written. Writes may go on meanwhile.
-   * @param isThorough false: checks only that the files exist, and that the writes reach the file of that name
+   * Checks that the journal on disk still contains what was written to it. Writes may continue during the check.
+   * @param isThorough true to read every frame. Otherwise the check only confirms that the files exist, and that the
+   * latest write is in the file that it was meant for
    */
   async isIntact(isThorough: boolean): Promise<boolean> {
     const written = this.parts.filter(({ frames }) => frames > 0).map((part) => ({ part, ...part }));
@@ -225,10 +229,11 @@ export class Journal {
     for (const one of written) {
       const isRead = isThorough || one === written.at(-1);
       const isThere = names.includes(one.name) && (!isRead || (await this.isOnDisk(one, isThorough)));
-      // A write may have recycled the file meanwhile.
+      // A missing file is not damage if a concurrent write has recycled it during this check.
       if (!isThere && this.parts.includes(one.part)) return false;
     }
-    // A bad sector where the next writes will go would keep the server from starting, because it might hide some.
+    // Also read the unused space where the next writes will go. A bad sector there would stop the server from starting,
+    // because it could not tell whether the sector hides later writes.
     for (const { name, end, part } of isThorough ? [...written, ...unused] : []) {
       const { unreadableEnd } = await this.bytesOf(name, end, Number.POSITIVE_INFINITY, true);
       if (unreadableEnd > 0 && names.includes(name) && [...this.parts, ...this.free].includes(part)) return false;
@@ -244,7 +249,9 @@ export class Journal {
     await this.lastWriteMarker?.close();
   }
 
-  /** Whether a file has all its frames, or unless `isThorough`, its first bytes and its last frame. */
+  /**
+   * Whether a journal file still has all its frames. Unless `isThorough`, only its seed and its last frame are checked.
+   */
   private async isOnDisk(part: Part, isThorough: boolean): Promise<boolean> {
     const read = async (from: number, to: number) => (await this.bytesOf(part.name, from, to, isThorough)).bytes;
     if (isThorough) return framesIn(await read(0, part.end), part).length === part.frames;
@@ -259,7 +266,10 @@ export class Journal {
     for (const value of accepted) if (value.round >= first) this.values.set(value.round, value);
   }
 
-  /** Starts a journal with a frame for each value, so that later damage costs only one. The rename makes that atomic. */
+  /**
+   * Starts a new journal with a separate frame for each value, so that a damaged sector later destroys few values. The
+   * file is written under a temporary name and then renamed, so that it appears atomically.
+   */
   private async beginWith(accepted: readonly AcceptedValue[], metadata: Metadata): Promise<void> {
     const part = this.newPart(metadata.oldest);
     const frames = accepted.map((value, at) =>
@@ -295,7 +305,8 @@ export class Journal {
   private newPart(first: number): Part {
     this.highestName += 1;
     const name = String(this.highestName).padStart(9, '0');
-    // All files get the same seed, so that the marker's copy of it finds the frames of a file whose beginning is damaged.
+    // All journal files use the same seed, of which the last-write marker has a copy. With that copy, the frames of a
+    // file can still be found if the seed at its beginning is damaged.
     const key = this.keyOf(name, this.lastWriteMarker?.seed ?? this.parts.at(-1)?.seed ?? this.newSeed());
     return { name, ...key, first, frames: 0, lastAt: 0, highest: -1, end: 0, size: 0 };
   }
@@ -314,7 +325,10 @@ export class Journal {
     if ((await this.disk.list(JOURNAL)).length === 0) await this.disk.makeFolder(JOURNAL);
   }
 
-  /** Whether a committed round is missing. Until it is fetched, the damaged frames may have the last trace of it. */
+  /**
+   * Whether a committed round is missing. The damaged frames may hold the last remains of that round, so the journal is
+   * not rewritten until the round has been fetched from a peer.
+   */
   private get hasGaps(): boolean {
     const { first, state } = this.metadata;
     return lacksRounds(this.values, first, state?.committed ?? 0);
@@ -363,7 +377,8 @@ export class Journal {
   }
 
   private keyOf(name: string, seed: Buffer): FileKey {
-    // The prefix keeps a journal of 0.3.0 from passing for a current one, if its folder has lost owner.json.
+    // The prefix 'journal' makes the checksums differ from those of 0.3.0, so that a journal in that old format is
+    // rejected even if its folder has lost owner.json.
     return { seed, sum: crc32(seed, crc32(`journal ${JSON.stringify(this.options.identity)} ${name}`)) };
   }
 }

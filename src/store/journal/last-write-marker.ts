@@ -25,9 +25,11 @@ export class LastWriteMarker {
     private readonly file: DiskFile,
     /** The sequence number of the last journal write that is known to be durable. */
     public number: number,
-    /** The index of the slot that has it. */
+    /** The index of the slot that was written last, and so holds `number`. */
     private slot: number,
-    /** Undefined before the journal's first write, and in a marker of 0.4.0. */
+    /**
+     * The seed of the journal's frames. Undefined before the journal's first write, and in a marker that 0.4.0 wrote.
+     */
     public seed?: Buffer,
   ) {}
 
@@ -49,7 +51,7 @@ export class LastWriteMarker {
     return undefined;
   }
 
-  /** Whether `open` would find a marker. @throws system errors */
+  /** Whether the marker file exists and has at least one intact slot. @throws system errors */
   static async isIntact(disk: Disk): Promise<boolean> {
     const file = await unlessMissing(disk.open(LAST_WRITE_MARKER, false));
     return file !== undefined && (await using(file, newestSlot)) !== undefined;

@@ -1,22 +1,24 @@
 /**
- * Decides whether a server can keep a journal in which earlier frames are unreadable (ADR 72). The last frame has the promise, so
- * only accepted values can be missing. A lost frame can have held a round only if
+ * Decides whether a server can keep using a journal in which some frames before the last are unreadable (ADR 72). The last
+ * frame contains the current Paxos promise, so only accepted values can be missing. A lost frame can have held a new
+ * value for a round only if all of these are true:
  *
- * - the frame before it does not have the round as committed. A later vote for a committed round repeats the same value;
- * - the frame after it has the round below the end of the log;
- * - no earlier value for the round has the ballot that the frame after it has promised. One ballot has one value.
+ * - The frame before the gap does not record the round as committed. A later vote for a committed round has the same value.
+ * - The frame after the gap records that the log extends beyond the round.
+ * - The round has no earlier value in the ballot that is promised after the gap. A ballot has only one value per round.
  *
- * Unless a later frame has such a round, its value is unknown. That is harmless if the round is committed, because the server can
- * fetch the chosen value. Otherwise it may have forgotten a vote that still matters.
+ * The value of such a round is unknown, unless a later frame has it. That is harmless if the round is committed, because
+ * the server can fetch the chosen value from a peer. Otherwise the server may have forgotten a vote that still matters.
  */
 import { compareBallots, type Round } from '../../paxos/ballot';
 import { type AcceptedValue, mayHaveGaps } from '../../paxos/messages';
 import { type Frame, logEndOf, type Metadata, metadataOf, valuesOf } from './frames';
 
 /**
+ * Collects the latest accepted value of each round, leaving out the rounds that a lost frame may have overwritten.
  * @param frames the readable frames from `oldest` on, in order
- * @returns the latest value of each round for which that is known; undefined if an undecided vote may be lost, or if a
- * committed round is lost and the server's standing allows no gaps
+ * @returns undefined if the journal cannot be used: either a vote for an undecided round may be lost, or a committed
+ * round is lost and the server's voting status does not allow gaps (`mayHaveGaps`)
  */
 export function certainValues(
   frames: readonly Frame[],

@@ -35,7 +35,10 @@ const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 
 interface FolderLock {
   unlock(): void;
-  /** Whether the folder's path still leads to the locked folder. If that was moved or unmounted, nothing may be mended there. */
+  /**
+   * Whether the folder's path still leads to the locked folder. If the folder was moved or unmounted, the server must
+   * not write repairs to whatever is now at that path.
+   */
   isInPlace(): boolean;
 }
 const NO_LOCK: FolderLock = { unlock: () => {}, isInPlace: () => true };
@@ -96,13 +99,16 @@ export async function isFree(folder: string): Promise<boolean> {
   return !entries.some(isOfServer) || (await ownerOf(disk))?.state === 'restoring';
 }
 
-/** Allows the server of a data folder to begin a new chat, unless it has data already. @throws StorageError */
+/**
+ * Writes the permit file that lets a server bootstrap a new cluster, unless its folder has data.
+ * @throws StorageError
+ */
 export async function permitFounding(folder: string): Promise<void> {
   if (!(await isFree(folder))) return;
   try {
     makeFolder(folder, BY_UMASK);
     // Several processes may do this at once, so the file is not created exclusively, as `writeNote` would.
-    const text = 'This server may begin a new chat. It then deletes this file.\n';
+    const text = 'This server may bootstrap a new cluster. It then deletes this file.\n';
     fs.writeFileSync(path.join(folder, PERMIT), text, { flush: true });
     await syncDirectory(folder);
   } catch (cause) {
@@ -128,15 +134,18 @@ export async function openFiles(folder: string, mode: 'read' | 'write'): Promise
   }
 }
 
-/** Like `openFiles` to read, but without its lock, for files that a writer leaves in place. */
+/**
+ * Opens a folder of immutable files for reading without locking it. Use it only for files that no writer will remove.
+ */
 export function openUnlocked(folder: string): Storage {
   return new ServerStorage(new FolderDisk(folder, 'r'), folder);
 }
 
 /**
- * Rewrites an owner.json that is missing, damaged or names somebody else, provided that the journal belongs to `identity`. The journal's checksums prove that,
- * because they cover the owner's identity.
- * @returns whether the file was rewritten @throws StorageError
+ * Rewrites an owner.json that is missing, damaged or names another server, provided that the journal belongs to
+ * `identity`. The journal's checksums prove that, because they cover the owner's identity.
+ * @returns whether the file was rewritten
+ * @throws StorageError
  */
 export async function restoreOwner(folder: string, identity: StorageIdentity): Promise<boolean> {
   const disk = new FolderDisk(folder);
@@ -234,7 +243,7 @@ class ServerStorage extends KeptFiles implements Storage {
   }
 
   async readNote(note: Note): Promise<string | undefined> {
-    // Without a journal every start is a first one.
+    // In-memory storage is empty at every start, so it always has the permit to bootstrap a cluster.
     return note === PERMIT && !this.journal ? '' : readNote(this.disk, note);
   }
 
@@ -284,7 +293,7 @@ function lockFolder(folder: string, shared = false): number {
     if (tryLock(lock, { shared })) return lock;
     fs.closeSync(lock);
   } catch (cause) {
-    throw systemFailure(folder, 'cannot be made or read', cause);
+    throw systemFailure(folder, 'cannot be created or locked', cause);
   }
   throw failure('locked', folder, 'another process has it open');
 }

@@ -1,6 +1,8 @@
 /**
- * Quarantines damaged data in a separate folder for an operator to inspect, until deleted content is next purged from disk. A caller
- * that sets aside what may be a last copy first notes a `lastCopyIncident`, which makes that purge wait for an admin.
+ * Moves damaged data into a quarantine folder (`damaged`), where an operator can inspect it. The next erasure of
+ * deleted messages removes that folder, because it may contain them. If the data may be the last copy of something, the
+ * caller first records a `lastCopyIncident`, so that erasures keep the folder until an admin has acknowledged the disk
+ * event.
  */
 import type { Disk } from './disk';
 import { systemFailure } from './failures';
@@ -64,7 +66,10 @@ export async function eraseAside(disk: Disk, mark: string): Promise<void> {
   }
 }
 
-/** The folder to which data are set aside next, relative to the data folder. @throws StorageError if there are too many */
+/**
+ * The name of the next unused quarantine folder, relative to the data folder.
+ * @throws StorageError if all are in use
+ */
 export async function nextAside(disk: Disk, place: string): Promise<string> {
   for (let number = 1; number <= MAX_ASIDE; number += 1) {
     const name = number === 1 ? ASIDE : `${ASIDE}-${number}`;

@@ -9,7 +9,9 @@ import type { DurableWrite, StoredState } from '../../paxos/effects';
 export interface StorageIdentity {
   readonly cluster: string;
   readonly server: number;
-  /** The IDs of all servers of the cluster, ascending. They never change, because the stored state depends on them. */
+  /**
+   * The IDs of the cluster's initial members, ascending. They never change, because the stored state depends on them.
+   */
   readonly members: readonly number[];
 }
 
@@ -30,7 +32,7 @@ export function numberOf(name: string): number {
   return Number.parseInt(name.slice(name.indexOf('/') + 1), 10);
 }
 
-/** A file's name with another number in it. */
+/** Returns the file name with its number (see `numberOf`) replaced by `number`. */
 export function withNumber(name: string, number: number): string {
   return name.replace(/\d+/, String(number).padStart(15, '0'));
 }
@@ -43,7 +45,7 @@ export const TRAILER_BYTES = 4;
 /** Decodes the last chunk of a file, and returns the offsets of all other chunks. */
 export type ChunkOffsets = (last: Uint8Array) => readonly number[];
 
-/** A small file beside the data. See folder.ts. */
+/** The name of a small text file in the data folder. The head of folder.ts says what each one records. */
 export type Note = 'erased' | 'founding-permit' | 'scrubbed' | 'incidents';
 
 export interface Storage {
@@ -68,21 +70,25 @@ export interface Storage {
    * Purges deleted content (ADR 37): removes truncated values from the journal's files, and deletes quarantined data. Journal
    * writes wait meanwhile.
    * @param below all rounds below this one must already be truncated
-   * @param mark the ID of the erasure, which the note `erased` has afterwards
-   * @param keepsAside true to spare the quarantined data
+   * @param mark the ID of the erasure, which is written to the file `erased` when the erasure is finished
+   * @param keepsAside true to keep the quarantined data, because it may be the last copy of lost messages
    * @returns false, having done nothing, if the truncation is not durable yet
    * @throws StorageError `failed`
    */
   erase(below: Round, mark: string, keepsAside?: boolean): Promise<boolean>;
   /**
-   * Checks that the disk still has the journal, and otherwise writes it anew from memory.
-   * @param isThorough whether to read all of it, instead of only looking for its files and its last write
-   * @returns whether it was written anew @throws StorageError `failed`
+   * Checks that the journal on disk is intact, and rewrites it from memory if it is not.
+   * @param isThorough true to read the whole journal; false to check only that its files and its last write exist
+   * @returns whether the journal was rewritten
+   * @throws StorageError `failed`
    */
   scrubJournal(isThorough: boolean): Promise<boolean>;
-  /** The text of a note; undefined if it is missing or unreadable. */
+  /** Reads one of the small text files in the data folder; undefined if it is missing or unreadable. */
   readNote(note: Note): Promise<string | undefined>;
-  /** Replaces a note, or deletes it if there is no text. Errors are ignored, because no data depend on a note. */
+  /**
+   * Replaces a small text file in the data folder, or deletes it if `text` is undefined. Errors are ignored, because
+   * losing such a file loses no chat data.
+   */
   writeNote(note: Note, text?: string): Promise<void>;
   /** Makes older versions of Synod refuse this folder. Called once the cluster has committed an upgrade. @throws StorageError */
   raiseFormat(): Promise<void>;
@@ -111,7 +117,10 @@ export interface Storage {
   readRange(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Reads all of a file, and compares it with the hash in its name. False if the file is missing or unreadable. */
   hasItsHash(name: string): Promise<boolean>;
-  /** Like `hasItsHash`, but reads the device. If only the page cache still has the right bytes, writes the file again from there. */
+  /**
+   * Like `hasItsHash`, but bypasses the page cache. If the file is damaged on the device but still intact in the cache,
+   * it is rewritten from the cache.
+   */
   scrub(file: KeptFile): Promise<'intact' | 'rewritten' | 'damaged'>;
   /** Whether `readLast` would succeed. For a file of one chunk, this finds damage at a fraction of the cost of `hasItsHash`. */
   hasItsChecksum(name: string): Promise<boolean>;
@@ -141,7 +150,7 @@ export type StorageErrorCode =
   | 'damaged-file'
   /** The folder belongs to another cluster or server, or has the format of another version. */
   | 'foreign'
-  /** The folder has no data, and no permit to begin a new chat. */
+  /** The folder has no data, and no permit to bootstrap a new cluster. */
   | 'empty'
   /** A running process has the folder open. */
   | 'locked'
@@ -157,7 +166,7 @@ export class StorageError extends Error {
   override readonly name = 'StorageError';
   /** The name of the file that is damaged, with the code `damaged-file`. */
   readonly file: string | undefined;
-  /** The message without the standard advice, for a caller that has better. */
+  /** The message without the standard advice, for callers that add more specific advice. */
   readonly problem: string;
   constructor(
     readonly code: StorageErrorCode,
@@ -171,7 +180,8 @@ export class StorageError extends Error {
 }
 
 /** The advice for damaged data. A server that starts while its peers run fetches the missing data from them. */
-const REPAIR = 'start the server while the others run, or, if it is the only one, run synod verify --repair';
+const REPAIR =
+  'start the server while the others run, so that it fetches their data, or, if it is the only one, run synod verify --repair';
 
 export const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
   corrupt: REPAIR,
@@ -179,7 +189,7 @@ export const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
   'damaged-file': REPAIR,
   foreign: 'name another folder',
   empty:
-    'mount the volume, correct "dataDir", or run synod restore. A new chat needs the file founding-permit, from synod init',
+    'mount the volume, correct "dataDir", or run synod restore. Bootstrapping a new cluster needs the file founding-permit, which synod init writes',
   locked: 'stop that server first',
   'not-permitted': 'check its owner and mode, or name another folder',
   failed: 'free space or replace the disk, then start again',

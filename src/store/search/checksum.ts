@@ -46,8 +46,8 @@ export class FileChecksum {
   }
 
   /**
-   * Runs a checkpoint, which also completes an interrupted one, and updates the checksum. Earlier damage still shows afterwards,
-   * even if its page was overwritten.
+   * Runs an SQLite checkpoint, which also completes an interrupted one, and updates the checksum. The update is
+   * incremental, so earlier damage still causes a mismatch afterwards, even if the damaged page was overwritten.
    */
   update(checkpoint: () => void): void {
     const length = Math.floor((this.walBytes - WAL_HEADER_BYTES) / FRAME_BYTES);

@@ -21,12 +21,17 @@ import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;
-/** Older versions keep erased words in the file, despite `secure-delete` (findings/sqlite-secure-delete.sh). */
+/**
+ * Older versions of SQLite keep erased words in the file, despite `secure-delete` (findings/sqlite-secure-delete.sh).
+ */
 const MIN_SQLITE = '3.55.0';
 const FILE = 'index.db';
 /** After this time a search returns its partial results, so that other tasks are not starved. */
 const TURN_MS = 200;
-/** While the index catches up, a transaction takes about this many characters. Each commit adds to what FTS5 must merge. */
+/**
+ * While the index is catching up, each transaction indexes about this many characters. Transactions are large because
+ * each commit creates more for FTS5 to merge.
+ */
 const TRANSACTION_SIZE = 8 * 1024 * 1024;
 /** The approximate length of a message's filter tokens (see `TOKENS`), in characters. */
 const ROW_SIZE = 32;
@@ -34,11 +39,13 @@ const ROW_SIZE = 32;
 const EDIT_SIZE = 512;
 /** FTS5 collects words in this much memory before it writes them. With its default of 1 MB, most of its work is merging. */
 const HASH_BYTES = 8 * 1024 * 1024;
-/** A longer write-ahead log is copied to the database file. */
+/** Once SQLite's write-ahead log exceeds this size, it is checkpointed into the database file. */
 const WAL_BYTES = 4 * 1024 * 1024;
 /** Removing words from an FTS5 table costs about this many times as much as adding them. */
 const REMOVAL_COST = 64;
-/** This many consecutive messages of a room share a token, by which an edit finds its message. */
+/**
+ * This many consecutive messages of a room share one search token, which is used to find the row of an edited message.
+ */
 const GROUP_MESSAGES = 64;
 
 // `secure_delete` overwrites deleted data. WAL mode needs exclusive locking here, because this build has no shared memory.
@@ -377,7 +384,8 @@ class OpenIndex {
     const until = task.until || Number.MAX_SAFE_INTEGER;
     this.loadRooms(task.rooms);
     const ids = task.rooms.map((key) => this.idOf(key));
-    // The filter has one byte for each room ID. From a list, SQLite would build a temporary index in each query.
+    // Pass the allowed rooms as a bitmap with one byte per room ID. Given a list, SQLite would build a temporary index
+    // in each query.
     const rooms = new Uint8Array(1 + ids.reduce((max, id) => Math.max(max, id), 0));
     for (const id of ids) rooms[id] = 1;
     const match = matchOf(task, ids);
@@ -424,7 +432,10 @@ class OpenIndex {
   }
 }
 
-/** package.json pins the version, but an override or a distribution's package can replace it. */
+/**
+ * Refuses an SQLite that cannot erase words securely. package.json pins a suitable version, but an override or a
+ * distribution's package can replace it.
+ */
 function refuseOldSqlite(db: Database): void {
   const version = String(db.get('SELECT sqlite_version() AS version')?.version);
   if (version.localeCompare(MIN_SQLITE, 'en', { numeric: true }) >= 0) return;

@@ -27,7 +27,7 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
   const erasures = task.erasures.map((stored) => new Erasure(stored));
   const rows: Row[] = [];
   const edits = new Map<string, ChatEvent>();
-  // Blocks are decoded one at a time, so that their events are garbage before the collector has to copy them.
+  // Decode one block at a time, so that its events are short-lived and the garbage collector never has to copy them.
   for (const block of blocksIn(task.blocks)) {
     const runs = runsOf(block).filter(
       (run) => SEARCHED.has(run.kind) && lastPositionOf(run) > after && run.position <= through,
@@ -62,7 +62,10 @@ export function hashOfNick(nick: string): number {
   return new Digest().text(fold(nick)).firstWord >>> 1;
 }
 
-/** A message's words and its tokens for `has:`, each between spaces. */
+/**
+ * The text that the index stores for a message: its words, and the tokens for the filters `has:file` and `has:link`,
+ * each surrounded by spaces.
+ */
 export function storedWords(text: string, file: string | null): string {
   const marks = `${file === null ? '' : '!file '}${LINK.test(text) ? '!link ' : ''}`;
   return spacedWordsOf(searchedText(text, file ?? undefined)) + marks;

@@ -40,7 +40,10 @@ export type IndexTask =
   | {
       readonly type: 'add';
       readonly blocks: Uint8Array;
-      /** The task is ignored unless the index is at this position. It falls back if its thread ends before a commit. */
+      /**
+       * The task is ignored unless the index is at this position. The index may be further back if its thread ended
+       * before a commit.
+       */
       readonly after: number;
       /** Whether another `add` is about to follow, so that the commit can wait. */
       readonly hasMore: boolean;

@@ -14,7 +14,10 @@ require(${JSON.stringify(WORKER)});`;
 const LIMITS = { maxOldGenerationSizeMb: 512 };
 /** An idle thread ends after this time, which frees 13 MB. The next task then waits about 0.2 s for a new one. */
 const IDLE_MS = 30_000;
-/** A thread that has indexed this many bytes ends as soon as it has caught up. Nothing else frees WebAssembly's memory. */
+/**
+ * After indexing this many bytes, the thread exits as soon as it has caught up, because only that frees WebAssembly's
+ * memory.
+ */
 const GROWN_BYTES = 8 * 1024 * 1024;
 
 /**

@@ -7,12 +7,16 @@ import { systemClock } from '../../lib/machine';
 import { IndexDatabase } from './database';
 import type { IndexTask } from './tasks';
 
-/** Characters per FTS5 table. Erasing many messages rebuilds a whole table, but more tables slow every search. */
+/**
+ * The number of characters per full-text (FTS5) table. It is a trade-off: erasing many messages rebuilds a whole table,
+ * but more tables slow down every search.
+ */
 const PART_SIZE = 16 * 1024 * 1024;
 
 const database = new IndexDatabase({ folder: workerData, partSize: PART_SIZE, nowMs: systemClock.monotonicMs });
 
-// Only Linux has per-thread priorities. Elsewhere this call would slow down the whole server. A sandbox may forbid it.
+// Lower this thread's priority. Only Linux has per-thread priorities; elsewhere the call would slow down the whole
+// server. Errors are ignored, because a sandbox may forbid the call.
 if (process.platform === 'linux') attempt(() => setPriority(constants.priority.PRIORITY_BELOW_NORMAL));
 
 parentPort?.on('message', (task: IndexTask) => parentPort?.postMessage(database.run(task)));
