@@ -385,7 +385,7 @@ describe('when too many servers have lost their data,', () => {
     }
     const halts = ofType(bench.done, 'halt');
     expect(halts).toHaveLength(1);
-    expect(halts[0]?.reason).toMatch(/servers 1, 2 of 3 lost their stored state.*reset/);
+    expect(halts[0]?.reason).toMatch(/servers 1, 2 of 3 lost their stored state.*restore the cluster/);
     expect(halts[0]?.reason).not.toMatch(/\n/);
   });
 
@@ -477,8 +477,8 @@ describe('a cluster', () => {
     cluster.start(1);
     cluster.start(2);
     cluster.run(3000);
-    expect(cluster.node(1).halted).toMatch(/reset/);
-    expect(cluster.node(2).halted).toMatch(/reset/);
+    expect(cluster.node(1).halted).toMatch(/restore the cluster/);
+    expect(cluster.node(2).halted).toMatch(/restore the cluster/);
     expect(cluster.node(3).halted).toBe('');
     expect(cluster.leader()).toBeUndefined();
   });
