@@ -33,12 +33,15 @@ const PROBE_AFTER_TICKS = 2;
 /** Ticks of silence before the other endpoints are probed. It grows while the client's own network seems slow. */
 const TIMEOUT_TICKS = 4;
 const MAX_TIMEOUT_TICKS = 64;
-/** A longer timeout is reset when the network has not seemed slow for this multiple of it. */
+/** A raised timeout returns to its default once the network has not seemed slow for this many times that timeout. */
 const SETTLED_TIMEOUTS = 5;
-/** A frame gets one more tick for this many of its bytes, which is what a slow mobile network sends in that time. */
+/** A large frame extends the timeout by one tick per this many bytes, which a slow mobile network sends in a tick. */
 const BYTES_PER_TICK = 8 * 1024;
 const PROBE_EVERY_TICKS = 4;
-/** How long a search leaves gateways out. An election is over sooner, and so is the handshake with a balancer that can be reached. */
+/**
+ * A search for another endpoint tries gateways only after this many ticks. An election, or the handshake with a
+ * reachable balancer, takes less time.
+ */
 const GATEWAYS_AFTER_TICKS = 4;
 /** This many ticks after its timeout, a silent gateway is reported as down and dialled again: its name may lead elsewhere by now. */
 const LOST_AFTER_TICKS = 10;
@@ -137,7 +140,7 @@ class Failover implements BalancerConnection {
   private ticks = 0;
   /** For how many ticks the client has been looking for another endpoint. */
   private searchTicks = 0;
-  /** How many more ticks the last stall counts. */
+  /** For how many more ticks the endpoint counts as unhealthy because of the last reported stall. */
   private stallTicks = 0;
   /** How many ticks the endpoint has left the client without a reply; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
@@ -202,7 +205,10 @@ class Failover implements BalancerConnection {
     return (this.silentTicks ?? 0) >= this.timeoutTicks + this.sendingTicks;
   }
 
-  /** Whether a gateway has been silent for so long that the session is told. In a browser it has no pings of its own. */
+  /**
+   * Whether the gateway has been silent for so long that it is reported as down. A session in a browser sends no pings,
+   * so it would not notice by itself.
+   */
   private get isGatewayLost(): boolean {
     const lostTicks = this.timeoutTicks + this.sendingTicks + LOST_AFTER_TICKS;
     return isGatewayUrl(this.current.endpoint) && this.current.isUp && (this.silentTicks ?? 0) >= lostTicks;
@@ -253,7 +259,7 @@ class Failover implements BalancerConnection {
     if (connection === this.current) {
       this.availability = 'unheard';
       this.hasRequestedAddresses = false;
-      // The silence of an earlier socket says nothing about this one.
+      // Restart the silence count for a new socket, because the previous socket's silence says nothing about it.
       if (state === 'up') this.silentTicks &&= 0;
       this.scheduleTick();
       if (state === 'down') this.search();

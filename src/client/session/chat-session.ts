@@ -124,7 +124,7 @@ export class ChatSession {
     return this.requests.sendQuery(query);
   }
 
-  /** A message as it is now; undefined if the room no longer has it. */
+  /** Fetches a message with its edits and reactions applied; undefined if the room no longer contains it. */
   async messageAt(room: WhichRoom, index: number): Promise<MessageEvent | ErrorEvent | undefined> {
     const page = await this.sendQuery(messageQuery(room, index));
     if (page.type === 'error') return page;

@@ -65,7 +65,10 @@ export class Client {
   private flushing = false;
   /** Builds the `invited` events to emit once their commands are acknowledged, by command ID. */
   private readonly invitations = new Map<string, () => InvitedEvent>();
-  /** Repeats the command that makes a token in the form of 0.5.0, with the hash of its secret instead of its key. By command ID. */
+  /**
+   * For each pending command that creates a token, by command ID: a function that resends it in the format of 0.5.0,
+   * which stores the hash of the token's secret instead of its public key.
+   */
   private readonly tokenFallbacks = new Map<string, () => void>();
   private invitationCount = 0;
   /** Why the last attempt to save the session failed; '' if it did not. */
@@ -167,7 +170,10 @@ export class Client {
     this.perform(this.session.watch(nicks, this.now()));
   }
 
-  /** Keeps the rows of these queries in `state.rows`, instead of those that `owner` has subscribed to before. */
+  /**
+   * Subscribes to these queries, whose rows are then kept current in `state.rows`. Replaces the earlier subscriptions
+   * of `owner`.
+   */
   subscribe(owner: unknown, calls: readonly QueryCall[]): void {
     if (!this.isDisposed) this.perform(this.session.subscribe(owner, calls, this.now()));
   }
@@ -264,7 +270,7 @@ export class Client {
     if (event.type === 'ack' || event.type === 'error') {
       const fallback = this.tokenFallbacks.get(event.id ?? '');
       this.tokenFallbacks.delete(event.id ?? '');
-      // The log refuses a token's key until all servers are upgraded.
+      // The servers refuse a token's public key until all of them are upgraded, so retry in the old format.
       if (fallback && event.type === 'error' && event.code === 'bad-code') return fallback();
     }
     if (event.type === 'welcome') this.profiles?.onChange();
@@ -309,7 +315,10 @@ export class Client {
   }
 }
 
-/** A personal link that is pasted into the chat would lend its owner's access to all readers, even after their removal. */
+/**
+ * Removes the access tickets from file links in a command's text. A pasted link with a ticket would let every reader
+ * download the file as the sender, even after that reader was removed.
+ */
 function withoutPersonalLinks<Sent extends Command>(command: Sent): Sent {
   if (command.type === 'once') return { ...command, command: withoutPersonalLinks(command.command) };
   const { text } = command as { readonly text?: string };

@@ -1,4 +1,6 @@
-/** Programs post and edit with a text or with cards (ADR 83). On the wire those are different commands. */
+/**
+ * Bots can post or edit a message with either a text or cards (ADR 83). The protocol has a different command for each.
+ */
 
 import type { CommandOf } from '../../chat/api/commands';
 import { Cards } from '../../chat/values/cards';

@@ -13,7 +13,9 @@ export type SessionEffect =
   /** The cluster has confirmed nothing for some time, so another balancer or gateway should be tried. */
   | { readonly type: 'stall' }
   | { readonly type: 'event'; readonly event: ClientEvent }
-  /** Saves the session before the effects after it are carried out. undefined: there is nothing left to resume. */
+  /**
+   * Saves the session before the following effects are performed. `saved` is undefined if nothing is left to resume.
+   */
   | { readonly type: 'save'; readonly saved: SavedSession | undefined };
 
 /** The parts of a session add their effects here; the session returns them from each call. */

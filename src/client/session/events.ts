@@ -38,7 +38,7 @@ export interface Origin {
   readonly id: string;
   /** The input line number, from 1; 0 for none. */
   readonly line: number;
-  /** Any data by which the caller tells what a query was for. It stays in this process. */
+  /** Arbitrary data with which the caller recognises what a query was for. It is never sent to a server. */
   readonly purpose?: unknown;
 }
 
@@ -84,7 +84,7 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly action?: true;
   /** Set for a notice, to which bots do not reply. */
   readonly notice?: true;
-  /** Set if the message has called people. `urgency` has its state, also if it was sent as urgent and called nobody. */
+  /** Set if the message has paged people. `urgency` has its state, even if it was sent as urgent but paged nobody. */
   readonly urgent?: boolean;
   /** Set for a reply that the servers wrote, to say how the alert in its `target` has changed. */
   readonly alertChange?: boolean;
@@ -96,7 +96,10 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly conversation?: number;
   /** Stands in for a message that retention has deleted, in an inbox. Only its room and index are known. */
   readonly expired?: true;
-  /** Set by a view's model for a reply that shows its thread in the room, because the first message cannot. */
+  /**
+   * Set by the UI model on a reply that represents its thread in the room, because the thread's first message cannot be
+   * shown.
+   */
   readonly headsThread?: boolean;
   /** Posted before this client joined the room. */
   readonly earlier?: true;
@@ -199,7 +202,7 @@ interface RoomEventBase extends RoomRef {
   readonly outside?: boolean;
   /** Set on a join that is not in the log: the client generates it on opening a room of which the user is already a member. */
   readonly again?: true;
-  /** Set on such a join if the room was asked for by this former name. */
+  /** Set on a join with `again` if the client asked for the room by a former name: that name. */
   readonly former?: string;
 }
 
@@ -321,7 +324,7 @@ export interface InboxEvent extends Reply {
   readonly items: readonly InboxItem[];
 }
 
-/** Something that waits for the user. */
+/** An entry of the inbox: a message, thread or direct conversation that needs the user's attention. */
 export type InboxItem = {
   readonly room: string;
   /** How many messages wait. It is 0 for a mention that has been read, and for a saved message that is not due. */
@@ -420,7 +423,7 @@ export interface SidebarEvent extends Reply {
 export type ListedMessage = MessageEvent & Partial<FoundMessage>;
 export type SearchResults = Omit<FoundEvent, 'type' | 'messages'> & { readonly messages: readonly ListedMessage[] };
 
-/** New rows of a sidebar that is watched. */
+/** Updated rows of the sidebar. Emitted only after a `sidebar` query with `watch`. */
 export interface SidebarRowsEvent {
   readonly type: 'sidebar-rows';
   readonly rows: readonly SidebarRow[];

@@ -13,9 +13,15 @@ export type Greeting = GatewayGreeting<ClientLimits>;
 
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
-/** An attempt is given up after this long without a greeting. The system would wait for minutes if the host is gone. */
+/**
+ * A connection attempt fails if the gateway sends no greeting in this time. The operating system would wait for minutes
+ * if the host is gone.
+ */
 const CONNECT_MS = 10_000;
-/** A payload of this size is not sent as base64. A smaller one fits in a packet either way. */
+/**
+ * Payloads of at least this size are sent as binary messages instead of base64. Smaller ones fit in one packet either
+ * way.
+ */
 const BINARY_BYTES = 1024;
 
 /** The part of the WebSocket API that browsers and the package `ws` share. */
@@ -48,9 +54,15 @@ export class GatewayDealer implements Dealer {
   isUp = false;
   private socket: TextSocket | undefined;
   private greeting: Greeting | undefined;
-  /** What the gateway has answered ahead. It is held until the client has sent its first frame, and is undefined after that. */
+  /**
+   * Frames that the gateway sent in advance. They are buffered until the client has sent its first frame; undefined
+   * after that.
+   */
   private held: (readonly Uint8Array[])[] | undefined;
-  /** On the wall clock, because the monotonic one may stop while the device sleeps. */
+  /**
+   * When the gateway last sent something. Uses the wall clock, because the monotonic clock may stop while the device
+   * sleeps.
+   */
   private heardMs = 0;
   private pauseMs = FIRST_PAUSE_MS;
   private cancelTimer: Cancel = () => {};
@@ -88,7 +100,8 @@ export class GatewayDealer implements Dealer {
     const [route, payload] = frames;
     const isBinary = route && payload && payload.length >= BINARY_BYTES;
     socket?.send(isBinary ? toBinaryMessage(route, payload) : frames.map(toBase64).join(' '));
-    // A probe has become the client's connection, so its next socket will be one too.
+    // A `hello` frame means that this dealer is now the client's connection rather than a probe, so it announces
+    // `hello` when it reconnects.
     if (this.first !== 'hello' && route && decodeClient(route)?.type === 'hello') this.first = 'hello';
     if (held) machine.timers.soon(() => this.release(held));
   }
@@ -114,7 +127,8 @@ export class GatewayDealer implements Dealer {
 
   /** Replaces the socket, or ends the pause before the next attempt. */
   connect(): void {
-    // Dial first: the loss makes the client probe the other hosts, and a browser opens one socket to an address at a time.
+    // Open the new socket before closing the old one. The disconnect makes the client probe the other hosts, and this
+    // socket would have to wait for those, because a browser opens only one socket to an address at a time.
     const socket = this.options.openSocket(
       this.url.replace('http', 'ws') + (this.first ? `?first=${this.first}` : ''),
       'synod',
@@ -136,7 +150,11 @@ export class GatewayDealer implements Dealer {
     this.disconnect(machine.timers.after(pauseMs, () => this.connect()));
   }
 
-  /** @param cancelRetry is stored before the client hears of the loss, because the client may then close this dealer */
+  /**
+   * Closes the socket.
+   * @param cancelRetry cancels the next attempt. It is stored before the client is notified, because the client may
+   * then close this dealer
+   */
   private disconnect(cancelRetry: Cancel = () => {}): void {
     const { socket, isUp } = this;
     this.cancelTimer();

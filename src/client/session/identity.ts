@@ -30,11 +30,14 @@ export interface IdentityOptions {
   readonly device: string;
   /** The invitation code with which a new device is added to its user; '' for none. */
   readonly code?: string;
-  /** The secret of the token that `code` has in sealed form. A server of 0.5.0 needs it at the token's first use. */
+  /**
+   * When logging in with a token: its plain secret, which `code` contains in sealed form. A server of 0.5.0 needs the
+   * plain secret at the token's first use.
+   */
   readonly tokenSecret?: string | undefined;
   /** What a passkey has signed to add this device to its user. */
   readonly passkey?: PasskeyProof;
-  /** The display name of somebody who comes by a join link. */
+  /** The display name for a new user who signs up through a join link. */
   readonly fullName?: string;
   /** Generates the random salt from which a new session's ID is derived. */
   readonly newSalt: () => Uint8Array;
@@ -87,12 +90,18 @@ export class Identity {
     return keyText(this.signer.key);
   }
 
-  /** The URL that a login signs now. A signature without one is valid everywhere, so no gateway gets that, whatever it claims. */
+  /**
+   * The URL to include in the login's signature: that of the gateway in use. A signature without a URL is valid
+   * everywhere, so a gateway never receives one, whatever it claims about itself.
+   */
   get signedUrl(): string | undefined {
     return this.options.dialled?.()?.url;
   }
 
-  /** A token's plain secret goes only to a balancer, which has proved its key. A gateway may be a stranger who fakes the refusal. */
+  /**
+   * The code to log in with. After a token was refused, its plain secret is sent instead, but only to a balancer, which
+   * has proved its identity. A gateway could be an impostor that fakes the refusal to obtain the secret.
+   */
   private get code(): string {
     const { code = '', tokenSecret } = this.options;
     return tokenSecret && this.wasTokenRefused && !this.signedUrl ? tokenSecret : code;
@@ -143,7 +152,11 @@ export class Identity {
     return resumes;
   }
 
-  /** A token gets a second attempt, because its server may be of 0.5.0, or may only just have learned of it. @returns whether this is it */
+  /**
+   * Allows one more login attempt with a refused token, because the server may run 0.5.0, or may only just have learned
+   * of the token.
+   * @returns whether to retry
+   */
   retryToken(): boolean {
     if (!this.options.tokenSecret || this.wasTokenRefused) return false;
     this.wasTokenRefused = true;

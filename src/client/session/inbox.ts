@@ -8,7 +8,7 @@ import { type InboxItem, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
 import type { Sidebar } from './sidebar';
 
-/** How many direct conversations show a message. Each takes a query. */
+/** How many direct conversations in the inbox show their last message. Limited, because each costs a query. */
 const MAX_EXCERPTS = 20;
 
 /** An item before its message is fetched. `index` is 0 if it shows none. */
@@ -18,7 +18,7 @@ function source<What extends QueryKind>(what: What, entriesOf: (rows: RowsOf<Wha
   return { query: queryOf(what), entriesOf: (rows: unknown) => entriesOf(rows as RowsOf<What>) };
 }
 
-/** The queries whose rows follow the conversations, in the order of the list. */
+/** The queries for the inbox's items that are listed after the direct conversations, in display order. */
 const SOURCES = [
   source('threads', (rows) =>
     rows
@@ -71,7 +71,7 @@ export function expiredMessage(room: string, index: number): MessageEvent {
   return { ...EXPIRED_FIELDS, type: 'message', room, index, position: 0, text: EXPIRED_TEXT, expired: true };
 }
 
-/** Whether an entry would list only the message of a call again. */
+/** Whether an inbox entry would only duplicate an urgent message that is already listed. */
 function repeats({ reason, room, index, unread }: Entry, call: Entry): boolean {
   return (
     room === call.room && index === call.index && (reason === 'notified' || (reason === 'conversation' && unread === 1))
@@ -91,7 +91,7 @@ function conversationsOf(rows: readonly SidebarRow[]): readonly Entry[] {
   });
 }
 
-/** The inbox as `--json` and the HTTP API have it: one list for each reason. */
+/** Converts the inbox to the format of `--json` and the HTTP API, which have one list for each `reason`. */
 export function listsOf({ items }: { readonly items: readonly InboxItem[] }) {
   const having = (wanted: InboxItem['reason']) => items.filter(({ reason }) => reason === wanted);
   const marked = ({ message, unread, remindAt }: InboxItem) =>

@@ -5,7 +5,10 @@ import { baseUrlOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
 import { SECRET_CHARS } from '../../protocol/wire/proof';
 
-/** If `person` is given, that number decides who is meant, and `nick` only labels the link. */
+/**
+ * A command without its code. If `person` is given, that numeric ID identifies the account, and `nick` only labels the
+ * link.
+ */
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> & { nick?: string; person?: number } : never;
 /** A command that creates a credential, without its code. The type `invite` adds another device for the same user. */
 export type Invitation = WithoutCode<
@@ -22,15 +25,15 @@ export type Invitation = WithoutCode<
     | 'recover'
   >
 > & {
-  /** For `recover`: when the theft began, in milliseconds since the epoch. */
+  /** For `recover`: since when the account has been compromised, in milliseconds since the epoch. */
   readonly since?: number | undefined;
 };
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
-/** Those of 0.3.0 have six groups. */
+/** Matches a generated password: seven groups of four characters, or six if release 0.3.0 generated it. */
 const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5,6}[2-9A-HJ-NP-Z]{4}$/;
-/** The commands that are not listed make links. */
+/** The kind of secret that each command creates, which determines its length. Unlisted commands create links. */
 const SECRETS: { readonly [Type in Invitation['type']]?: keyof typeof SECRET_CHARS } = {
   invite: 'deviceCode',
   'add-recovery-code': 'recoveryCode',

@@ -13,12 +13,15 @@ import type { MessageEvent, RoomEvent } from './events';
 /** Converts a log event to a client event. undefined for a non-message event from a newer protocol version. */
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
   const converted = convert(event);
-  // An open stream keeps its marks, because its next edit is made from this text.
+  // A bot's answer that is still being streamed keeps its invisible markers, because its next edit builds on this text.
   const hasMarks = converted?.text.includes(NO_KEYWORDS) && !converted.text.endsWith(OPEN_END);
   return converted && hasMarks ? { ...converted, ...withoutMarks(converted) } : converted;
 }
 
-/** The marks of plain text are for the servers. They would spoil a path or a code that somebody copies. */
+/**
+ * Removes the invisible `NO_KEYWORDS` markers, which only the servers need. They would corrupt a path or a code that
+ * somebody copies from the message.
+ */
 function withoutMarks({ text, mentions, groups, cards }: Pick<MessageEvent, 'text' | 'mentions' | 'groups' | 'cards'>) {
   const unmarked = (part: string) => part.replaceAll(NO_KEYWORDS, '');
   return {
@@ -29,7 +32,7 @@ function withoutMarks({ text, mentions, groups, cards }: Pick<MessageEvent, 'tex
   };
 }
 
-/** Where these ranges are once the marks are removed from a text. */
+/** Adjusts the offsets of ranges in a text for the removal of its `NO_KEYWORDS` markers. */
 function moved<Range extends { readonly from: number; readonly to: number }>(text: string, ranges: readonly Range[]) {
   let [read, kept] = [0, 0];
   // Mentions are in the order of the text, so each call continues where the last one stopped.

@@ -32,7 +32,7 @@ export function phrasesIn(text: string): Map<number, string> {
   return phrases;
 }
 
-/** As many of these names as the queries `absent` and `unreachable` take. */
+/** Removes duplicate and invalid names, and keeps only as many as the queries `absent` and `unreachable` accept. */
 export function sendableNames(names: Iterable<string>): string[] {
   return [...new Set(names)].filter(isSendableName).slice(0, MAX_MENTIONS);
 }
@@ -61,7 +61,7 @@ export class Mentions {
       this.requested.set(key, nowMs);
       return true;
     };
-    // A name that has mentioned nobody is reported every time.
+    // Warnings about people and groups are rate-limited. A name that matched nobody is reported every time.
     for (const { from, to } of [...mentions.filter(({ person }) => person > 0), ...groups]) {
       const name = mentionedName(text, { from, to });
       if (isDue(`${room} ${fold(name)}`)) phrases.set(from, phrases.get(from) ?? name);
@@ -87,7 +87,9 @@ export class Mentions {
     );
   }
 
-  /** Each fact is reported once, by the query that says more about it. */
+  /**
+   * Emits the warnings. If both queries report the same problem for a person, only the more informative row is kept.
+   */
   private report(
     args: ArgsOf<'unreachable'> & { room: string },
     absent: RowsOf<'absent'>,

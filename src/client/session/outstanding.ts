@@ -28,7 +28,10 @@ export interface OutstandingCommand {
   sends: number;
   /** Set if the command needs a newer protocol version than the cluster runs. A placeholder is then sent in its place. */
   isTooNew?: true;
-  /** Set if a replay may lack the command's event, as when the user lost its room after sending it. */
+  /**
+   * Set if the command's event may be missing when the log is replayed, for example because the user lost access to its
+   * room after sending it.
+   */
   mayBeHidden?: true;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierSend | undefined;

@@ -105,7 +105,8 @@ export class Posts {
     const found =
       this.outstanding.isUncertain && seq > 0 ? this.outstanding.removeEarlier({ session, seq }) : undefined;
     if (!found) return 0;
-    // The session's earlier reports of alerts were applied too, though no event may say so. Sent again, they could undo this command.
+    // The old session's earlier alert reports were applied too, even if they caused no event. They must not be resent,
+    // because they could undo this command.
     for (const open of this.outstanding.pending)
       if (open.command.type === 'alert' && open.before?.session === session && open.before.seq < seq)
         open.mayBeHidden = true;
@@ -114,7 +115,10 @@ export class Posts {
     return found.seq;
   }
 
-  /** Called when the user has lost a room. @param isLost whether a name is none of the user's remaining rooms */
+  /**
+   * Called when the user is no longer in a room. Marks the commands sent to it, whose events a replay may omit.
+   * @param isLost whether a room is not among the user's remaining rooms
+   */
   onRoomLost(isLost: (room: WhichRoom) => boolean): void {
     for (const open of this.outstanding.pending) {
       const { command, sends } = open;
@@ -233,7 +237,10 @@ export class Posts {
     return { closed, position, joined, deleted };
   }
 
-  /** Only an outcome of the oldest command restarts the timeout. Later ones would hide that its outcome was lost. */
+  /**
+   * Marks commands as answered. Only an answer to the oldest pending command restarts the resend timer; otherwise
+   * answers to later commands would keep postponing its resend.
+   */
   private settle(firstSeq: number, count: number, nowMs: number): readonly OutstandingCommand[] {
     const { settledThrough } = this.outstanding;
     const settled = this.outstanding.settle(firstSeq, count);

@@ -1,4 +1,7 @@
-/** Subscribes to the profiles of the people whom a view draws (ADR 57). So a client loads what it shows, however large the chat. */
+/**
+ * Subscribes to the profiles of only those people who appear on screen (ADR 57), so that the amount that a client loads
+ * does not depend on the size of the chat.
+ */
 
 import type { QueryCall } from '../../chat/api/queries';
 import type { Profile } from '../../chat/features/profiles/profiles';
@@ -8,7 +11,10 @@ import { setBounded } from '../../lib/bounded-map';
 import type { Queries } from './queries';
 import type { RowStore } from './row-store';
 
-/** Each change gives a new object, so comparing two shows whether to draw again. */
+/**
+ * Looks up profiles. Every change creates a new lookup object, so a view can compare by identity to decide whether to
+ * redraw.
+ */
 export interface ProfileLookup {
   /** A person's profile; undefined while it loads, and null if they are gone or hidden. */
   of(who: PersonRef): Profile | null | undefined;
@@ -26,7 +32,7 @@ type Source = Pick<RowStore, 'subscribe'> & Pick<Queries, 'queryQuietly'> & { st
 export class DrawnPeople {
   private subscribed: readonly PersonRef[] = [];
   private readonly drawn = new Set<PersonRef>();
-  /** The last profile that each subscription gave, also after it has ended. */
+  /** The last profile received for each person. It is kept after the subscription has ended. */
   private readonly known = new Map<PersonRef, Profile | null>();
   private hasChanged = false;
   private searched = '';
@@ -38,7 +44,7 @@ export class DrawnPeople {
     private readonly draw: (profiles: ProfileLookup) => void,
   ) {}
 
-  /** Has the view drawn again, once for all profiles that arrive together. */
+  /** Schedules one redraw for all the profiles that arrive together. */
   onChange(): void {
     if (!this.hasChanged) this.timers.soon(() => this.redraw());
     this.hasChanged = true;
@@ -69,7 +75,8 @@ export class DrawnPeople {
 
   private subscribe(): void {
     const before = new Set(this.subscribed);
-    // Present subscriptions give way only to missing profiles, or drawn people would displace each other forever.
+    // Only a person whose profile is still missing may displace an existing subscription. Otherwise, with more than
+    // `MAX_PEOPLE` on screen, they would displace each other for ever.
     const rank = (who: PersonRef) => (!this.known.has(who) ? 0 : before.has(who) ? 1 : 2);
     const drawn = [...this.drawn].sort((a, b) => rank(a) - rank(b));
     this.drawn.clear();

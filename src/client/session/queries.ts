@@ -254,14 +254,14 @@ export class Queries {
   /** Handles an error from the server. An error with ID 0 belongs to no query. */
   onError({ id, code, message }: ErrorAnswer): void {
     if (code === TOO_MANY_QUERIES) return; // The query stays pending and is retried later.
-    // An older server cannot decode a newer query, and so cannot tell its ID (ADR 26).
+    // An older server cannot decode a newer query, so its error does not have the query's ID (ADR 26).
     const tooNew =
       id === 0 && code === 'bad-request' && [...this.pending.values()].find((one) => one.isSent && hasNewQuery(one));
     if (tooNew) {
       this.isServerOld = true;
       return this.refuseAsTooNew(tooNew);
     }
-    // A query that was sent twice is refused twice.
+    // Ignore the second error that an older server sends if the newer query was resent.
     if (id === 0 && code === 'bad-request' && this.isServerOld) return;
     const entry = this.forget(id);
     if (entry?.onError) entry.onError(code, message);
@@ -391,7 +391,7 @@ export class Queries {
   }
 }
 
-/** The query for one message as it is now. */
+/** Builds the query that fetches a single message with its later edits and reactions. */
 export function messageQuery(room: WhichRoom, index: number) {
   return { type: 'history', room, before: index + 1, limit: 1 } as const;
 }

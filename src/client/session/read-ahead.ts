@@ -2,7 +2,7 @@
 
 import { TransferWindow } from './transfer-window';
 
-/** What a server sends in one answer, with the default limits. */
+/** How many bytes of a file a server sends in one answer, with the default limits. */
 const PART_BYTES = 256 * 1024;
 /** The most parts of one download that are requested or wait for the reader. */
 export const MAX_PARTS = 4;
@@ -36,7 +36,7 @@ export async function* readAhead(source: PartSource, from: number, to: number): 
     const part = open.shift();
     const bytes = await part?.answer;
     if (!part || !bytes?.length) return;
-    // This includes the wait for the reader, so a slow reader gets a narrow window.
+    // The measured time includes waiting for the consumer, so less is read ahead for a slow consumer.
     window.onAnswer(source.nowMs() - part.sentMs);
     yield bytes;
     if (part.start + bytes.length < part.end) open.unshift(request(part.start + bytes.length, part.end));

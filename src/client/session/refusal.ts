@@ -13,7 +13,7 @@ export function formatRefusal({ address, bound, why }: Refusal, self = 'this pro
   if (bound) return `refused a connection to ${address}: ${PEER_PROBLEMS[why]}`;
   switch (why) {
     case 'key':
-      return `${address} does not admit ${self}'s key: is it on the list of this cluster?`;
+      return `${address} does not admit ${self}'s key: is it among the cluster's allowed keys?`;
     case 'mechanism':
       return `${address} and ${self} do not agree on encryption: does another program use that port?`;
     case 'other key':

@@ -288,7 +288,8 @@ export class Rooms {
     if (event.kind === 'entry') return this.showSyntheticJoin(event);
     const shown = this.options.isOnSharedConnection ? getOrInsert(sharedEvents, event, eventOf) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
-    // Other events do not prove that the messages before them were shown: a replay omits those of a room that was lost.
+    // Only a message or a join proves that the earlier messages were shown. A replay can contain other events of a room
+    // that the user has since left, but omits its messages.
     const isProof = shown.type === 'message' || event.kind === 'join';
     // Direct conversations are not tracked, because strangers could start any number of them and grow this map without bound.
     if (isProof && !isConversation(event.room)) this.shown.set(event.roomId ?? 0, event.index);

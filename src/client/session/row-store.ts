@@ -1,4 +1,7 @@
-/** The client's end of the sync stream (ADR 65): the current rows of each subscribed query. A change is emitted as an `answer`. */
+/**
+ * Stores the current rows of each query to which the client has subscribed (ADR 65). The server sends only the rows
+ * that differ, and a digest identifies the version that the client has. Each change is emitted as an `answer` event.
+ */
 
 import { mayHaveMore, type QueryCall } from '../../chat/api/queries';
 import { BRANDING, keyOfCall, OWN_SETTINGS, type Subscription } from '../../chat/api/subscriptions';
@@ -16,7 +19,10 @@ export class RowStore {
   private entries = new Map<string, Subscription & { readonly answer?: AnswerEvent }>(STANDARD);
   /** The queries that each part of the client needs. */
   private readonly wanted = new Map<unknown, readonly QueryCall[]>();
-  /** The keys of the subscriptions about which the server may disagree. */
+  /**
+   * The keys of the subscriptions whose state on the server may differ from the client's, so that `sync` must send
+   * them.
+   */
   private readonly unsynced = new Set<string>();
   private isSyncing = false;
 
@@ -32,7 +38,8 @@ export class RowStore {
 
   /** Replaces the subscriptions of `owner`. Rows that nobody needs any more are dropped. */
   subscribe(owner: unknown, calls: readonly QueryCall[]): void {
-    // The server does not repeat rows that another owner has subscribed to.
+    // The server does not resend rows to which another part of the client has already subscribed, so emit the cached
+    // answer.
     const known = new Set(this.wanted.get(owner)?.map((call) => this.get(call)));
     for (const answer of calls.map((call) => this.get(call))) if (answer && !known.has(answer)) this.out.emit(answer);
     this.wanted.set(
@@ -50,7 +57,10 @@ export class RowStore {
       if (before.has(key) !== this.entries.has(key)) this.unsynced.add(key);
   }
 
-  /** A new server knows only the standard subscriptions, and assumes that the client has their defaults. */
+  /**
+   * Marks the subscriptions that must be sent to a new server, which knows only the standard ones and assumes that the
+   * client has their default rows.
+   */
   onOpening(): void {
     for (const [key, { digest }] of this.entries) if (digest !== STANDARD.get(key)?.digest) this.unsynced.add(key);
   }

@@ -30,7 +30,8 @@ export function search(queries: Queries, out: EffectQueue, request: SearchQuery,
     if (before > 0 && messages.length < limit) queryBefore(before);
     else finish(before);
   };
-  // Results come without their later events, so the state of an urgent message has to be fetched. An alert can become one.
+  // Search results lack later events such as acknowledgements, so fetch the current state of urgent messages, and of
+  // alerts, which can become urgent.
   const finish = (before: number) => {
     const urgent = messages.filter((one) => one.urgent || one.alert);
     queries.fetchMessages(urgent, options, (find) => {

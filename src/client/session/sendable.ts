@@ -72,7 +72,10 @@ function refuseMalformed(command: Command): Refusal | undefined {
   return refuseRequest({ type: 'submit', group }) ?? refuseBad(decodeGroup(group));
 }
 
-/** Refuses a request that no server would read. No response would name it, so it would be retried forever. */
+/**
+ * Refuses a request that is too large or malformed for a server to decode. The server's error could not identify the
+ * request, so the client would retry it for ever.
+ */
 export function refuseRequest(request: ClientRequest): Refusal | undefined {
   const payload = LARGEST_CODEC.encodeRequest(request);
   return refuseSize(payload) ?? refuseBad(LARGEST_CODEC.decodeRequest(payload));
@@ -82,7 +85,7 @@ function refuseBad(decoded: ClientRequest | Group | Bad): Refusal | undefined {
   return 'bad' in decoded ? { code: 'bad-text', message: `the request cannot be sent: ${decoded.bad}` } : undefined;
 }
 
-/** The size of a command on the wire. That of a plain message is estimated, which is faster. */
+/** The size of a command on the wire. For a plain message it is estimated, which is faster than encoding it. */
 export function bytesOf(command: Command): number {
   if (!isPlainMessage(command)) return COMMAND_OVERHEAD_BYTES + pack(toRow(Command, command)).length;
   return COMMAND_OVERHEAD_BYTES + utf8Length(nameIn(command.room)) + utf8Length(command.text);

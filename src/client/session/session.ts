@@ -81,7 +81,10 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly outbox?: Pick<Outbox, 'saved'>;
   /** Connect without opening a session, only to download files with tickets and to query the chat's name. */
   readonly withoutSession?: boolean;
-  /** Send the first posts with the login. They then count as sent even if that is refused, so it is not for a user who waits. */
+  /**
+   * Sends the first posts together with the login, to save a round trip. They count as sent even if the login is
+   * refused, so this does not suit interactive clients.
+   */
   readonly postsWithLogin?: boolean;
   /** Do not ask who is absent or unreachable after a post. */
   readonly skipsMentionChecks?: boolean;
@@ -121,7 +124,10 @@ export class ClientSession {
   private proofError = '';
   /** Whether the client has queried `profiles`, and so is told of their changes. */
   private watchesProfiles = false;
-  /** The commands that the last login has carried; undefined if that was a plain `open`, which carries no `read` either. */
+  /**
+   * The command groups sent with the last `login` request; undefined if a plain `open` was used, which does not request
+   * the log's first page either.
+   */
   private loginGroups: Uint8Array[] | undefined;
 
   private readonly out = new EffectQueue();
@@ -212,7 +218,10 @@ export class ClientSession {
     return this.identity.person;
   }
 
-  /** The numeric ID of the person whose budgets the user shares, such as a bot's owner. */
+  /**
+   * The numeric ID of the user's budget owner: the person against whose limits the user's activity counts, such as a
+   * bot's owner.
+   */
   get payer(): number {
     return this.identity.payer;
   }
@@ -317,7 +326,9 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Keeps the rows of these queries up to date, instead of those that `owner` has subscribed to before. */
+  /**
+   * Subscribes to these queries, so that their rows are kept current. Replaces the earlier subscriptions of `owner`.
+   */
   subscribe(owner: unknown, calls: readonly QueryCall[], nowMs: number): Effects {
     this.nowMs = nowMs;
     this.rows.subscribe(owner, calls);
@@ -406,7 +417,10 @@ export class ClientSession {
     return this.finishStep();
   }
 
-  /** Answered pings prove little: they are small, and go no further than the balancer. */
+  /**
+   * Reports a stall if the session has waited too long for the cluster. Answered pings do not count as progress,
+   * because they are small and only reach the balancer.
+   */
   private watchProgress(listening: boolean): void {
     const isWaiting = !this.options.withoutSession && (this.outstanding.size > 0 || !this.reader.live);
     if (!isWaiting || !listening) this.stall.disarm();
@@ -562,7 +576,10 @@ export class ClientSession {
     this.connection.request('then' in signed ? signed.then(login) : login(signed), this.nowMs);
   }
 
-  /** Another process may have used a session that was open before, which only the `welcome` reveals. */
+  /**
+   * Whether pending commands may be sent with the login. Never for a session that was open before: another process may
+   * have used it since, which only the `welcome` message reveals.
+   */
   private get maySendWithLogin(): boolean {
     const { size, bytes } = this.outstanding;
     // The size is an estimate, and leaves out the header of each group.
@@ -592,7 +609,10 @@ export class ClientSession {
     else this.reader.catchUp(this.nowMs);
   }
 
-  /** @param hasCommands whether the server has the commands that were sent so far */
+  /**
+   * Resends the pending commands and queries to a new server.
+   * @param hasCommands whether the commands were already sent with the login
+   */
   private resendRequests(hasCommands = false): void {
     this.connection.onMajority(true, '');
     if (hasCommands) this.posts.flush(this.nowMs);
@@ -698,7 +718,8 @@ export class ClientSession {
       }
       case 'cluster':
         return this.queries.onAnswer(message);
-      // The settings precede the welcome, so that nothing of an ignored person is shown even for a moment.
+      // Accept these updates before the session is open. The user's settings arrive ahead of `welcome`, so that no
+      // message of an ignored person is shown even briefly.
       case 'sync':
         if (order !== 'late') for (const update of message.updates) this.rows.apply(update);
         return this.queries.onAnswer(message);
