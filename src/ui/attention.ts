@@ -54,14 +54,14 @@ export function onAbsent(model: ChatModel, event: AnswerEvent<'absent'>): ChatMo
   const outside = event.rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
   const next = { ...model, outsiders: outside[0] && { room: outside[0].room, people: outside } };
   if (!model.hasButtons) return notice(next, answerLines(event).join('\n'));
-  // The web app names the outsiders in a banner, and keeps unclear names at the input.
+  // The web app lists mentioned non-members in a banner, and shows ambiguous or unknown names at the input.
   const unclear = event.rows.filter(({ typed, room }) => typed && findRoom(model, room) === model.current);
   const rows = event.rows.filter((row) => !outside.includes(row) && !unclear.includes(row));
   const unnotified = { room: model.current.key, lines: answerLines({ ...event, rows: unclear }) };
   return notice({ ...next, unnotified }, ...answerLines({ ...event, rows }));
 }
 
-/** Adds the people whom the user's last message named to its room. */
+/** Adds to the room those people whom the user's last message mentioned but who are not its members. */
 export function addOutsiders(model: ChatModel): Updated {
   const { room = '', people = [] } = model.outsiders ?? {};
   const effects = people.map(({ person }) => sendCommand({ type: 'add-to-room', room, nick: person }));

@@ -1,6 +1,7 @@
 /**
- * The urgent messages that call the user (ADR 81). A subscription says which they are. Each step is checked against the message as
- * the servers have it now, so a step that is replayed after its acknowledgement does not ring. Pure.
+ * Tracks the urgent messages that page the user, and rings for them (ADR 81). A subscription lists these messages. An
+ * escalation proceeds in steps, and each step pages again. Before ringing for a step, the message is fetched in its
+ * current state, so that a step which is replayed after the acknowledgement does not ring. Pure.
  */
 
 import { queryOf, type RowsOf } from '../chat/api/queries';
@@ -20,18 +21,18 @@ import { findRoom } from './rooms';
 
 export const CALL_QUERIES = [queryOf('urgent-messages'), queryOf('urgent-setting')];
 
-/** Max calls whose messages are being fetched at once. */
+/** Max urgent messages that are being fetched at once. */
 const MAX_REQUESTED = 8;
 
 type Which = Pick<Call, 'room' | 'index'>;
 const isSame = (a: Which, b: Which) => a.room === b.room && a.index === b.index;
 
-/** The call that a view shows. It is the oldest, so that a new one cannot take its place just before it is acknowledged. */
+/** The page to display. The oldest is chosen, so that a new page cannot replace it just as the user acknowledges it. */
 export function currentCall({ calls }: ChatModel): Call | undefined {
   return calls.find(({ state }) => state === 'waiting');
 }
 
-/** Who calls, where, and with what text. It is untrusted. */
+/** Describes a page in one line: its sender, room and text. The result is untrusted text. */
 export function formatCall(model: ChatModel, { room, message }: Call): string {
   if (!message) return roomLabel(room);
   const { title, body } = noteOfCall(model, { ...message, urgent: false });
@@ -44,7 +45,10 @@ function noteOfCall({ profiles, nick }: ChatModel, message: MessageEvent) {
   return noteOf(named, nick);
 }
 
-/** What `/ack` means without a number: the selected message, a call in this room or elsewhere, or this room's last open one. */
+/**
+ * The message that `/ack` acknowledges if no number is given: the selected message, else one that pages the user in
+ * this room or elsewhere, else this room's last unacknowledged urgent message.
+ */
 export function messageToAcknowledge(model: ChatModel): Which | undefined {
   const { current, calls } = model;
   const isOpenOne = (message?: MessageEvent) => !message?.deleted && isOpen(message?.urgency);
@@ -55,7 +59,10 @@ export function messageToAcknowledge(model: ChatModel): Which | undefined {
   return call ?? messagesIn(current.entries).findLast(isOpenOne) ?? calls[0];
 }
 
-/** Says where an acknowledged call was, since its line disappears; undefined if that is the room on the screen. */
+/**
+ * The confirmation for acknowledging a page from another room, which would otherwise just vanish from the screen;
+ * undefined for a page in the current room.
+ */
 export function acknowledgedText(model: ChatModel, which: Which): string | undefined {
   const call = model.calls.find((one) => isSame(one, which));
   if (!call || findRoom(model, call.room)?.key === model.current.key) return undefined;
@@ -67,7 +74,10 @@ export function onCalls(model: ChatModel, rows: RowsOf<'urgent-messages'>): Chat
   return { ...model, calls: rows.map((row) => ({ ...known(row), ...row })) };
 }
 
-/** Notes a further step that calls the user. The first step is noticed by its row, which may arrive after its event. */
+/**
+ * Handles a later escalation step that pages the user. The first step is detected by its subscription row instead,
+ * because that row may arrive after the event.
+ */
 export function onStep(model: ChatModel, { room, target = 0 }: RoomEvent): ChatModel {
   return changeCall(model, { room, index: target }, { fetch: 'wanted' });
 }
@@ -87,7 +97,7 @@ export function fetchCalls(model: ChatModel): Updated {
   };
 }
 
-/** Stores the message of a call, and rings once for each step. */
+/** Stores a fetched urgent message, and rings once for each step of its escalation. */
 export function onCallMessage(before: ChatModel, which: PurposeOf<'call'>, event: ClientEvent): Updated {
   const call = before.calls.find((one) => isSame(one, which));
   const page = event.type === 'history' ? event.messages : [];
@@ -98,18 +108,19 @@ export function onCallMessage(before: ChatModel, which: PurposeOf<'call'>, event
   if (event.type === 'error') return { model, effects: [ring(model, noteWithoutText(call, model.time))] };
   if (!message?.urgency || message.deleted || message.urgency.time === call.rungAt) return noEffects(model);
   if (!isCalledBy(message.urgency, model.person)) return noEffects(model);
-  // With the step's time, the note has the same tag as its push. An alert that calls only later was not posted as urgent.
+  // Using the step's time gives the notification the same tag as its push notification. `urgent` is set because an
+  // alert that starts paging later was not posted as urgent.
   const note = noteOfCall(model, { ...message, urgent: true, time: message.urgency.time });
   return { model: changeCall(model, which, { rungAt: message.urgency.time }), effects: [ring(model, note)] };
 }
 
-/** For a call whose message cannot be fetched. It rings all the same, because another attempt may fail too. */
+/** The notification for a page whose message cannot be fetched. It rings anyway, because a retry may fail too. */
 function noteWithoutText({ room, index }: Call, time: number): Note {
   const title = `Urgent: ${roomLabel(room)}`;
   return {
     tag: `${index} ${room}-${time}`,
     title,
-    body: 'You are called',
+    body: 'You are paged',
     time,
     room,
     index,
@@ -118,7 +129,10 @@ function noteWithoutText({ room, index }: Call, time: number): Note {
   };
 }
 
-/** The sender was told that this person can be reached, so a call also rings where other notifications are off. */
+/**
+ * Rings for a page, even if the user has turned notifications off, because the sender was told that they can be
+ * reached.
+ */
 function ring({ preferences: { notify } }: ChatModel, note: Note): Effect {
   const how = notify === 'off' ? 'bell' : notify;
   return { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note, isCall: true };

@@ -6,7 +6,10 @@ import type { Card, CardColor } from '../chat/values/cards';
 import { formatDuration } from '../lib/format';
 import type { DisplayedMessage } from './room-model';
 
-/** A card whose alerts fire. Its message is not edited for a repetition, so only this row has their number. */
+/**
+ * A card with firing alerts. A repeated report does not edit the card's message, so only this row has the current
+ * number of reports.
+ */
 export type OpenAlert = RowOf<'alert-cards'>;
 
 export interface AlertView {
@@ -33,7 +36,9 @@ export function alertView(alert: AlertStatus, row: OpenAlert | undefined, now: n
   return { color, word: 'FIRING', notes: notes.filter((note) => typeof note === 'string') };
 }
 
-/** How many alerts of a room fire, as in `3 firing`, in the colour of the most severe; undefined if none does. */
+/**
+ * Summarizes a room's firing alerts, as in `3 firing`, in the colour of the most severe; undefined if there are none.
+ */
 export function summaryOfAlerts(rows: readonly OpenAlert[]): Readonly<{ color: CardColor; text: string }> | undefined {
   const [worst] = rows;
   return worst && { color: colorOfAlert({ ...worst, state: 'firing' }), text: `${rows.length} firing` };
@@ -48,7 +53,9 @@ export function isTextOnly({ text, ...parts }: Card): boolean {
   return !Object.values(parts).some((part) => part?.length);
 }
 
-/** A part of a card that is Markdown, as a text with those of the message's mentions that lie in it. */
+/**
+ * Pairs one Markdown part of a card with the message's mentions that fall inside it, with offsets relative to the part.
+ */
 export function partOf(
   message: DisplayedMessage,
   text: string,

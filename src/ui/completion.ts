@@ -84,7 +84,8 @@ export function cancelCompletion(model: ChatModel): ChatModel {
 /** Searches the server's rooms when completing `/join`, which also offers rooms that the client has not seen yet. */
 function completeRoom(before: ChatModel): Updated {
   const word = lastWord(typedIn(before).before);
-  // The result of a search for other text may hold only one of several matches, which would be accepted at once.
+  // Discard the results of a search for other text. They may contain only one of several matches, which would then be
+  // accepted at once.
   const model = openMenu(word.includes(before.foundFor) ? before : { ...before, foundRooms: [] });
   const completing = model.current.draft;
   return { model: { ...model, completing }, effects: [searchRooms(word)] };
@@ -131,7 +132,10 @@ export function suggestionsFor(model: ChatModel): Menu | undefined {
   return isWanted && /^[^`]+$/.test(splitAtCode(before).at(-1) ?? '') ? menuFor(model) : undefined;
 }
 
-/** The mention before the cursor, if somebody's name begins so. It may have spaces, but ends after a whole username. */
+/**
+ * The mention being typed before the cursor, if it is the start of somebody's name. It may contain spaces, unless its
+ * first word is already a complete username.
+ */
 function typedMention(model: ChatModel): string | undefined {
   const before = typedIn(model).before.slice(-MAX_PROFILE_UNITS);
   const [typed, first = '', rest] = MENTION.exec(before) ?? [];
@@ -157,7 +161,8 @@ export function accept(model: ChatModel, { before, after, word, candidates, at }
 /** The nicks of the other people in the current room. Those who posted most recently come first. */
 function rankedNicks({ current, person, profiles }: ChatModel): readonly string[] {
   const nicks = new Map(current.people.map((one) => [one.person, one.name]));
-  // Those on the screen, and those whom the servers find for the typed text, may be members too. A conversation loads none.
+  // If the member list is incomplete, also offer people who are on screen or whom a search has found. A direct
+  // conversation has no loaded member list.
   if (hasUnloadedMembers(current) || isConversation(current.name))
     for (const one of profiles?.search().values() ?? []) if (!one.removed) nicks.set(one.person, one.nick);
   nicks.delete(person);

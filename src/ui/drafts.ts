@@ -114,7 +114,10 @@ function placeDraft(before: ChatModel, saved: RoomDraft): ChatModel {
   return text === '' ? model : { ...model, drafts: [saved, ...model.drafts] };
 }
 
-/** A text as it stands in a draft. @param target the index of the message that it replies to */
+/**
+ * Formats a text for the input line, with a `/reply` prefix if it is a reply.
+ * @param target the index of the message that it replies to
+ */
 export function replyDraft(text: string, target: number | undefined): string {
   return target ? `/reply #${target} ${text}` : text;
 }
@@ -143,7 +146,10 @@ export function draftOf({ id, name, lostName, root, recipients, isUrgent }: Room
   };
 }
 
-/** An import numbers rooms and messages anew, so the draft of a thread whose room ID is gone moves to the room with its name. */
+/**
+ * Moves a thread's draft to the room of the same name if the saved room ID no longer exists. That happens after an
+ * import, which renumbers rooms and messages.
+ */
 export function rescueThreadDraft(model: ChatModel, saved: RoomDraft): ChatModel {
   const room = findRoom(model, saved.name);
   if (!room?.id || !saved.thread?.roomId || requestedRoom(model, saved.thread.roomId)) return model;

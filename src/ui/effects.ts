@@ -47,7 +47,7 @@ type ViewEffect =
       readonly title: string;
       readonly text: string;
       readonly note?: Note;
-      /** Set for a step of an urgent message that calls the user. */
+      /** Set if the notification is a page, that is, a step of an urgent message's escalation. */
       readonly isCall?: true;
     }
   /** Copy a text to the clipboard, and show a confirmation. */
@@ -68,7 +68,10 @@ type ViewEffect =
   /** A jump has put the message with this index at the bottom of the screen. The UI may scroll it to a better place. */
   | { readonly type: 'reveal'; readonly room: string; readonly index: number };
 
-/** Why the model has sent a query. `key` is that of a room, and `draftId` that of a room or of the open thread. */
+/**
+ * Why the model has sent a query; the answer is dispatched by it. `key` identifies a room, and `draftId` a room or the
+ * open thread.
+ */
 export type Purpose =
   | { readonly type: 'earlier' | 'gap'; readonly key: number }
   | { readonly type: 'message'; readonly draftId: number; readonly index: number }
@@ -86,7 +89,10 @@ export type Purpose =
 
 export type PurposeOf<Type extends Purpose['type']> = Purpose & { readonly type: Type };
 
-/** A page of replies. `first` and `last` replace the timeline. */
+/**
+ * Which page of a thread's replies was requested. `first` and `last` replace the loaded replies instead of extending
+ * them.
+ */
 export type ThreadPart = 'first' | 'last' | 'earlier' | 'later';
 
 export interface Updated<Model = ChatModel, Wanted = Effect> {

@@ -115,7 +115,7 @@ function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocat
 function roomOfPlace({ search, current, nick, linked }: ChatModel, place: HistoryLocation): string | undefined {
   if (place.type !== 'position') return current.name;
   const found = search?.messages.find(({ position }) => position === place.position);
-  // A link's name may have passed to another room.
+  // Prefer the room of the already fetched message, because the name in the link may now belong to another room.
   const shown = linked.find(({ message }) => message?.position === place.position)?.message;
   return place.room === undefined ? (found?.room ?? current.name) : (shown?.room ?? linkedRoom(place.room, nick));
 }
@@ -221,7 +221,8 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
     return noEffects({ ...model, wantedThread: { room: name, index: highlighted } });
   if (!isWanted)
     return { model: notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`), effects };
-  // A notification, a link or a search result opens a mention just as the inbox does.
+  // Jumping to a mention from a notification, link or search result marks it as done, as opening it from the inbox
+  // does.
   if (highlighted && room.unreadSet.mentions.includes(highlighted))
     effects.push(sendCommand({ type: 'settle', room: name, index: highlighted }));
   const remark = model.destination?.remark;

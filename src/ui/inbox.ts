@@ -24,7 +24,7 @@ import { lastIndexOf } from './unread';
 /** The queries to which a window subscribes, so that it knows when the inbox changes. */
 export const INBOX_CALLS = [queryOf('threads'), queryOf('reminders')];
 
-/** The number on the inbox: mentions, direct messages, and what is due. */
+/** The number on the inbox's badge: unread mentions and direct messages, unacknowledged pages, and due reminders. */
 export function inboxCount(model: ChatModel): number {
   const due = dueItems(model).length - model.calls.filter((call) => isCountedAsUnread(model, call)).length;
   return roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, due);
@@ -36,7 +36,7 @@ function isCountedAsUnread(model: ChatModel, { room: name, index }: Call): boole
   return isConversation(name) ? has(room.unreadSet.ranges, index) : room.unreadSet.mentions.includes(index);
 }
 
-/** The messages that wait in the inbox although their rooms may have been read. */
+/** Unacknowledged pages and due reminders. They stay in the inbox even if their rooms have been read. */
 export function dueItems({ calls, reminders }: ChatModel): readonly WhichMessage[] {
   return [...calls, ...reminders.filter(({ due }) => due)];
 }
@@ -92,7 +92,9 @@ export function onInbox(model: ChatModel, { items }: InboxEvent): ChatModel {
   return { ...model, inbox };
 }
 
-/** The servers' read markers may lag behind the local read position. */
+/**
+ * An inbox item's unread count, corrected by the local read position, because the servers' read markers may lag behind.
+ */
 function unreadOf(model: ChatModel, { reason, room: name, message, unread }: InboxItem): number {
   const room = findRoom(model, name);
   if (room && reason === 'conversation') return countsOf(room).unread - countsOf(room).replies;
@@ -112,7 +114,9 @@ export function inboxItems({ inbox = [] }: ChatModel): readonly InboxItem[] {
   });
 }
 
-/** Settles a new mention. A message that is saved for later stays until it is marked as done. */
+/**
+ * Marks an unread mention as done. Other items are not affected: a saved message stays until the user marks it as done.
+ */
 export function settleItem(model: ChatModel, { reason, room, message, unread }: InboxItem): Updated {
   const isNew = reason === 'notified' && unread > 0;
   return { model, effects: isNew ? [sendCommand({ type: 'settle', room, index: message.index })] : [] };

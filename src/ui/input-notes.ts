@@ -8,7 +8,7 @@ import { reachNotes } from './reach';
 
 const MAX_NAMED_GUESTS = 2;
 
-/** The notes contain untrusted text. */
+/** The notes to show above the input. They contain untrusted text. */
 export function inputNotes(model: ChatModel): readonly string[] {
   return [...reachNotes(model), ...roomNotes(model)];
 }

@@ -34,7 +34,10 @@ export function onLeft(model: ChatModel, { room, roomId = 0 }: RoomRef): ChatMod
   return loseRoom({ ...model, leftRooms: [...model.leftRooms, roomId].slice(-MAX_LEFT_ROOMS) }, room);
 }
 
-/** Reloads a room that the user returns to. The session repeats no message, and the changes in between were not delivered. */
+/**
+ * Reloads the timeline of a room that the user has rejoined. Edits and deletions during their absence were not
+ * delivered, and the session does not emit old messages again.
+ */
 export function onReturned(model: ChatModel, { room: name, roomId, position }: RoomEvent): Updated {
   const next = changeRoom(model.thread?.id === roomId ? closeThread(model) : model, name, (room) => ({
     ...mapEntries(room, (entry) => (isLoggedEntry(entry) && entry.position < position ? undefined : entry)),

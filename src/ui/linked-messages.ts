@@ -1,4 +1,7 @@
-/** Fetches the messages that links in view point to, with the reader's rights, and keeps them current (ADR 92). Pure. */
+/**
+ * Fetches the messages that visible links point to, in order to preview them, and keeps them current (ADR 92). The
+ * queries run with the reader's permissions, not the sender's. Pure.
+ */
 
 import { queryOf } from '../chat/api/queries';
 import { isConversation } from '../chat/values/names';
@@ -50,7 +53,10 @@ export function excerptOf({ profiles }: ChatModel, message: MessageEvent): strin
   return (file ? `[file: ${file.name}] ` : cards ? '[card] ' : '') + plainOf(clipped(text, EXCERPT_UNITS));
 }
 
-/** A view runs this after `afterChange`. It is not a part of that, so that the web app can load it with the first link. */
+/**
+ * Resolves the links in view. A view calls this after `afterChange`. It is separate so that the web app can load this
+ * module only when it meets the first link.
+ */
 export function updateLinked(model: ChatModel, cause?: ClientEvent): Updated {
   const wanted = [model.thread, model.current].flatMap((room) =>
     (room ? messagesInView(room) : []).flatMap((one) => messageLinksOf(model, one)).slice(0, MAX_LINKS.view),
@@ -91,7 +97,10 @@ function lookIn({ time }: ChatModel, one: LinkedMessage, [room, ...rooms]: reado
   return { ...one, pending: { type: 'link', query, rooms } };
 }
 
-/** Takes the next step from a link's room to its index and to its message. */
+/**
+ * Handles an answer while a link is resolved. That takes up to three queries: for the room, for the message's index,
+ * and for the message.
+ */
 function onResponse(model: ChatModel, one: LinkedMessage, event: ClientEvent): LinkedMessage {
   const { link, pending } = one;
   if (event.type === 'place' && event.position === link.position)

@@ -29,11 +29,17 @@ export interface Change {
   readonly removesText?: true;
   /** @returns the same object if the message is not affected; undefined if it no longer exists */
   apply(message: MessageEvent): MessageEvent | undefined;
-  /** Whether only a server can tell the message's badges afterwards. It is then fetched again once it is in view. */
+  /**
+   * Whether the change makes the message's reactions, pin or thread summary unknown to the client. The message is then
+   * fetched again once it is in view.
+   */
   outdates?(message: MessageEvent): boolean;
 }
 
-/** What a reply, edit, deletion, reaction, pin, erasure or retention changes. Messages fetched later come with it applied. */
+/**
+ * The changes to loaded messages that an event causes: a reply, edit, deletion, reaction, pin, erasure or expiry.
+ * Messages that are fetched later already include them.
+ */
 export function changesOf(model: ChatModel, event: ClientEvent): readonly Change[] {
   if (event.type === 'sidebar-rows')
     return event.rows.filter((row) => row.floor > (roomOf(model, row)?.row?.floor ?? 0)).map(retention);
@@ -67,19 +73,24 @@ function erasure(rows: readonly RowOf<'erasures'>[]): Change {
   return {
     removesText: true,
     apply: (one) => (one.position <= (through.get(one.author ?? 0) ?? 0) ? amended(one, 'delete', one) : one),
-    // The person's reactions, pins and replies go too.
+    // Erasing a person also removes their reactions, pins and replies, so messages that have any must be fetched again.
     outdates: (one) => Boolean(one.reactions || one.thread) || 'pinnedBy' in one,
   };
 }
 
-/** `replies` lists only the latest replies of a long thread. */
+/**
+ * Whether this reply may belong to the message's thread. That is not always certain, because `replies` lists only the
+ * latest ones.
+ */
 function mayHaveReply({ index, thread, replies = [] }: MessageEvent, reply: number): boolean {
   return (
     replies.includes(reply) || (replies.length < (thread?.count ?? 0) && index < reply && reply < Math.min(...replies))
   );
 }
 
-/** Applies a change to the timelines, the open thread, quotations, search results, the inbox, the calls and linked messages. */
+/**
+ * Applies a change to the timelines, the open thread, quotations, search results, the inbox, pages and linked messages.
+ */
 export function changeMessages(before: ChatModel, change: Change): ChatModel {
   const { place } = change;
   const { thread, search, inbox, calls, linked } = before;
@@ -103,7 +114,10 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
   };
 }
 
-/** A conversation stays in the inbox without its message, and a thread or a saved message with a deleted one. */
+/**
+ * Applies a change to an inbox item. If its message is deleted, a conversation stays listed without it, a thread or
+ * saved message stays and shows the deletion, and other items are removed.
+ */
 function changeItem(item: InboxItem, change: Change): readonly InboxItem[] {
   if (!item.message || item.message.expired) return [item];
   if (outlivesMessage(item.reason) && changeList([item.message], change).length === 0)
@@ -113,7 +127,7 @@ function changeItem(item: InboxItem, change: Change): readonly InboxItem[] {
   return item.reason === 'conversation' ? [{ ...item, message }] : [];
 }
 
-/** Also removes deleted messages, except the one with the index `kept`. */
+/** Extends a change so that it also removes deleted messages, except the one with the index `kept`. */
 function withoutDeleted(change: Change, kept?: number): Change {
   return { ...change, apply: (one) => [change.apply(one)].find((changed) => !changed?.deleted || one.index === kept) };
 }

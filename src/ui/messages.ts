@@ -34,7 +34,8 @@ export function isHidden(
   { ignored, joins, person, isPrivate }: Pick<Preferences, 'joins'> & Omit<Viewer, 'session'> & { isPrivate?: boolean },
 ): boolean {
   if (isThreadOnly(entry)) return true;
-  // Whoever writes in a private room must know who reads it. The user's own join confirms what they did.
+  // Always show joins in a private room, because its members must know who can read it. The user's own join is shown as
+  // a confirmation.
   if (entry.type === 'room-event' && entry.event === 'join' && (isPrivate || entry.author === person)) return false;
   if (entry.type === 'room-event' && entry.event === 'kick')
     return joins === 'off' && entry.person !== person && entry.author !== person;
@@ -58,7 +59,9 @@ export function lastMessageOf({ entries }: Pick<RoomModel, 'entries'>, person: n
   );
 }
 
-/** Like `lastMessageOf`, but skips cards, whose text nobody has typed. A person's scripts may report alerts in their name. */
+/**
+ * Like `lastMessageOf`, but skips cards, which the user did not type: their scripts may post alerts under their name.
+ */
 export function lastEditableOf({ entries }: RoomModel, person: number): MessageEvent | undefined {
   return lastMessageOf({ entries: List.of(messagesIn(entries).filter(({ cards }) => !cards)) }, person);
 }
@@ -169,7 +172,10 @@ export function entryAt({ entries }: RoomModel, position: number): LoggedEntry |
   return found?.position === position ? found : undefined;
 }
 
-/** Compares more than the position: if the cluster was recreated, the new log has other events at the same positions. */
+/**
+ * Whether the entry is already loaded. The position alone is not enough, because a recreated cluster has other events
+ * at the same positions.
+ */
 function hasEntry(room: RoomModel, { position, session, index }: LoggedEntry): boolean {
   const found = entryAt(room, position);
   return found?.session === session && found.index === index;

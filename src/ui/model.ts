@@ -44,9 +44,9 @@ export interface ChatModel {
   readonly followed: readonly RowOf<'threads'>[];
   /** The messages that the person keeps for later. */
   readonly reminders: readonly RowOf<'reminders'>[];
-  /** The names of the rooms whose members are subscribed to. */
+  /** The IDs of the rooms whose member lists are subscribed to. */
   readonly watchedRooms?: readonly number[];
-  /** The cards of the current room whose alerts fire, the most severe first. */
+  /** The current room's cards that have firing alerts, the most severe first. */
   readonly openAlerts: readonly OpenAlert[];
   /** The chat's name and icon, once a server has sent them. */
   readonly branding?: BrandingRow | undefined;
@@ -76,7 +76,7 @@ export interface ChatModel {
   readonly hidesHints?: boolean;
   /** The open thread, which is in the current room. */
   readonly thread?: ThreadModel | undefined;
-  /** The current room, while its thread stands in for it (`inThread`). */
+  /** Holds the actual current room while `inThread` has temporarily put the open thread in `current`. */
   readonly roomOfThread?: RoomModel | undefined;
   /** Whether the view currently shows something else instead of the open thread. */
   readonly isThreadCovered?: boolean;
@@ -110,7 +110,10 @@ export interface ChatModel {
   readonly leftRooms: readonly number[];
   /** The room to join if the server reports that the user is in no room; undefined after that report. */
   readonly defaultRoom: string | undefined;
-  /** The names or keys of open rooms that the user may not be in: from the web app's offline copy, or missing from a welcome. */
+  /**
+   * The names or keys of open rooms whose membership is unconfirmed: they come from the web app's offline copy, or the
+   * server's `welcome` did not list them.
+   */
   readonly assumedRooms: readonly (string | number)[];
   /** The key of the room that was shown when the person asked to join one in a dialog of the web app. */
   readonly joinedFrom?: number | undefined;
@@ -129,7 +132,7 @@ export interface ChatModel {
   /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
   readonly entered?:
     | (Readonly<{ typed: string; room: number; root: number | undefined; id: string }> & {
-        /** Those whom the notes of its draft have named. */
+        /** The unreachable people about whom the user was already warned while typing this input. */
         readonly unreachable: RowsOf<'unreachable'>;
       })
     | undefined;
@@ -174,11 +177,11 @@ export interface ChatModel {
   readonly typed?: { readonly room: string; readonly time: number } | undefined;
 
   // Urgent messages and groups (calls.ts, reach.ts)
-  /** The urgent messages that have called the user, and that nobody has acknowledged. The oldest comes first. */
+  /** The urgent messages that have paged the user, and that nobody has acknowledged. The oldest comes first. */
   readonly calls: readonly Call[];
-  /** Whether calls get through the user's pauses, quiet hours and muted rooms. */
+  /** Whether pages ring even during the user's notification pauses and quiet hours, and in muted rooms. */
   readonly allowsUrgent: boolean;
-  /** The numbers of the people who have paused their notifications, or are in quiet hours. */
+  /** The numeric IDs of the people who have paused their notifications, or are in quiet hours. */
   readonly paused: ReadonlySet<number>;
   readonly reach: readonly Reach[];
   /** The groups for completion, and when they were last requested. */
@@ -188,9 +191,9 @@ export interface ChatModel {
 
 export interface Call extends RowOf<'urgent-messages'> {
   readonly message?: MessageEvent | undefined;
-  /** Set while the message has to be fetched, because a step may have to ring. */
+  /** Set while the message has to be fetched to decide whether a new escalation step should ring. */
   readonly fetch?: 'wanted' | 'requested' | undefined;
-  /** The time of the last step that has rung. */
+  /** The time of the last escalation step for which this client has rung. */
   readonly rungAt?: number;
 }
 
@@ -203,7 +206,7 @@ export interface LinkedMessage {
   readonly checkedAt?: number;
 }
 
-/** Whom a draft would not reach. */
+/** The result of checking a draft for addressed people who would not be notified (reach.ts). */
 export interface Reach {
   readonly draftId: number;
   readonly draft: string;
@@ -214,7 +217,7 @@ export interface Reach {
   readonly changedAt?: number | undefined;
   readonly answeredAt?: number | undefined;
   readonly rows: RowsOf<'unreachable'>;
-  /** The names in an urgent draft that nobody has. */
+  /** The names mentioned in an urgent draft that match no person or group. */
   readonly unknown: readonly string[];
 }
 
@@ -289,7 +292,7 @@ export interface Destination {
   readonly from: number;
   /** The log position that the user typed; undefined for other kinds of destination. */
   readonly position: number | undefined;
-  /** Whether the room's name is from a link, and may have belonged to another room when that was made. */
+  /** Set if the room's name comes from a link. The name may have belonged to another room when the link was made. */
   readonly isNameUnchecked?: true;
   /** A notice to add once the message is shown; '' for none. */
   readonly remark: string;

@@ -149,7 +149,7 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
     }
     case 'jump':
       return onJumpResponse(model, purpose, event);
-    case 'link': // `updateLinked` takes these.
+    case 'link': // `updateLinked` handles the answers to these queries.
       return noEffects(model);
     case 'inbox':
       return noEffects(onInboxResponse(model, event));

@@ -41,7 +41,10 @@ import { hasUnread } from './unread';
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
 
-/** Gives a new conversation the ID from the user's first post in it, which arrives under another name if a nick has changed. */
+/**
+ * Learns a new conversation's ID from the user's first post in it. The post is matched by its local echo, because it
+ * arrives under another conversation name if a nick has changed.
+ */
 export function identifyByEcho(model: ChatModel, { session, position, roomId }: MessageEvent): ChatModel {
   if (session !== model.session) return model;
   const opened = roomsOf(model).find(({ id, echoes }) => id === 0 && echoes.some((echo) => echo.position === position));
@@ -55,7 +58,7 @@ export function onMessage(before: ChatModel, event: MessageEvent): Updated {
   const isDirect = isConversation(event.room);
   // Somebody who is ignored cannot start a conversation.
   if (isDirect && isIgnored(model.settings.ignored, event)) return noEffects(model);
-  // Nor does the sidebar list a conversation with ignored people in which another device has written.
+  // Do not open a conversation with only ignored people because the user wrote in it on another device.
   const isUnwanted = isDirect && ignoresAllIn(model.settings.ignored, event.room);
   if (isUnwanted && event.session !== model.session) return noEffects(model);
   const open = isDirect ? closeIdleConversation(model) : model;
@@ -79,7 +82,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   const model = isOwnInvitation
     ? notice(changed, `you invited ${event.room.slice(1)} to #${event.invitation}`)
     : changed;
-  // Only the first step of an urgent message tells whether it rings as a call instead.
+  // Do not notify for an urgent message yet. Its first escalation step shows whether it pages the user instead.
   return event.urgent ? { model, effects } : notify({ model, effects }, event, viewer, room.level);
 }
 
@@ -109,7 +112,7 @@ function seesArrive(model: ChatModel, event: MessageEvent, { seesEnd }: RoomView
   return (isInThread && isAttended(model) && !isThreadCovered && !thread.scrolled) || (seesEnd && !event.threadOnly);
 }
 
-/** Adds a notification of a message if one is due. None is, for example, if the user sees the message arrive. */
+/** Adds a notification for a message, unless it is not needed, for example because the user sees the message arrive. */
 function notify(updated: Updated, event: MessageEvent, viewer: RoomViewer, level: Level): Updated {
   const { model, effects } = updated;
   const { preferences, notifiedAt, time } = model;
@@ -147,14 +150,14 @@ export function onMessageChanged(before: ChatModel, model: ChatModel, event: Roo
 export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.room === '') return noEffects(event.event === 'nick' ? { ...before, nick: event.text } : before);
   if (event.again) {
-    // A room that is named at the start is opened under that name, before it is known to be a former one.
+    // The room given at startup was opened under the typed name, which has turned out to be a former name.
     const named = event.former ? nameRoom(nameRoom(before, { ...event, room: event.former }), event) : before;
     return noEffects(showJoined(named, event) ?? named);
   }
   const isOwnAction = event.author === before.person;
   if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event));
   if (event.event === 'room-deleted') {
-    // Unless the user deleted the room here, they may be about to write in it.
+    // Keep a placeholder on screen unless this session deleted the room, because the user may be about to write in it.
     const lost = loseRoom(before, event.room, event.session !== before.session);
     return noEffects(notice(lost, `${event.nick} deleted ${roomLabel(event.room)}`));
   }

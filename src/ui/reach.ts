@@ -1,4 +1,7 @@
-/** Finds out whom a draft would not reach, and which groups it can mention. The servers get only the mentioned names. Pure. */
+/**
+ * While the user types, checks which of the addressed people would not be notified, and fetches the groups that can be
+ * mentioned. Only the mentioned names are sent to the servers, never the draft. Pure.
+ */
 
 import { queryOf } from '../chat/api/queries';
 import { findMentions, leadingName, mentionedName } from '../chat/values/mentions';
@@ -15,7 +18,10 @@ import { changeCurrent, findRoom, isUpToDate, notice } from './rooms';
 
 /** The names of a draft are checked once they have stayed the same for this long, in milliseconds. */
 const DEBOUNCE_MS = 400;
-/** An answer of this age is fetched again when the draft next changes. So an abandoned draft costs nothing. */
+/**
+ * An answer older than this is fetched again, but only when the draft next changes, so an abandoned draft causes no
+ * queries.
+ */
 const STALE_MS = 30_000;
 
 /** Sets whether the next message in the current room or thread is urgent. */
@@ -90,7 +96,7 @@ function queryIfDue(model: ChatModel, reach: Reach): Updated<Reach> {
   };
 }
 
-/** A failure is silent, and is not repeated for the same names. */
+/** Stores the answer to a draft's check. A failed query shows no error, and is not retried for the same names. */
 export function onReach(model: ChatModel, { args }: PurposeOf<'reach'>, event: ClientEvent): ChatModel {
   const answered = (reach: Reach): Reach => {
     if (event.type !== 'answer') return { ...reach, rows: [] };
@@ -104,7 +110,7 @@ export function onReach(model: ChatModel, { args }: PurposeOf<'reach'>, event: C
 /** The notes about the current draft. They contain untrusted text. */
 export function reachNotes({ reach, current }: ChatModel): readonly string[] {
   const { args, rows = [], unknown = [] } = reach.find(({ draftId }) => draftId === current.draftId) ?? {};
-  if (callsNobody(args)) return ['This urgent message would call nobody. Mention a person or a group.'];
+  if (callsNobody(args)) return ['This urgent message would page nobody. Mention a person or a group.'];
   const lines = args ? answerLines({ type: 'answer', what: 'unreachable', args, rows }) : [];
   return [...unknown.map((name) => `@${name} is no username or group.`), ...lines.map((line) => `${line}.`)];
 }

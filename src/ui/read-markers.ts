@@ -72,12 +72,12 @@ export function markUnread(before: ChatModel, index: number): Updated {
     isKeptUnread: true,
     highlighted: undefined,
   }));
-  // The command only moves a marker back, so the servers must first know how far the user had read.
+  // `mark-unread` can only move a marker back, so first tell the servers how far the user had read.
   const catchUp = sendCommand({ type: 'read', room: name, index: readThrough });
   return { model: next, effects: [catchUp, sendCommand({ type: 'mark-unread', room: name, index })] };
 }
 
-/** Marks a message that the room does not show as unread. If its thread is open, that reads nothing more until it is opened again. */
+/** Marks a thread reply as unread. If its thread is open, nothing more in it is marked as read until it is reopened. */
 function markReplyUnread(model: ChatModel, index: number): Updated {
   const { thread, current, time } = model;
   const mark = sendCommand({ type: 'mark-unread', room: current.name, index });
@@ -102,7 +102,9 @@ export function markEverythingRead(before: ChatModel): Updated {
   };
 }
 
-/** Queues the current room's read marker if it has moved, and those that new rows show to be missing on the servers. */
+/**
+ * Queues the current room's read marker if it has moved, and any marker that new sidebar rows show the servers to lack.
+ */
 export function sendReadMarkers(before: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   const { current } = model;
   const was = before.current.key === current.key ? before.current : before.rooms.get(current.key);

@@ -1,6 +1,8 @@
 /**
- * A conversation has no ID before its first message, and a draft is saved by name. The nicks may change hands before it is sent. So
- * the model notes who has them, and the servers refuse a post that would reach somebody else (ADR 66). Pure.
+ * Prevents a direct message from going to the wrong person after a change of nicks (ADR 66). A conversation has no ID
+ * before its first message, and drafts are saved by name, so a nick may belong to somebody else by the time the message
+ * is sent. The model therefore records the numeric IDs of the intended recipients, and the servers refuse a post that
+ * would reach anybody else. Pure.
  */
 
 import { queryOf } from '../chat/api/queries';
@@ -11,7 +13,10 @@ import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { findRoom, replaceRoom, requestedRoom, roomsOf } from './rooms';
 
-/** Finds the people of a conversation that is new or has a draft among the loaded members, and asks the server for the others. */
+/**
+ * Records the numeric IDs of the people in a conversation that is new or has a draft. Uses the loaded member lists, and
+ * queries the server for the rest.
+ */
 export function identifyRecipients(model: ChatModel, name = model.current.name): Updated {
   const room = isConversation(name) ? findRoom(model, name) : undefined;
   if (!room || room.recipients || room.lostName || (room.id > 0 && room.draft === '')) return noEffects(model);
@@ -31,7 +36,10 @@ export function onRecipient(model: ChatModel, { key, at }: PurposeOf<'recipient'
   return replaceRoom(model, room, { ...room, recipients: room.recipients.with(at, found.person) });
 }
 
-/** The refusal of a post or upload has warned the user, so their next one goes to whoever has the nicks now. */
+/**
+ * Forgets the recorded recipients after a post or upload was refused because they had changed. The user has now been
+ * warned, so the next attempt goes to the current owners of the nicks.
+ */
 export function forgetRecipients(model: ChatModel, { id, uploadedTo }: ErrorEvent): ChatModel {
   const postedIn = [...roomsOf(model), model.thread].find((one) => one?.echoes.some((echo) => echo.id === id));
   const room = requestedRoom(model, uploadedTo ?? postedIn?.name ?? '');

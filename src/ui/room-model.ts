@@ -18,7 +18,7 @@ export interface RoomModel {
   readonly name: string;
   /** The room's last known name, if that may now mean another room or person. `name` is then only a label. */
   readonly lostName?: string | undefined;
-  /** The numbers of the people whom the user means by a conversation's nicks (recipients.ts); 0 for an unknown one. */
+  /** For a direct conversation: the numeric IDs of the intended recipients (recipients.ts); 0 for an unknown one. */
   readonly recipients?: readonly number[] | undefined;
   /** Set if this is not the room itself but one of its threads (thread.ts): the index of the thread's first message. */
   readonly root?: number;
@@ -47,7 +47,10 @@ export interface RoomModel {
   readonly unfolded: readonly number[];
   /** The people in the room, in the order of joining, up to `MAX_LOADED_MEMBERS`. Empty unless rows.ts has subscribed to them. */
   readonly people: readonly MemberRow[];
-  /** Whether the members have been loaded since the last kick. A further join, as after a restore, is then not announced. */
+  /**
+   * Whether the member list has been loaded since the user was last kicked. If so, another join by the user, as after a
+   * restore, is not announced.
+   */
   readonly wasEntered: boolean;
   /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
   readonly latest: number;
@@ -159,7 +162,7 @@ export interface FailedEntry extends DisplayedMessage {
 export interface PastEntry extends DisplayedMessage {
   readonly type: 'past';
   readonly time: number;
-  /** When retention ends a message of the offline copy, in milliseconds since the epoch. */
+  /** When retention deletes this message from the offline copy, in milliseconds since the epoch. */
   readonly expiresAt?: number;
 }
 

@@ -34,13 +34,19 @@ export function requestedRoom(model: ChatModel, which: WhichRoom): RoomModel | u
   return findRoom(model, typeof which === 'string' ? which : (model.roomKeys.get(which) ?? -1));
 }
 
-/** How to tell the servers which room the user sees under this name. The ID works only for members. */
+/**
+ * How to identify a room to the servers: by its ID if the user is a member, and otherwise as given, because only
+ * members may use the ID.
+ */
 export function idOrName(model: ChatModel, which: WhichRoom): WhichRoom {
   const room = requestedRoom(model, which);
   return (room && !room.isKicked && !room.preview && room.id) || which;
 }
 
-/** The field that protects a post to a conversation (recipients.ts); none while all its people are unknown. */
+/**
+ * The `recipients` field with which the servers check that a direct message reaches the intended people
+ * (recipients.ts). Omitted if none of them is known yet.
+ */
 export function recipientsOf(model: ChatModel, which: WhichRoom): { readonly recipients?: Recipients } {
   const { recipients } = requestedRoom(model, which) ?? {};
   return recipients?.some((number) => number > 0) ? { recipients } : {};
@@ -131,7 +137,10 @@ export function inDisplayOrder(model: ChatModel): ChatModel {
   );
 }
 
-/** Records what the room with an ID is called now. Each event and row passes here first. */
+/**
+ * Records the current name of the room with this ID, and resolves clashes with other open rooms. Called first for each
+ * event and sidebar row.
+ */
 export function nameRoom(model: ChatModel, { room: name, roomId: id }: RoomRef): ChatModel {
   const known = roomOf(model, { room: name, roomId: id });
   if (!id || known?.name === name) return model;
@@ -143,7 +152,9 @@ export function nameRoom(model: ChatModel, { room: name, roomId: id }: RoomRef):
   return namesake && namesake !== room ? absorb(model, named, namesake) : replaceRoom(model, room, named);
 }
 
-/** A conversation has no ID before its first message, so it follows the nicks of its people. */
+/**
+ * After a nick change, renames the open conversations with that person that have no messages, and therefore no ID, yet.
+ */
 export function followNick(before: ChatModel, { author, nick: oldNick, text: newNick }: RoomEvent): ChatModel {
   const isRenamed = (nick: string) => fold(nick) === fold(oldNick);
   return roomsOf(before)
@@ -239,7 +250,10 @@ export function isLooking(model: ChatModel): boolean {
   return isAttended(model) && !model.covered && !model.connecting;
 }
 
-/** Whether somebody is at this window. A forgotten one keeps the focus, and must not mark anything as read. */
+/**
+ * Whether the user is present: the window has the focus and had input recently. An abandoned window keeps the focus,
+ * but must not mark anything as read.
+ */
 export function isAttended({ focused, time, inputAt }: ChatModel): boolean {
   return focused && Math.abs(time - inputAt) < ATTENDED_MS;
 }

@@ -21,9 +21,12 @@ import { onSettings } from './settings';
 /** How many rooms have their members loaded. */
 const MAX_WATCHED_ROOMS = 8;
 
-/** Subscribes to the followed threads, what is on screen, and the members of the rooms shown last and of the first, which usually has everybody. */
+/**
+ * Updates the model's subscriptions: the inbox, pages, whatever is on screen, and the member lists of the most recently
+ * shown rooms and of the first room, which usually contains everybody.
+ */
 export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
-  // These events come in floods, and change no subscription.
+  // Skip messages and other people's joins, which can be very frequent and never change a subscription.
   const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.author !== model.person;
   if (cause?.type === 'message' || isOthersJoin) return noEffects(model);
   const { current, rooms, watchedRooms: before } = model;
@@ -55,12 +58,18 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
   };
 }
 
-/** A joined room's alerts wait for the same facts as its members, so that one request subscribes to both. */
+/**
+ * Whether to subscribe to a room's alerts. For a joined room this becomes true at the same moment as for its member
+ * list, so that both go into one request.
+ */
 function mayShowAlerts(room: RoomModel): boolean {
   return room.id > 0 && !isConversation(room.name) && (isJoined(room) || room.preview !== undefined);
 }
 
-/** What keeps the alerts, the list and the preview on screen current. */
+/**
+ * The queries to subscribe to for what is on screen: the room's alerts, an open list (pins, inbox or search), and a
+ * preview.
+ */
 function callsOfScreen(model: ChatModel): readonly QueryCall[] {
   const { list, current, search, inbox } = model;
   const inInbox = list === 'inbox' && inbox ? inbox.flatMap(({ message }) => message ?? []) : [];

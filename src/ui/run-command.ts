@@ -117,7 +117,7 @@ export function promptFirst(model: ChatModel, action: Action, typed = model.curr
   const prompt = audience
     ? `Notify ${audience}? Press Enter again to confirm.`
     : callsNobody(addresseesOf(model, action))
-      ? 'Not sent yet: mention whom to call, or send it again to post it anyway'
+      ? 'Not sent yet: mention whom to page, or send it again to post it anyway'
       : privateRoomConfirmation(model, action) || pendingJumpConfirmation(model, action);
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
   const next = { ...model, confirmation: { typed, room, id: '', isWarned: true, audience } };
@@ -132,7 +132,10 @@ function pendingJumpConfirmation(model: ChatModel, action: Action): string {
   return `${roomLabel(room)} is not open yet. Send it again to post in ${roomLabel(here)}.`;
 }
 
-/** The question to ask before a new guest, bot or webhook gets into a private room only because that is open; otherwise ''. */
+/**
+ * The confirmation prompt for an invitation that would let a guest, bot or webhook into a private room merely because
+ * it is the current room; otherwise ''.
+ */
 function privateRoomConfirmation({ current, connecting }: ChatModel, action: Action): string {
   if (action.type !== 'invite' || !('room' in action.invitation) || action.invitation.room === '') return '';
   // Until the client has connected, it does not know which rooms are private.
@@ -312,7 +315,8 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const effects: Effect[] = [...join, sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
-    // A room with an ID is a remembered one, which a join would create again if it has been deleted.
+    // Skip the join if the room's ID is remembered from the last run: the room may have been deleted, and a join would
+    // recreate it.
     if (!findRoom(model, name)?.id) effects.unshift(joinFirstRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
@@ -332,7 +336,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
 function confirmationOf(model: ChatModel, command: ByName<Command>): string | Query | undefined {
   if (command.type === 'later') return laterConfirmation(command);
   if (command.type === 'away') return statusConfirmation(model, command);
-  if (command.type === 'acknowledge-incidents') return 'the incidents are acknowledged';
+  if (command.type === 'acknowledge-incidents') return 'the disk events are acknowledged';
   if (command.type === 'acknowledge') return acknowledgedText(model, command);
   if (command.type === 'allow-urgent') return queryOf('urgent-setting');
   if (command.type === 'set-alert-group' || command.type === 'set-heartbeat')
@@ -371,7 +375,10 @@ function confirmFirst(
   return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
-/** Executes an action. If it would also end bots or other credentials, it first lists them, and runs when entered again. */
+/**
+ * Executes an action. If it would also revoke bots or other credentials, these are listed first, and the action runs
+ * only when it is entered again.
+ */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.confirmation?.typed === typed && model.confirmation.isWarned ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);

@@ -43,7 +43,7 @@ export function formatPauseEnd({ settings, time }: ChatModel): string {
   if (time < pausedUntil) return isSameDay(time, pausedUntil) ? clockOf(pausedUntil) : dateTimeOf(pausedUntil);
   if (!quietHours || !isPaused(settings, time)) return '';
   const { to, timeZone = settings.timeZone } = quietHours;
-  // Any day without a change of the clocks will do.
+  // The date is only needed to format the time of day. Any day without a daylight saving change works.
   const end = clockOf(toDate(`2001-01-10T${to}`).getTime());
   return timeZone === localTimeZone() ? end : `${end} ${timeZone}`;
 }

@@ -72,7 +72,10 @@ function withConversations(before: ChatModel, rows: readonly SidebarRow[]): Chat
   return model;
 }
 
-/** A conversation with ignored people stays open while it is shown. When the user leaves it, its row decides again. */
+/**
+ * Refetches the sidebar row of a conversation with ignored people when the user switches away from it, so that it can
+ * be closed. It stays open while it is shown.
+ */
 export function recheckIgnored({ current: left }: ChatModel, model: ChatModel): Updated {
   const hasLeft = left.key !== model.current.key && left.id > 0 && isConversation(left.name);
   return { model, effects: hasLeft && ignoresAllIn(model.settings.ignored, left.name) ? [querySidebar(left.id)] : [] };
@@ -86,7 +89,8 @@ export function isIdle(model: ChatModel, { key, name, echoes, draft }: RoomModel
 function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: Viewer): RoomModel {
   const { row: old, readThrough = -1, awaitsMarker } = before;
   const wasMarkedUnread = old !== undefined && row.read < Math.min(old.read, readThrough);
-  // A conversation that a live message has opened only guesses that everything before that message was read.
+  // A conversation opened by an incoming message only assumed that all earlier messages were read, so the server's
+  // marker replaces that guess.
   const wasGuess = awaitsMarker || (!old && !isShown && hasUnread(before));
   const isAdopted = wasGuess || wasMarkedUnread || row.read > readThrough;
   const sent = { row, unreadSet: row.unreadSet, countedThrough: row.messages, readThrough: row.read };

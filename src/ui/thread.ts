@@ -276,8 +276,8 @@ export function onReply(model: ChatModel, event: MessageEvent): Updated {
 }
 
 /**
- * Keeps the threads of the current room visible whose first message has expired or is by an ignored person. The oldest loaded reply
- * takes its place, and counts the others (ADR 90).
+ * Keeps a thread visible in the current room if its first message has expired or is by an ignored person. The oldest
+ * loaded reply is shown in its place, with the count of the other replies (ADR 90).
  */
 export function showHeadlessThreads(before: ChatModel, model: ChatModel, cause?: ClientEvent): ChatModel {
   const { current: room, settings } = model;
@@ -308,7 +308,10 @@ export function showHeadlessThreads(before: ChatModel, model: ChatModel, cause?:
   return next === room ? model : replaceRoom(model, room, next);
 }
 
-/** Whether a live message was appended that belongs to no such thread, and has evicted no reply that shows one. */
+/**
+ * Whether the change only appended a message that cannot affect `showHeadlessThreads`: its thread has a visible first
+ * message, and it evicted no reply that stands in for one.
+ */
 function isOrdinaryAppend({ entries }: RoomModel, { current, settings }: ChatModel, cause?: ClientEvent): boolean {
   if (cause?.type !== 'message' || messageAt(current, cause.index) !== current.entries.at(-1)) return false;
   const [root, first, oldest] = [rootOf(cause), messageAt(current, rootOf(cause)), current.entries.at(0)];

@@ -1,6 +1,7 @@
 /**
- * A room's read position and unread set. The server sends the set, and loaded messages are added or removed by the rule that it
- * uses. A skipped message is unread until it is loaded. While the read position is unknown, nothing is unread. Pure.
+ * Tracks a room's read position and its set of unread messages. The server sends the set, and the client updates it for
+ * loaded messages with the same rule as the server. A message that is not loaded counts as unread. While the read
+ * position is unknown, nothing is unread. Pure.
  */
 
 import { isConversation } from '../chat/values/names';
@@ -49,7 +50,7 @@ export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonl
     const { index, notifies } = message;
     const isUnread = index > readThrough && countsAsUnread(message, viewer);
     if (has(ranges, index) !== isUnread) ranges = withRange(ranges, index, index, isUnread);
-    // The row has the mentions up to its last message.
+    // The server's sidebar row already includes the mentions up to its last message.
     if (!notifies || index <= (row?.messages ?? 0) || isConversation(room.name)) continue;
     mentions = [...mentions.filter((one) => one !== index), ...(isUnread ? [index] : [])].slice(-MAX_COUNTED);
   }

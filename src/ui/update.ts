@@ -28,7 +28,7 @@ import { dropLostResults, refreshSearch } from './search';
 import { recheckIgnored } from './sidebar';
 import { showHeadlessThreads, updateThread } from './thread';
 
-/** How long the first connection may take before an alarm is shown, milliseconds. */
+/** How long the first connection may take before a warning is shown, in milliseconds. */
 const CONNECT_MS = 5000;
 /** The longer time allowed for the first connection if this command also starts the cluster, as `synod demo` does. */
 const START_MS = 30_000;
