@@ -12,8 +12,8 @@ import type { Query } from '../session/queries';
 /** The result of parsing one line of input. */
 export type Action =
   /**
-   * Post a command to the log. `toggles`: it mutes the current room, and unmutes it instead if it is known to be muted.
-   * `mayEnd`: it is a status whose text may name its end (`withStatusEnd`).
+   * Post a command to the log. `toggles`: the command mutes the current room, but should unmute it if it is already
+   * muted. `mayEnd`: the command sets a status whose text may end in an expiry such as "for 2h" (`withStatusEnd`).
    */
   | { readonly type: 'command'; readonly command: ByName<Command>; readonly toggles?: boolean; readonly mayEnd?: true }
   /** Post several commands, each of which succeeds or fails by itself. */

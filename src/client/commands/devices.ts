@@ -6,7 +6,7 @@ import type { CommandEntry } from './entry';
 export const DEVICES: CommandEntry = {
   name: 'devices',
   usage: '[add|remove NAME|…]',
-  help: 'list your devices; add gives a link for a new one, recovery a recovery code, password one for IRC, token one for HTTP; stolen NAME also ends all that was made with it',
+  help: 'list your devices; add gives a link for a new one, recovery a recovery code, password one for IRC, token one for HTTP; stolen NAME also revokes all that it created',
   action: devices,
 };
 

@@ -35,7 +35,10 @@ export interface MessageAction {
   readonly key: string;
   /** Returns the text with which to prefill the draft. If undefined, the command runs at once, or starts an edit. */
   readonly start?: (message: MessageEvent) => string;
-  /** With `own`, the action defaults to the user's own last message if none is selected. With `alert`, it needs one that fires. */
+  /**
+   * With `own`, the action defaults to the user's last message if none is selected. With `alert`, it needs a firing
+   * alert.
+   */
   readonly of?: 'own' | 'alert';
 }
 

@@ -12,12 +12,12 @@ export const ON_CALL: readonly CommandEntry[] = [
   {
     name: 'urgent',
     usage: 'TEXT',
-    help: 'post a message that calls the people and groups it mentions, until one of them acknowledges it',
+    help: 'post a message that pages the people and groups it mentions, until one of them acknowledges it',
     action: (text, _, room) => say(room, text, 'urgent'),
   },
   {
     ...takingIndex('ack', (room, index) => post({ type: 'acknowledge', room, index })),
-    help: 'acknowledge an urgent message; by default the selected one, or the one that calls you',
+    help: 'acknowledge an urgent message; by default the selected one, or the one that pages you',
   },
   {
     name: 'alerts',
@@ -65,7 +65,7 @@ function changeGroup(group: string, [verb, ...nicks]: readonly string[]): Action
   if (verb === undefined) return queryRows('groups', { group });
   if (verb === 'delete' && nicks.length === 0) return post({ type: 'remove-group', group });
   if (nicks.length === 0) return problem(GROUP_USAGE);
-  // A forgotten argument must not empty a group, so that takes a dash, as it does to clear a topic.
+  // Emptying a group requires an explicit `-`, as clearing a topic does, so that a forgotten argument cannot do it.
   const all = nicks.join() === '-' ? [] : nicks;
   if (verb === 'set') return post({ type: 'set-group', group, nicks: all });
   if (verb === 'managers') return post({ type: 'set-group-managers', group, nicks: all });

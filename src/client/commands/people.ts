@@ -20,7 +20,7 @@ export const PEOPLE: CommandEntry = {
 export const PEOPLE_FOR_ADMINS = [
   ['/people list', 'list everybody, with role and last visit'],
   ['/people link [DAYS [USES]] [#ROOM…]', 'create one join link for the whole team'],
-  ['/people links', 'list the join links, and who came by them'],
+  ['/people links', 'list the join links, and who joined by them'],
   ['/people revoke-link NUMBER', 'revoke a join link'],
   ['/people waiting', 'list the accounts that were requested with a join link, or suspended after a theft'],
   ['/people confirm|decline NUMBER…', 'let those accounts in, or not'],
@@ -35,7 +35,7 @@ export const PEOPLE_FOR_ADMINS = [
   ],
   [
     '/people remove USERNAME [WHY]',
-    'remove somebody, and end all join links unless you add --keep-links; their messages and username stay',
+    'remove somebody, and revoke all join links unless you add --keep-links; their messages and username stay',
   ],
   ['/people erase USERNAME', 'remove somebody, and erase all that they wrote from all servers; asks first'],
   ['/people email USERNAME ADDRESS|off', 'set the address by which single sign-on claims an unused account'],
@@ -48,13 +48,15 @@ export const PEOPLE_FOR_ADMINS = [
   ],
 ] as const;
 
-/** What a recovery says if `recovery-effect` fails, as it does on a server of 0.5.0. */
+/**
+ * The warning shown during an account recovery if the query `recovery-effect` fails, as it does on a server of 0.5.0.
+ */
 export const SUSPECTS_UNKNOWN =
   'the accounts that a thief may hold could not be listed; look for them in the audit room. If a server still runs 0.5.0, those that an admin let in are not suspended';
 
 /**
- * For an action that ends more than it names, returns queries that list the rest, and a warning that asks the user to confirm by
- * repeating the command.
+ * For an action with side effects, such as removing a person who owns bots: returns the queries that list what else
+ * would be revoked, and a warning that asks the user to confirm by repeating the command.
  */
 export function reviewBefore(
   action: Action,
@@ -87,7 +89,7 @@ export function reviewBefore(
   };
 }
 
-/** The query that says what a link for other people gives. Its answer is shown above the link. */
+/** The query that describes what access an invitation or join link grants. Its answer is shown above the link. */
 export function effectOf(invitation: Invitation): readonly Query[] {
   if (invitation.type === 'add-join-link') return [queryOf('invitation-effect', { rooms: invitation.rooms })];
   if (invitation.type === 'invite-person') return [queryOf('invitation-effect', { nick: invitation.nick })];

@@ -59,7 +59,7 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
   {
     name: 'cluster',
     usage: '[acknowledge]',
-    help: "show the servers, and how many may fail; admins: acknowledge the disks' incidents",
+    help: 'show the servers, and how many may fail; admins: acknowledge the disk events',
     action: (verb) =>
       verb === 'acknowledge' ? post({ type: 'acknowledge-incidents' }) : sendQuery({ type: 'cluster' }),
     json: jsonForm('cluster', {}, () => sendQuery({ type: 'cluster' })),

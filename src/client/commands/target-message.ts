@@ -7,7 +7,7 @@ import { findCommand } from './table';
 
 export const NO_MESSAGE = 'this command needs a message, but this room shows none yet';
 export const NO_CALL = 'no urgent message waits for you';
-export const NO_ALERT = 'select an alert that fires, or give its number, as in /resolve #12; /alerts lists them';
+export const NO_ALERT = 'select a firing alert, or give its number, as in /resolve #12; /alerts lists them';
 export const UNCONFIRMED = 'your last message is still being sent; try again in a moment';
 
 /** What a client must provide about a room's displayed messages. */
@@ -43,7 +43,7 @@ export function withTargetMessage(
   }
   if (action.type !== 'command') return action;
   const { command } = action;
-  // Resolving ends an alert's calls, so it never guesses which alert is meant.
+  // Resolving an alert stops its paging, so never fall back to the last message: the user must select the alert.
   if (command.type === 'resolve-alert' && command.index === 0) {
     const { picked, root: index = picked } = messagesIn(command.room);
     return index ? post({ ...command, index }) : problem(NO_ALERT);

@@ -23,12 +23,15 @@ type Edit = { readonly type: 'edit'; readonly room: string; readonly index: numb
   | { readonly text: string }
   | { readonly cards: readonly Card[] }
 );
-/** `JsonOf` does not know the defaults in nested objects. */
+/**
+ * The `alert` command. Its optional fields are declared by hand, because `JsonOf` does not see defaults in nested
+ * objects.
+ */
 type Report = Omit<ByName<AsJson<Extract<PublicCommand, { readonly type: 'alert' }>>>, 'alerts'> & {
   readonly alerts: readonly (Pick<AlertEvent, 'key'> & Partial<AlertEvent>)[];
 };
 
-/** What a message says: Markdown, or for a bot up to 20 cards. */
+/** The content of a message: Markdown text or, for a bot, up to 20 cards. */
 export type Content = string | readonly Card[];
 
 interface Logged extends Happened, RoomRef {
@@ -73,7 +76,7 @@ export interface PostOptions {
   /** Shows the reply in the room as well. By default it stays in its thread. */
   readonly inRoom?: boolean;
   readonly isNotice?: boolean;
-  /** Calls the people and groups that the text mentions, until somebody sends the command `acknowledge`. */
+  /** Pages the people and groups that the text mentions, until somebody sends the command `acknowledge`. */
   readonly urgent?: boolean;
 }
 
@@ -160,7 +163,7 @@ export interface Chat extends AsyncIterable<ChatEvent> {
 
   /**
    * Posts a message. Resolves with it once a majority of the servers has it on disk: then it is in the log, exactly once. Without a
-   * majority, the post waits until there is one again. The `urgency` of an urgent message says whom it has called.
+   * majority, the post waits until there is one again. The `urgency` of an urgent message says whom it has paged.
    *
    * @param content at most 64 KB of UTF-8, or 8 KB in cards, unless the cluster allows less
    * @throws SynodError `unconfirmed` if the chat ended before the outcome was known, `closed`, or the servers' reason for

@@ -89,7 +89,8 @@ export class Consumer {
     const event = this.queue.shift();
     if (!event || event.position <= this.position) return;
     this.uncommitted.push(event);
-    // Events may come from another server. A handler that looks up the event's message must not get an older answer.
+    // The event may have come from another server than the one that answers the program's queries. Wait until that
+    // server has applied it too, so that a handler never reads state from before the event.
     await this.source.untilApplied(event.position);
     if (this.isStopped) return;
     const buffer = new AnswerBuffer(event, this.source.textBytes);
@@ -176,7 +177,8 @@ class AnswerBuffer {
     private readonly textBytes: number,
   ) {
     const target = event.type === 'message' ? event.index : event.target;
-    // The room's name may belong to another room or person when the answer is committed.
+    // Address the event's room by ID, because its name may belong to another room or person by the time the answer is
+    // committed.
     const add = (command: Command) =>
       this.add(withRoomId(command, (room) => (room === event.room && event.roomId) || room));
     this.methods = {

@@ -49,7 +49,10 @@ export interface OpenOptions
 const CLOSE_MS = 10_000;
 /** How long `close` waits for the servers if no post is pending. */
 const IDLE_CLOSE_MS = 1000;
-/** How long a consumer waits for its event to reach the main session too, before it sends a command instead. */
+/**
+ * How long a consumer waits for its event to reach the main session too. After that, it posts a placeholder command,
+ * whose outcome proves that the main session's server has caught up.
+ */
 const DELIVERY_MS = 50;
 
 const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connection to the chat is closed' };

@@ -8,14 +8,16 @@ import { GatewayDealer, type TextSocket } from '../session/gateway-dealer';
 /** @internal */
 export type NodeTransport = ClientTransport & Pick<Transport, 'close'>;
 
-/** @internal Closing it leaves the WebSockets open; each is closed with its client. */
+/**
+ * @internal Creates the transport. Closing it does not close the WebSockets, each of which is closed with its client.
+ */
 export function createClientTransport(options: Parameters<typeof createZeroMqTransport>[0]): NodeTransport {
   const zeroMq = createZeroMqTransport(options);
   return {
     connectDealer: (address, onFrames, onConnectionChange, liveness) => {
       if (!isGatewayUrl(address)) return zeroMq.connectDealer(address, onFrames, onConnectionChange, liveness);
       const gateway = { machine: thisMachine, openSocket, balancerKey: zeroMq.keyAt(address) };
-      // Such a client comes to a gateway by probing all of them.
+      // A client in Node reaches a gateway only by probing during a failover, so its first frame is an `info-request`.
       return new GatewayDealer(address, gateway, 'info-request').listen(onFrames, onConnectionChange);
     },
     keyAt: (address) => zeroMq.keyAt(address),
@@ -24,7 +26,7 @@ export function createClientTransport(options: Parameters<typeof createZeroMqTra
 }
 
 function openSocket(url: string, protocol: string): TextSocket {
-  // Most clients reach a balancer, and should not pay for loading this package.
+  // Load `ws` lazily, because most clients connect to a balancer and never need it.
   const { WebSocket } = require('ws') as typeof import('ws');
   const socket = new WebSocket(url, protocol);
   // A closing handshake with a dead host would keep the process alive for half a minute.

@@ -95,7 +95,10 @@ export function clockOrDateOf(time: number, now: number): string {
 /** Matches a time as `utcTimeOf` writes it, but not one with an offset, such as `08:00 UTC+1`. */
 const UTC_TIME = /\b(\d{4}-\d\d-\d\d) (\d\d:\d\d(:\d\d)?) UTC\b(?![+-]\d)/g;
 
-/** Rewrites `2027-01-15 08:00 UTC` as `2027-01-15 09:00 UTC+1`. The offset tells a converted time from one that was written so. */
+/**
+ * Rewrites UTC times in the reader's zone: `2027-01-15 08:00 UTC` becomes `2027-01-15 09:00 UTC+1`. The offset shows
+ * the reader that the time was converted.
+ */
 export function withLocalTimes(text: string): string {
   return text.replace(UTC_TIME, (whole, day, clock, seconds) => {
     const date = toDate(`${day}T${clock}Z`);

@@ -10,15 +10,21 @@ const GAP = String.raw`[^!-~\p{Cased}]`;
 const WORD = String.raw`(?:[a-zA-Z\d\x60]|[^ -~])`;
 const pattern = (source: string) => new RegExp(source, 'uy');
 
-/** A single mark opens directly before a word or link. `(*name)` is a pointer, and `_STDIO_H_` a name. */
+/**
+ * Matches a single `*` or `_` that may open emphasis: directly before a word or link, but not in a pointer such as
+ * `(*name)` or an identifier such as `_STDIO_H_`.
+ */
 const OPENS_SINGLE = pattern(
   String.raw`(?<=(?:^|${GAP})[([]?(?:\*\*|~~|_){0,2})(?:\*|_(?!\w{1,64}_\w)(?:\*\*)?)(?:~~)?(?:[@#(]?${WORD}(?!\w{0,64}\)(?!\*|_))|\[[^\]]{1,200}\]\()`,
 );
-/** A single mark closes after a word or sentence, and only punctuation may follow. */
+/** Matches a single `*` or `_` that may close emphasis: after a word or sentence, and followed only by punctuation. */
 const CLOSES_SINGLE = pattern(
   String.raw`(?<=(?:${WORD}|[)%])[.!?:]{0,3}(?:\*\*|~~){0,2})[*_](?=[.,;:!?)*_~]{0,6}(?:$|${GAP}|\]\())`,
 );
-/** Double marks are rare in commands. They open anywhere but inside a word, a path or a formula, or under a compiler's error. */
+/**
+ * Matches `**` or `~~` that may open emphasis. These are rare in shell commands, so they are accepted anywhere except
+ * inside a word, a path or a formula, or in a compiler's `~~~^` underline.
+ */
 const OPENS_DOUBLE = pattern(
   String.raw`(?:(?<=^|${GAP})|(?<![a-zA-Z\d/\\.)\]])(?=[*~]+[-_@#$([]{0,3}${WORD}))(?:\*{2,3}(?![*/])|~~(?![~^]))`,
 );
@@ -38,7 +44,10 @@ export function isLikeCommand(line: string): boolean {
   return COMMAND_PARTS.some((part) => part.test(prose));
 }
 
-/** What the run of `length` equal marks at offset `at` of a line may do. @param isCommand see `isLikeCommand` */
+/**
+ * Whether the run of `length` equal marks at offset `at` of a line may open or close emphasis.
+ * @param isCommand see `isLikeCommand`
+ */
 export function rolesOfMarks(line: string, at: number, length: number, isCommand: boolean) {
   const matches = (test: RegExp) => {
     test.lastIndex = at;

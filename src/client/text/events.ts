@@ -78,7 +78,7 @@ function messageLine(
   shown = sanitizeLine,
 ): string {
   const { time, nick, nickNow = nick, action, notice, target } = message;
-  // The change of an alert has its title already.
+  // A reply that reports an alert's change already contains the alert's title, so it needs no quotation.
   const quoted = target === undefined || message.alertChange ? '' : `[re ${quotation(target, answered, ignored)}] `;
   const text = quoted + shownText(message);
   const who = sanitizeLine(nickNow) + botMark(message);
@@ -97,8 +97,9 @@ export function botMark({ bot }: Pick<MessageEvent, 'bot'>): string {
 export function shownText(message: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
   const { edited, deleted, file } = message;
   if (deleted) return '(deleted)';
-  // An IRC client posts a file by its link, which becomes the reader's own. Only a whole word is replaced, or the author could make
-  // the reader's ticket a part of a link to another host. Other white space does not end a word, because a client may drop it.
+  // An IRC client posts a file as a link, which is replaced here by the reader's personal link. Only a whole word is
+  // replaced; otherwise the author could embed the reader's ticket in a link to another host. Only a space or a line
+  // break ends a word, because a client may drop other white space.
   const [url = '', plain] = [file?.url, file?.url?.split('?')[0]];
   const text = url ? message.text.replace(/[^ \n]+/g, (word) => (word === plain ? url : word)) : message.text;
   const link = file && !text.includes(url || file.id) ? ` (${formatFile(file, text)}) ${url}`.trimEnd() : '';
@@ -261,7 +262,7 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
   return answerLines(answer).filter((line) => !known.includes(line));
 }
 
-/** What precedes the message of an item in the inbox. @param timeOf formats the time of a message */
+/** The label that is shown before an inbox item's message. @param timeOf formats the time of a message */
 export function itemLabel(item: InboxItem, timeOf: (time: number) => string): string {
   const { reason, message, unread, remindAt = 0 } = item;
   if (reason === 'conversation') return formatUnreadMessages(item);
@@ -271,7 +272,7 @@ export function itemLabel(item: InboxItem, timeOf: (time: number) => string): st
   return unread > 0 ? 'saved for later' : `reminder on ${dateTimeOf(remindAt)}`;
 }
 
-/** Whether an item is new to the user. One that they have saved themselves is only due. */
+/** Whether an inbox item is new to the user. A message that they saved themselves is never new, even when it is due. */
 export function isNewItem({ reason, unread }: InboxItem): boolean {
   return unread > 0 && reason !== 'saved';
 }

@@ -1,4 +1,4 @@
-/** Fuzzy matching of names, for the switchers. It ignores case and accents. */
+/** Fuzzy matching of names, for the dialogs that switch to a room or person. It ignores case and accents. */
 
 import { simplify } from '../../chat/values/display-names';
 
