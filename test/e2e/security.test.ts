@@ -153,7 +153,7 @@ test('a client whose key was replaced, or who has none, is told so', async () =>
   expect((await synod(['keygen', '--config', cluster.config, '--for', 'client'])).status).toBe(0);
   await cluster.untilLogged('balancer', /the keys in .* have changed/);
   const refused = await chat('--key', key, '--nick', 'alice');
-  const expected = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
+  const expected = `${config.balancers[0].clients} does not admit this client's key: is it among the cluster's allowed keys?`;
   expect([refused.status, refused.stderr]).toEqual([69, `synod: no server reachable: ${expected}\n`]);
   expect((await chat('--config', cluster.config)).status).toBe(0);
 });
@@ -167,7 +167,7 @@ test('replacing a key closes only the connections that use it', async () => {
   const alice = cluster.client('alice', '--key', key);
   await alice.joined();
   expect((await keygen('--for', 'client')).status).toBe(0);
-  const expected = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
+  const expected = `${config.balancers[0].clients} does not admit this client's key: is it among the cluster's allowed keys?`;
   await alice.until(({ type, reason }) => type === 'status' && reason === expected, 'that it is not let in');
   const bob = cluster.client('bob');
   bob.post('still-here', 'still here');

@@ -59,7 +59,7 @@ export function linksIn(text: string): readonly string[] {
     .map(addressOf);
 }
 
-/** Whether a label may link to this address. */
+/** Whether an address is safe to use as the target of a Markdown link such as `[label](address)`. */
 export function isLinkTarget(address: string): boolean {
   const isSafe = /^(?:https?|synod|mailto):\S+$/i.test(address);
   return isSafe && address.length <= MAX_LINK_UNITS && linksIn(address).length === 1;

@@ -57,7 +57,10 @@ const MAX_DEPTH = 12;
 const MAX_RICH_UNITS = 16_384;
 /** A quick test that lets most messages, which contain no Markdown, skip the parser. */
 const MAY_BE_MARKED = /[*_`[|]|~~|^[ \t]*(?:[>#-]|\d+[.)])/m;
-/** Lines that show that a text is a paste, in which `>`, `-` and `*` begin no quotations or lists. */
+/**
+ * Patterns of lines that indicate pasted code or logs. In such a text, `>`, `-` and `*` do not start quotations or
+ * lists.
+ */
 const PASTED_LINES = [
   // Comparisons, faces, prompts and redirections: `>= 5`, `>_<`, `>>> a`, `>/dev/null`.
   />[=_<.:>/&$]/,
@@ -73,7 +76,10 @@ const PASTED_LINES = [
 const PASTED = new RegExp(`^[ \\t]*(?:${PASTED_LINES.map(({ source }) => source).join('|')})`, 'm');
 /** Matches a text that ends inside the path of an address without a scheme. */
 const IN_WWW_PATH = /\bwww\.[\w.-]+\/\S*$/i;
-/** Matches marks that stay text: one after a backslash, a shell's backticks after `=` or `"`, and the first of `two' `quotations'. */
+/**
+ * Matches marks that must stay literal text: an escaped mark, a shell's backticks after `=` or `"`, and a backtick used
+ * as an opening quote, as in `two' `quotations'.
+ */
 const LITERAL = /\\[*`_]|(?<=[="])`[^`]*`|`[^`\s']+'[^`]*\s(?=`[\w-])/y;
 /** Captures the address in `label (https://…)`, as the links of Slack and Discord are stored. */
 const ADDRESS_AFTER_LABEL = / \((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\)/g;
@@ -140,7 +146,10 @@ function newParser(more: readonly string[]): Parser {
   return parser;
 }
 
-/** Stands for a mention, by its place in the list, while a text is parsed. No message can contain these control characters. */
+/**
+ * Matches the placeholder that replaces a mention during parsing, and captures the mention's index. No message can
+ * contain these control characters.
+ */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
 const PLACEHOLDER = /@\u0003(\d+)\u0004/g;
 
@@ -158,7 +167,10 @@ export function blocksOf(
   return isVerbatim ? blocks : mapBlocks(blocks, forReader);
 }
 
-/** Shows a program's UTC times in the reader's zone, and only the host of an address after a label. Code stays as it is. */
+/**
+ * Adapts a span of a bot's message: converts UTC times to the reader's zone, and turns the address in `label
+ * (https://…)` into a link that shows only its host. Code is not changed.
+ */
 function forReader(span: Span): readonly Span[] {
   if (span.code) return [span];
   const text = withLocalTimes(span.text);
@@ -237,7 +249,10 @@ export function copiedOf(text: string): string {
   return code.length > 0 ? code.join('\n') : text;
 }
 
-/** A message as one line of plain text without Markdown syntax, for excerpts. Struck words keep their marks, or they would read as valid. */
+/**
+ * A message as one line of plain text without Markdown syntax, for excerpts. Strikethrough keeps its `~~`, or retracted
+ * words would read as if they still applied.
+ */
 export function plainOf(text: string): string {
   const tildes = (span: Span, beside?: Span) => (span.strike && !beside?.strike ? '~~' : '');
   const textOf = (spans: readonly Span[]) =>

@@ -14,9 +14,15 @@ import { subjectOf } from './relevance';
 
 type Profiles = ProfileLookup | undefined;
 
-/** A person's number, with the names to show until their profile arrives. The author of an imported message may have no number. */
+/**
+ * A person's numeric ID, with the names to show until their profile arrives. The author of an imported message may have
+ * no ID.
+ */
 export type Author = Pick<MessageEvent, 'nick' | 'nickNow' | 'author' | 'fullName' | 'ambiguous'>;
-/** A text is a nick from a conversation's name or from the user's input, and stands for whoever has it now. */
+/**
+ * A person to display. A plain string is a nick from a conversation's name or from the user's input, and means its
+ * current owner.
+ */
 export type Named = Author | string;
 
 /** The person in a row of a query result, or the user of a model. */
@@ -39,7 +45,8 @@ export function nameParts(profiles: Profiles, who: Named): readonly [name: strin
   const profile = profileOf(profiles, who);
   if (profile) return [profile.name || profile.nick, profile.displayName === profile.name ? undefined : profile.nick];
   if (typeof who === 'string') return [who, undefined];
-  // Somebody who is gone or hidden must not pass for the present holder of their nick.
+  // If a deleted or hidden person's nick now belongs to somebody else, prefix it with `_`, so that the two are not
+  // confused.
   if (profile === null) return [profiles?.of(who.nick) ? `_${who.nick}` : who.nick, undefined];
   return [who.fullName ?? shownNick(who), who.ambiguous ? shownNick(who) : undefined];
 }
@@ -68,7 +75,10 @@ export function mentionText(profiles: Profiles, { text, mention: author }: Pick<
   return author && /^[@＠]/.test(text) ? `@${nameOf(profiles, { nick: text.slice(1), author })}` : text;
 }
 
-/** A message whose text has the mentions as its room shows them, for an excerpt. A match inside a mention covers all of it. */
+/**
+ * Replaces the mentions in a message's text with display names, for an excerpt. A search match inside a mention is
+ * extended to the whole name.
+ */
 export function withMentionNames(profiles: Profiles, message: ListedMessage): ListedMessage {
   let { text, matches = [] } = message;
   for (const { person, from, to } of message.mentions?.toReversed() ?? []) {
@@ -88,10 +98,13 @@ export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: str
   return { ...event, nick: named({ nick: event.nick, author: subjectOf(event) }), ...(by && { by }) };
 }
 
-/** Max called people whom the state of an urgent message names. */
+/** Max paged people who are listed by name in the status of an urgent message. */
 const MAX_NAMED_CALLED = 3;
 
-/** Says that a message is urgent, and its state; '' for an ordinary message, and for an alert whose calls are in the past. */
+/**
+ * The status line of an urgent message, such as who has acknowledged it. '' for an ordinary message, and for an alert
+ * that paged only during an earlier firing.
+ */
 export function urgencyText(
   profiles: Profiles,
   message: Pick<MessageEvent, 'urgent' | 'urgency' | 'deleted' | 'alert'>,
@@ -100,7 +113,7 @@ export function urgencyText(
   const { urgent, urgency, deleted, alert } = message;
   if (deleted || !urgency) return urgent && !deleted ? 'urgent' : '';
   const { called = [], byPerson, nick, time } = urgency;
-  // An alert that fires again keeps its card, but the last outage's acknowledgement does not hold for it.
+  // An alert that fires again reuses its card, but the acknowledgement of the previous firing no longer applies.
   if (alert?.state === 'firing' && (urgency.state === 'resolved' || (byPerson && time < alert.since))) return '';
   if (byPerson)
     return `urgent · acknowledged by ${nameOf(profiles, { nick, author: byPerson })}, ${clockOrDateOf(time, now)}`;

@@ -23,7 +23,7 @@ export interface Note {
   readonly index: number;
   /** A link to the message; '' if it would be too long, or if an expired message's position is unknown. */
   readonly link: string;
-  /** Set for a step of an urgent message. Each step has its own tag. */
+  /** Set if the notification is a page for an urgent message. Each escalation step has its own tag. */
   readonly isUrgent?: true;
 }
 
@@ -46,7 +46,7 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
 /** Builds the notification for a message. @param reader the recipient's nick */
 export function noteOf(message: MessageEvent, reader: string, isReminder = false): Note {
   const { room, index, position, time, nick, cards, file, action, invitation } = message;
-  // The link of a card's title can be longer than the whole notification.
+  // Remove the links from a card's text, because the link of its title can be longer than the whole notification.
   const text = cards ? message.text.replace(/ \(https?:\/\/\S*/gi, '') : message.text;
   const name = nameOf(undefined, message);
   const others = nicksIn(room).filter((one) => one !== nick);

@@ -1,16 +1,22 @@
 /** Finds the headings and tables of a message. Scripts and configuration files have `#` and `|` too, so the rules are strict. Pure. */
 
-/** Captures the marks and the words of a heading. A comment is often a sentence, or a banner that ends with its marks. */
+/**
+ * Captures the `#` marks and the text of a heading. Lines that end in `.` or `#` do not match, because they are more
+ * likely comments in pasted code.
+ */
 const HEADING = /^(#{1,6}) +([^#=\s-].{0,120})(?<![#. ]) *$/;
 /** Matches a comment or a root prompt, but not `#room` or `#12`. */
 const COMMENT = /^\s*#(?![\p{L}\p{N}])/u;
 /** Matches a line of a program: an assignment, an indented statement, or the start of a block. */
 const STATEMENT = /^[\w.]+ ?=|^(?:\t| {4})\s*[\w.]+(?:\(| = )|[{(]$/;
-/** Matches a task, or a heading that is hardly anything else. `git status` prints `## main`. */
+/**
+ * Matches a line that indicates a Markdown document: a task, or a heading of level 2 or more. The heading may not start
+ * in lower case, because `git status` prints `## main`.
+ */
 const OF_DOCUMENT = /^[-*] \[[ xX]\] |^#{2,6} [^\p{Ll}]/u;
 /** Matches the line below a table's header, such as `| --- | ---: |`. */
 const TABLE_RULE = /^(?=.*\|)\|?(?: *:?-+:? *(?:\||$)){2,}$/;
-/** Bounds the name of a column, because a narrow terminal repeats it for each row. */
+/** Max length of a table's column heading, because a narrow terminal repeats the heading for each row. */
 const MAX_NAME_UNITS = 100;
 
 /** Some lines of a paragraph. `heading`: its level, from 1. */

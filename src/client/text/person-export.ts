@@ -10,13 +10,15 @@ import type { ReplyTo } from '../session/queries';
 import { TransferError, type Transfers } from '../session/transfers';
 import { clockOf, dateOf, localTimeZone } from './dates';
 
-/** The most that the directory of a zip file below 4 GB can count. */
+/** Max files that the directory of a zip archive below 4 GB can count. Some programs unpack no more than that. */
 const MAX_LISTED_FILES = 65_535;
 const LOSS = 'a damaged disk has lost messages of this chat, whose authors are unknown';
 
 /**
- * Each entry must be read to its end before the next is requested.
- * @param grant the position of the command `export-person` @param onIncomplete is told why something may be missing @throws TransferError
+ * Yields the entries of the zip file. Each must be read to its end before the next is requested.
+ * @param grant the log position of the `export-person` command that authorized the export
+ * @param onIncomplete receives the reason if the export may be incomplete
+ * @throws TransferError
  */
 export function* exportEntries(transfers: Transfers, grant: number, onIncomplete: (why: string) => void) {
   const files = new Map<string, Attachment>();
@@ -50,7 +52,7 @@ export function* exportEntries(transfers: Transfers, grant: number, onIncomplete
   for (const [name, file] of files) yield { name, input: content(name, file) };
   if (files.size >= MAX_LISTED_FILES) onIncomplete(`some programs unpack only ${MAX_LISTED_FILES} of its files`);
   if (missing.length === 0) return;
-  onIncomplete(`${counted(missing.length, 'file')} could not be read, as INCOMPLETE.txt in it says`);
+  onIncomplete(`${counted(missing.length, 'file')} could not be read; see INCOMPLETE.txt in the archive`);
   yield { name: 'INCOMPLETE.txt', input: `These files are empty or cut short:\n${missing.join('')}` };
 }
 

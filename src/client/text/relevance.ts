@@ -25,7 +25,7 @@ export function isOwn({ session, person, device = '' }: Omit<Viewer, 'ignored'>,
   return message.session === session || message.author === person || message.knownTo?.includes(device) === true;
 }
 
-/** The number of the person whom an event's `nick` names. In a kick, for example, that is not its author. */
+/** The numeric ID of the person whom an event is about. In a kick, for example, that is not the event's author. */
 export function subjectOf(event: Sender & { readonly person?: number }): number | undefined {
   return event.person ?? event.author;
 }
@@ -50,7 +50,10 @@ export function notifies(message: MessageEvent, level: Level): boolean {
   return message.notifies ? level !== 'muted' : level === 'all' && !message.threadOnly;
 }
 
-/** Whether this step of an urgent message calls the person. Only a message that waits lists anybody. */
+/**
+ * Whether this escalation step of an urgent message pages the person. Only a message that still awaits acknowledgement
+ * lists recipients.
+ */
 export function isCalledBy({ called }: Pick<UrgencyDetails, 'called'>, person: number): boolean {
   return called?.includes(person) === true;
 }
@@ -66,7 +69,7 @@ export function isIgnored(ignored: Ignored, { author }: Sender): boolean {
   return ignored.some(({ person }) => person === author);
 }
 
-/** Whether the user ignores all the people after whom a conversation is named. */
+/** Whether the user ignores all the other people in a direct conversation. */
 export function ignoresAllIn(ignored: Ignored, room: string): boolean {
   return nicksIn(room).every((nick) => ignored.some((one) => fold(one.nick) === fold(nick)));
 }

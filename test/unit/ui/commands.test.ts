@@ -158,5 +158,5 @@ test('/cluster acknowledge is confirmed once the servers have accepted it', () =
   const client = TestClient.online().enter('/cluster acknowledge');
   expect(client.notices).toEqual([]);
   client.hear({ type: 'ack', id: '1', seq: 2, position: 9, round: 9 });
-  expect(client.notices).toEqual(['the incidents are acknowledged']);
+  expect(client.notices).toEqual(['the disk events are acknowledged']);
 });

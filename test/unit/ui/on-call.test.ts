@@ -143,7 +143,7 @@ describe('a draft', () => {
 
   test('that is urgent and mentions nobody is warned of, and sent only by a second Enter', () => {
     const client = TestClient.online().type('/urgent @channel help');
-    expect(inputNotes(client.chat)).toEqual([expect.stringContaining('would call nobody')]);
+    expect(inputNotes(client.chat)).toEqual([expect.stringContaining('would page nobody')]);
     expect([commands(client.enter()), commands(client.enter())]).toMatchObject([[], [{ kind: 'urgent' }]]);
   });
 

@@ -16,7 +16,10 @@ export function stringOf(value: unknown): string {
 
 /** Limits on the JSON that is read: more than fits into a message, but small enough to process in milliseconds. */
 const MAX_UNITS = 128 * 1024;
-/** Short texts have this many units more, so that a long text does not displace a colour, a state or a link that follows it. */
+/**
+ * An extra allowance for short strings, so that one long text cannot use up the limit and displace a colour, state or
+ * link that follows it.
+ */
 const RESERVED_UNITS = 32 * 1024;
 const SHORT_UNITS = 2000;
 const MAX_VALUES = 4096;

@@ -120,7 +120,10 @@ export class MessageReader {
     );
   }
 
-  /** Slack's Markdown has the references and emoji of mrkdwn. */
+  /**
+   * Converts the text of a Slack `markdown` block. It is standard Markdown, but has the references and emoji names of
+   * Slack's own markup, mrkdwn.
+   */
   private markdown(text: string): string {
     const convert = (prose: string) =>
       withEmoji(prose)
@@ -302,7 +305,8 @@ export class MessageReader {
 
 function withEmoji(text: string): string {
   return text.replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number) => {
-    // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji. At the end of an open stream, the word may go on.
+    // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji. The end marker of an answer that is
+    // still being streamed counts as part of a word, because the word may continue.
     const isInWord = /^[\w:][\w:\u2060]$/.test(`${text[at - 1] ?? ''}${text[at + whole.length] ?? ''}`);
     return names === undefined || isInWord ? whole : emojiOf(names);
   });
@@ -318,7 +322,7 @@ function quoted(text: string): string {
 
 function styled(text: string, style: Fields): string {
   const marks = Object.entries(STYLES).flatMap(([name, mark]) => (style[name] ? [mark] : []));
-  // In our Markdown a style ends with its line.
+  // Mark each line separately, because Synod's Markdown ends every style at the end of the line.
   return text.replace(/\S(?:.*\S)?/g, (words) => marks.reduce((inner, mark) => mark + inner + mark, words));
 }
 
