@@ -82,7 +82,7 @@ export function onTyping(
 
 /** The text of the typing indicator for the current room; '' if nobody is typing. */
 export function formatTyping({ typists, current, time, profiles }: ChatModel): string {
-  // An absolute difference, because this machine's clock may have been set back.
+  // Compare the absolute time difference, because this machine's clock may have been set back.
   const here = typists.filter((one) => one.room === current.key && Math.abs(time - one.time) < TYPING_MS);
   const nicks = here.map(({ who }) => nameOf(profiles, who)).sort();
   if (nicks.length > MAX_NAMED) return 'several people are typing';

@@ -15,7 +15,10 @@ export type OpenAlert = RowOf<'alert-cards'>;
 export interface AlertView {
   readonly color: CardColor;
   readonly word: 'FIRING' | 'RESOLVED';
-  /** What follows the title, the most important first: `critical`, `2 of 3`, `12 min`, `5 times`. They are untrusted. */
+  /**
+   * The details shown after the title, the most important first: `critical`, `2 of 3`, `12 min`, `5 times`. They are
+   * untrusted text.
+   */
   readonly notes: readonly string[];
 }
 

@@ -88,14 +88,15 @@ export function reconcileDrafts(before: ChatModel, base: Drafts, stored: Drafts)
     const isUrgent = text === '' ? undefined : (isSwitchedHere ? our : their)?.isUrgent;
     const draft = { ...their, ...our, text, isUrgent } as RoomDraft;
     if (text !== '') drafts.push(draft);
-    // A draft can arrive under a room's new name before this tab learns of that name.
+    // Another tab may have saved a draft under a room's new name before this tab learned of the rename. Move it to the
+    // room now.
     const isUnplaced = !draft.thread && findRoom(model, draft.name) && before.drafts.some((one) => keyOf(one) === key);
     if (text !== (our?.text ?? '') || isUrgent !== our?.isUrgent || isUnplaced) model = placeDraft(model, draft);
   }
   return { model, drafts };
 }
 
-/** If both tabs have changed a text, both versions are kept. */
+/** A three-way merge of one draft's text. If both tabs have changed it, both versions are kept. */
 function mergeTexts(base = '', ours = '', theirs = ''): string {
   if (theirs === base) return ours;
   if (ours === base || theirs.startsWith(ours)) return theirs;

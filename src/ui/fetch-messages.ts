@@ -76,7 +76,7 @@ export function fetchUnreadAhead({ current: was }: ChatModel, model: ChatModel):
 /** Fetches older messages while too few entries remain to fill the screen, because most are replies that stay in their threads. */
 export function fetchToFillScreen(model: ChatModel): Updated {
   const room = model.current;
-  // A failed query resets `earlier`. Repeating it here would loop.
+  // Do not retry after a failed query, which resets `earlier`, or this would loop.
   if (room.isSparse && room.earlier === 'unrequested') return noEffects(model);
   if (
     !room.hasReplies ||

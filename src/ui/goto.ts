@@ -122,7 +122,7 @@ function roomOfPlace({ search, current, nick, linked }: ChatModel, place: Histor
 
 /** Starts a jump. @param position the log position that the user typed, if any */
 function startJump(model: ChatModel, position?: number): ChatModel {
-  // The destination takes precedence over the first unread message.
+  // Stop the room from opening at its first unread message, because the jump's destination takes precedence.
   const next =
     model.current.name === NO_ROOM ? model : changeCurrent(model, (room) => ({ ...room, opensAtUnread: false }));
   return { ...next, destination: { from: model.current.key, position, index: undefined, remark: '' } };
@@ -161,7 +161,9 @@ function continueWith(model: ChatModel, room: string, query: Query): Updated {
   return { model: changeDestination(model, { pending }), effects: [queryFor(pending, query)] };
 }
 
-/** The other room that a jump will show once the servers have answered; undefined if there is none. */
+/**
+ * The room to which a pending jump will switch once the servers have answered; undefined if it will not switch rooms.
+ */
 export function awaitedRoom(model: ChatModel): string | undefined {
   const { destination, current, rooms } = model;
   const room = destination?.pending?.room;

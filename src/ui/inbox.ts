@@ -21,7 +21,7 @@ import type { Call, ChatModel } from './model';
 import { errorNotice, findRoom, notice, openRoom, roomsOf, showRoom } from './rooms';
 import { lastIndexOf } from './unread';
 
-/** The queries to which a window subscribes, so that it knows when the inbox changes. */
+/** The queries to which the model subscribes, so that it notices when the inbox changes. */
 export const INBOX_CALLS = [queryOf('threads'), queryOf('reminders')];
 
 /** The number on the inbox's badge: unread mentions and direct messages, unacknowledged pages, and due reminders. */
@@ -85,7 +85,7 @@ export function onInbox(model: ChatModel, { items }: InboxEvent): ChatModel {
     .map((item) => ({ ...item, unread: unreadOf(model, item) }))
     .filter(({ reason, message, unread }) => {
       if (reason === 'conversation') return unread > 0;
-      // A thread that an ignored person began is listed by its replies instead.
+      // Hide a thread that an ignored person began. Its replies are listed individually instead.
       if (reason === 'thread') return !isIgnored(model.settings.ignored, message);
       return reason !== 'notified' || !saved.has(message.position);
     });
@@ -103,7 +103,10 @@ function unreadOf(model: ChatModel, { reason, room: name, message, unread }: Inb
   return isReadWithRoom && message.index <= (room.readThrough ?? 0) ? 0 : unread;
 }
 
-/** The items, with one row for all replies of a thread, so that a long thread does not bury the mentions. */
+/**
+ * The inbox's items for display. All replies of a thread share one row, so that a long thread does not bury the
+ * mentions.
+ */
 export function inboxItems({ inbox = [] }: ChatModel): readonly InboxItem[] {
   const listed = new Set<string>();
   return inbox.filter(({ reason, room, message }) => {

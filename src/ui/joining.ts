@@ -84,7 +84,7 @@ export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
     session,
     position: Math.max(model.position, position),
   };
-  // Conversations are opened by their rows of the sidebar.
+  // Do not open further direct conversations here. They are opened when their sidebar rows arrive.
   const opened = openJoinedRooms(
     next,
     listed.filter(({ room }) => !isConversation(room) || findRoom(next, room)),
@@ -107,7 +107,10 @@ function openJoinedRooms(model: ChatModel, places: readonly RoomRef[]): ChatMode
   return putRooms(model, rooms);
 }
 
-/** Closes the rooms that the user is no longer in, unless they have pending posts. A deleted room has no events that say so. */
+/**
+ * Closes the rooms that the user is no longer in, unless they have pending posts. This is needed because no event is
+ * replayed for a room that was deleted while the client was away.
+ */
 export function closeStaleRooms(model: ChatModel): ChatModel {
   const open = model.assumedRooms.flatMap((one) => findRoom(model, one) ?? []);
   const stale = open.filter(({ echoes, isKicked }) => echoes.length === 0 && !isKicked);

@@ -19,9 +19,11 @@ import type { ChatModel, LinkedMessage } from './model';
 import { isUpToDate } from './rooms';
 import { unjoinedRoomsOf } from './search';
 
-/** Max links that are resolved: in one message, upward from the bottom of a view, and at the same time. */
+/** Limits on the links that are resolved: per message, per view (counted from the bottom), and concurrently. */
 const MAX_LINKS = { message: 3, view: 24, pending: 2 };
-/** How often a link is resolved again. The changes in the user's own rooms also arrive as events. */
+/**
+ * How often a linked message is fetched again. Less often in the user's own rooms, whose changes also arrive as events.
+ */
 const RECHECK_MS = { ownRoom: 300_000, other: 15_000 };
 const EXCERPT_UNITS = 512;
 export const NOTES = { loading: 'Loading the linked message…', unavailable: 'The linked message is not available.' };
@@ -86,7 +88,7 @@ function begin(model: ChatModel, one: LinkedMessage): LinkedMessage {
   if (message) return { ...one, pending: { type: 'link', query: messageQuery(message.room, message.index) } };
   const room = linkedRoom(link.room, model.nick);
   if (!room || isConversation(room)) return lookIn(model, one, room ? [room] : []);
-  // The room may have been renamed, and another one may have its name now.
+  // First look up the link's room, because it may have been renamed, and another room may have its name now.
   return { ...one, pending: { type: 'link', query: queryOf('rooms', { room, position: link.position }) } };
 }
 

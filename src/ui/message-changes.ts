@@ -25,7 +25,7 @@ export interface Change {
   /** The room and the index of the affected messages; undefined for any. */
   readonly place?: RoomRef;
   readonly index?: number | undefined;
-  /** Whether views must drop their own copies of texts. */
+  /** Set if the change edits or removes message text, so that views must drop any copies that they have cached. */
   readonly removesText?: true;
   /** @returns the same object if the message is not affected; undefined if it no longer exists */
   apply(message: MessageEvent): MessageEvent | undefined;
@@ -178,13 +178,16 @@ export function answeredBy(room: RoomModel, { target }: { readonly target?: numb
   return typeof found === 'string' ? undefined : found;
 }
 
-/** The current room's pinned messages, as far as they have arrived. */
+/** Those of the current room's pinned messages that have been fetched so far. */
 export function pinnedMessages({ current, settings }: ChatModel): readonly MessageEvent[] {
   const messages = current.pinned.flatMap((target) => answeredBy(current, { target }) ?? []);
   return withoutIgnored(settings.ignored, messages).filter(({ deleted }) => !deleted);
 }
 
-/** Fetches the outdated messages in view, and the pinned ones and parents of replies in view that are not loaded. */
+/**
+ * Fetches individual messages: visible ones that are outdated, and pinned messages and parents of visible replies that
+ * are not loaded.
+ */
 export function fetchSingleMessages(model: ChatModel): Updated {
   const room = model.current;
   const wanted =

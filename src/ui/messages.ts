@@ -196,7 +196,8 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
   const oldest = firstLoggedEntry(entries);
   // The timeline may be very long, so only the range between the first and the last new event is merged.
   const isBehind = oldest && oldest.position < first.position;
-  // Older events than all loaded ones still go below the local entries that preceded them.
+  // Events that are older than all loaded ones are still placed after any local entries, such as failed posts, that
+  // predate them.
   const from = entries.seek((one) =>
     isLoggedEntry(one) ? one.position >= first.position : !isBehind && one.time >= first.time,
   );

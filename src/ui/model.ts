@@ -62,7 +62,7 @@ export interface ChatModel {
   readonly inputAt: number;
   /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
-  /** The list that the view shows. The model keeps it up to date. */
+  /** Which list of messages the view has open, if any. The model keeps that list up to date. */
   readonly list?: 'inbox' | 'pins' | 'search' | undefined;
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;
@@ -70,7 +70,10 @@ export interface ChatModel {
   readonly destination?: Destination | undefined;
   /** Answers, hints and errors, oldest first. The view shows them outside the timeline, and removes them. */
   readonly notices: readonly Notice[];
-  /** Whether the view has buttons at its input for `confirmation` and `outsiders`, so that they need no notice. */
+  /**
+   * Whether the view shows buttons at its input for `confirmation` and `outsiders`, in which case no notice is added
+   * for them.
+   */
   readonly hasButtons?: boolean;
   /** Whether notices leave out hints about commands, for a user who has only used buttons. */
   readonly hidesHints?: boolean;
@@ -115,7 +118,7 @@ export interface ChatModel {
    * server's `welcome` did not list them.
    */
   readonly assumedRooms: readonly (string | number)[];
-  /** The key of the room that was shown when the person asked to join one in a dialog of the web app. */
+  /** The key of the room that was on screen when the user asked to join another room in a dialog of the web app. */
   readonly joinedFrom?: number | undefined;
 
   // Posting (run-command.ts)
@@ -163,7 +166,7 @@ export interface ChatModel {
   readonly levels: ReadonlyMap<string, Level>;
   /** The people whom the user's last message named, but who are not in its room. */
   readonly outsiders?: { readonly room: string; readonly people: RowsOf<'absent'> } | undefined;
-  /** Why names in the user's last message notified nobody, for a view that `hasButtons`. `room` is a key. */
+  /** Why mentions in the user's last message notified nobody. Only set if `hasButtons`. `room` is the room's key. */
   readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: readonly InboxItem[] | undefined;
@@ -200,7 +203,10 @@ export interface Call extends RowOf<'urgent-messages'> {
 export interface LinkedMessage {
   readonly link: Link;
   readonly message?: MessageEvent | undefined;
-  /** The purpose of the query in flight. `rooms`: those that may have the message, if the queried one does not. */
+  /**
+   * The query in flight for this link. `rooms` lists the rooms to try next if the queried one does not have the
+   * message.
+   */
   readonly pending?: { readonly type: 'link'; readonly query: Query; readonly rooms?: readonly string[] };
   /** When the link was last resolved, milliseconds since the epoch. */
   readonly checkedAt?: number;
@@ -211,7 +217,7 @@ export interface Reach {
   readonly draftId: number;
   readonly draft: string;
   readonly isUrgent: boolean | undefined;
-  /** Whom the draft addresses; undefined if it is no message. */
+  /** The arguments for the query `unreachable`: whom the draft addresses. Undefined if the draft is not a message. */
   readonly args: (ArgsOf<'unreachable'> & { readonly room: string }) | undefined;
   /** When `args` changed; undefined once the query is sent. */
   readonly changedAt?: number | undefined;
@@ -260,7 +266,7 @@ export interface RoomDraft {
 export type Drafts = readonly RoomDraft[];
 
 export interface Menu extends Typed {
-  /** The end of `before`, which a candidate replaces. */
+  /** The word being completed. It is the end of `before`, and the chosen candidate replaces it. */
   readonly word: string;
   readonly candidates: readonly Candidate[];
   /** The index of the selected candidate, which has been inserted into the draft; -1 for none. */
@@ -286,7 +292,7 @@ export interface Destination {
   readonly pending?: { readonly room: string } | undefined;
   /** The index of the message to show; undefined until the server has resolved it. */
   readonly index: number | undefined;
-  /** Set if a room opens at its first unread message. That message is not selected. */
+  /** Set if the jump only opens a room at its first unread message. That message is then not selected. */
   readonly isOpening?: true;
   /** The key of the room that was shown when the user started the jump. */
   readonly from: number;

@@ -169,7 +169,7 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
 function onStatus(model: ChatModel, connection: StatusEvent): Updated {
   const { troubleSince = model.time, connecting, current } = model;
   if (connection.state !== 'online') return noEffects({ ...model, connection, troubleSince });
-  // The row of the room on screen comes first, so that opening it does not wait until all rooms are counted.
+  // Fetch the current room's sidebar row first, so that opening it does not wait until all rooms have been counted.
   const effects = connecting ? [querySidebar(current.name), querySidebar()] : [];
   return { model: { ...closeStaleRooms(model), connection, troubleSince: undefined, connecting: undefined }, effects };
 }

@@ -119,7 +119,7 @@ function notify(updated: Updated, event: MessageEvent, viewer: RoomViewer, level
   const how = preferences.notify;
   if (how === 'off' || event.earlier || event.deleted || seesArrive(model, event, viewer)) return updated;
   if (!isOfOthers(viewer, event) || !notifies(event, level)) return updated;
-  // An absolute difference, because this machine's clock may have been set back.
+  // Compare the absolute time difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return updated;
   const short = (text: string) =>
     [...sanitizeLine(text.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
@@ -128,7 +128,11 @@ function notify(updated: Updated, event: MessageEvent, viewer: RoomViewer, level
   return { model: { ...model, notifiedAt: time }, effects: [...effects, { type: 'notify', how, title, text }] };
 }
 
-/** Confirms the user's deletion, and notifies them of an edit that adds them to a message. @param before without the change */
+/**
+ * Handles an event that changes a message: confirms the user's own deletion, processes an escalation step, or notifies
+ * the user of an edit that newly mentions them.
+ * @param before the model without the change
+ */
 export function onMessageChanged(before: ChatModel, model: ChatModel, event: RoomEvent): Updated {
   const room = roomOf(before, event);
   const effects = recountOnServer(room, event);

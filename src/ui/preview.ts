@@ -23,7 +23,9 @@ export function showPreview(model: ChatModel, { name, topic }: RowOf<'rooms'>): 
   return showRoom(opened, name);
 }
 
-/** Closes the preview or placeholder that the user has just left, unless it has a text of theirs. */
+/**
+ * Closes the preview or placeholder that the user has just switched away from, unless it has a draft or an unsent post.
+ */
 export function closeLeftPreview({ current: was }: ChatModel, model: ChatModel): ChatModel {
   const room = findRoom(model, was.key);
   const isTemporary = room?.preview ?? room?.isPlaceholder;
@@ -46,7 +48,7 @@ export function refreshPreview(model: ChatModel, { args, rows }: AnswerEvent<'re
   const outdated = row.position > preview.position ? messagesIn(entries) : [];
   const pageEnds = new Set(outdated.map(({ index }) => Math.ceil(index / HISTORY_MESSAGES) * HISTORY_MESSAGES + 1));
   const { thread } = model;
-  // Reopening a thread loses its scroll position, so only an edit or a deletion does that.
+  // Reopen the thread only after an edit or a deletion, because reopening loses its scroll position.
   const wantedThread = thread && outdated[0] && { room: row.name, index: thread.highlighted ?? thread.root };
   return {
     model: { ...next, wantedThread, thread: thread?.later === 'none' ? { ...thread, later: 'maybe' } : thread },

@@ -35,7 +35,7 @@ export function withUrgency({ isUrgent }: RoomModel, action: Action): Action {
   return { ...action, command: { ...action.command, kind: 'urgent' } };
 }
 
-/** Whom an action addresses; undefined if it is no post. */
+/** The room and the names that a message addresses; undefined if the action does not post a message. */
 export function addresseesOf(model: ChatModel, action: Action): Reach['args'] {
   if (action.type !== 'command' || action.command.type !== 'say') return undefined;
   const { room, text, kind } = action.command;
@@ -85,7 +85,7 @@ function queryIfDue(model: ChatModel, reach: Reach): Updated<Reach> {
   if (!args || changedAt === undefined || Math.abs(model.time - changedAt) < DEBOUNCE_MS || !isUpToDate(model))
     return noEffects(reach);
   const { room, nicks, urgent } = args;
-  // A mistyped name in an urgent message must not go unnoticed.
+  // For an urgent message, also check for unknown names, because a typo would leave somebody unpaged.
   const queries = [
     queryOf('unreachable', args),
     ...(urgent && !isConversation(room) ? [queryOf('absent', { room, nicks })] : []),
@@ -107,7 +107,7 @@ export function onReach(model: ChatModel, { args }: PurposeOf<'reach'>, event: C
   return { ...model, reach: model.reach.map((reach) => (reach.args === args ? answered(reach) : reach)) };
 }
 
-/** The notes about the current draft. They contain untrusted text. */
+/** The warnings about whom the current draft would not reach. They contain untrusted text. */
 export function reachNotes({ reach, current }: ChatModel): readonly string[] {
   const { args, rows = [], unknown = [] } = reach.find(({ draftId }) => draftId === current.draftId) ?? {};
   if (callsNobody(args)) return ['This urgent message would page nobody. Mention a person or a group.'];

@@ -41,7 +41,7 @@ export function markVisibleRead(before: ChatModel, model: ChatModel, visible: Vi
   const placed = opensAtUnread ? changeCurrent(model, (same) => ({ ...same, opensAtUnread: false })) : model;
   if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => advanceRead(same, seen)));
   if (!opensAtUnread || scrolled) return noEffects(placed);
-  // The page that is being fetched may have the first unread message.
+  // Wait for a page of history that is in flight, because it may contain the first unread message.
   const waits = !messageAt(room, firstUnread) && (room.earlier === 'requested' || !isUpToDate(model));
   return waits ? noEffects(model) : showFirstUnread(placed, firstUnread);
 }

@@ -16,7 +16,10 @@ export interface RoomModel {
   readonly rememberedId?: number | undefined;
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
-  /** The room's last known name, if that may now mean another room or person. `name` is then only a label. */
+  /**
+   * Set if the room's name may now belong to another room or person: its last known name. `name` is then only a label,
+   * such as "dev (old)".
+   */
   readonly lostName?: string | undefined;
   /** For a direct conversation: the numeric IDs of the intended recipients (recipients.ts); 0 for an unknown one. */
   readonly recipients?: readonly number[] | undefined;
@@ -40,7 +43,10 @@ export interface RoomModel {
   readonly isKicked: boolean;
   /** Set while the user reads the room without being in it (preview.ts). `position`: up to which its events were fetched. */
   readonly preview?: { readonly position: number } | undefined;
-  /** Set while the room is open only because the user has chosen it, and is not in it. It closes when they go elsewhere. */
+  /**
+   * Set if the user has switched to this room but is not a member, at least not yet. Such a room closes when they
+   * switch away.
+   */
   readonly isPlaceholder?: boolean;
   readonly level: Level;
   /** The indexes of the long messages that the user has expanded. */
@@ -54,7 +60,7 @@ export interface RoomModel {
   readonly wasEntered: boolean;
   /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
   readonly latest: number;
-  /** The server's latest row of the sidebar. */
+  /** The room's latest sidebar row from the server, with its unread counts and settings. */
   readonly row: SidebarRow | undefined;
   /** Whether the user is a member whose read marker has not arrived yet. Until then nothing is counted or marked as read. */
   readonly awaitsMarker: boolean;
@@ -122,7 +128,7 @@ export type RoomEntry = LoggedEntry | FailedEntry | PastEntry | PastEventEntry;
 /** A timeline entry that comes from the log: a message, or a room event such as a join, a leave or a nick change. */
 export type LoggedEntry = MessageEvent | RoomEvent;
 
-/** A room event with no log position, like a `PastEntry`. */
+/** A room event without a log position. Like a `PastEntry`, it predates a restore or comes from the offline cache. */
 interface PastEventEntry {
   readonly type: 'notice';
   readonly text: string;

@@ -167,7 +167,10 @@ export function followNick(before: ChatModel, { author, nick: oldNick, text: new
     }, before);
 }
 
-/** Lists a room as "dev (old)", because its name may now mean another room, and its own new name is not known. */
+/**
+ * Relabels a room as, for example, "dev (old)", because its name may now belong to another room and its new name is not
+ * known yet.
+ */
 export function releaseName(model: ChatModel, room: RoomModel): ChatModel {
   const { lostName = room.name } = room;
   let name = `${lostName} (old)`;
@@ -228,14 +231,17 @@ export function errorNotice(model: ChatModel, message: string): ChatModel {
   return addNotice(model, 'error', message);
 }
 
-/** Adds a notice, in place of an equal one. Each kind has its own limit, so that hints never evict an error or a secret. */
+/**
+ * Adds a notice, and removes an earlier one with the same text. Each kind has its own limit, so that hints never evict
+ * an error or a secret.
+ */
 export function addNotice(model: ChatModel, kind: Notice['kind'], text: string): ChatModel {
   const evicted = model.notices.filter((one) => one.kind === kind).at(-MAX_NOTICES);
   const kept = model.notices.filter((one) => one.text !== text && one !== evicted);
   return { ...model, notices: [...kept, { kind, text, time: model.time }] };
 }
 
-/** The end of a notice that mentions a command to type; '' if the user gets no such hints. */
+/** Returns a hint about a command to type, for the end of a notice; '' if such hints are hidden for this user. */
 export function hint({ hidesHints }: ChatModel, text: string): string {
   return hidesHints ? '' : text;
 }

@@ -35,7 +35,7 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
     .filter((id) => {
       const room = requestedRoom(model, id);
       if (id === 0 || !room) return false;
-      // A partner's presence comes from the first room's member list, unless that list is incomplete.
+      // A direct conversation needs its own member list, for presence, only if the first room's list is incomplete.
       return isConversation(room.name) ? id === current.id && hasUnloadedMembers(first) : isJoined(room);
     })
     .slice(0, MAX_WATCHED_ROOMS);
@@ -101,7 +101,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'paused':
       return { ...model, paused: new Set(event.rows.map(({ person }) => person)) };
     case 'names':
-      // An uncapped list belongs to a dialog's subscription, and stays out of the model.
+      // Ignore an uncapped member list, to which a dialog has subscribed, and the list of a room that the user was
+      // kicked from.
       if (!event.args.capped || requestedRoom(model, event.args.room)?.isKicked) return model;
       return inRoom(event.args.room, { people: event.rows, wasEntered: true });
     case 'pins':

@@ -79,7 +79,7 @@ import {
 import { startSearch } from './search';
 import { lastIndexOf, markAllRead } from './unread';
 
-/** From this many members on, the user has to confirm `@channel`. */
+/** In a room with at least this many members, the user has to confirm a message with `@channel`. */
 const LARGE_ROOM = 10;
 /** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
@@ -111,7 +111,10 @@ export function enter(
   return { ...done, model: action === parsed ? sent : setUrgent(sent, false) };
 }
 
-/** Shows the prompt that the draft's action needs. @returns undefined if there is none, or if it was shown for this draft */
+/**
+ * Asks for confirmation if the action needs it, as `@channel` in a large room does.
+ * @returns undefined if it needs none, or if the user has entered the same draft again
+ */
 export function promptFirst(model: ChatModel, action: Action, typed = model.current.draft): ChatModel | undefined {
   const [room, audience] = [model.current.name, audienceOf(model, action)];
   const prompt = audience
@@ -125,7 +128,10 @@ export function promptFirst(model: ChatModel, action: Action, typed = model.curr
   return audience && model.hasButtons ? next : notice(next, prompt);
 }
 
-/** The question to ask before a message is posted in the room that a slow jump is about to leave; otherwise ''. */
+/**
+ * The confirmation prompt for a message typed while a slow jump to another room is pending, which may be meant for that
+ * room; otherwise ''.
+ */
 function pendingJumpConfirmation(model: ChatModel, action: Action): string {
   const [room, here] = [awaitedRoom(model), model.current.name];
   if (!room || addresseesOf(model, action)?.room !== here) return '';
@@ -301,7 +307,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const shows = confirmationOf(model, command);
   if (shows) next = { ...next, onAck: { id, shows } };
   if ('group' in command) next = { ...next, groupsAt: 0 };
-  // Taking part in a previewed room joins it.
+  // Posting or reacting in a previewed room joins the room first.
   const room = command.type === 'say' || command.type === 'react' ? command.room : '';
   const join = findRoom(roomAsCurrent(model), room)?.preview
     ? [sendCommand({ type: 'join', room, create: false })]
@@ -385,7 +391,7 @@ function runAfterReview(model: ChatModel, action: Action, typed: string): Update
   const { queries, advice } = review;
   return {
     model: { ...model, confirmation: { typed, room: model.current.name, id: '', isWarned: false } },
-    // The advice refers to the lists, so it follows the last one.
+    // The advice refers to the queried lists, so it is shown after the answer to the last query.
     effects: queries.map((query) =>
       query === queries.at(-1) ? queryFor({ type: 'review', typed, advice }, query) : sendQuery(query),
     ),
@@ -417,7 +423,7 @@ function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
   if (query.type !== 'query' || query.what !== 'pins') return { model, effects: [sendQuery(query)] };
   const room = requestedRoom(model, query.args.room);
-  // Only members learn of deletions, so the pins of another room would outlive their messages on the screen.
+  // Refuse for other rooms: only members receive deletions, so a deleted pinned message would stay on screen.
   if (!room) return noEffects(errorNotice(model, notIn(model, String(query.args.room))));
   return { model: showRoom(model, room.key), effects: [{ type: 'pins' }] };
 }

@@ -8,7 +8,7 @@ import type { Echo, RoomEntry } from './room-model';
 export type Item = RoomEntry | Echo;
 export type Post = Exclude<Item, { readonly type: 'notice' | 'room-event' }>;
 
-/** A pause of this length ends a run. */
+/** A message that follows the previous one after at least this long gets its own heading. */
 const RUN_PAUSE_MS = 5 * 60_000;
 
 export function isPost(item: Item): item is Post {

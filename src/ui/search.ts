@@ -75,7 +75,7 @@ export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>,
   return { ...model, search: { ...search, ...event, messages, unjoinedRooms, isRequested: false } };
 }
 
-/** The IDs of those rooms of these messages whose events the user does not get. */
+/** The IDs of the messages' rooms of which the user is not a member, and whose events therefore do not arrive. */
 export function unjoinedRoomsOf(model: ChatModel, messages: readonly ListedMessage[]): readonly number[] {
   const unjoined = messages.filter((one) => !isConversation(one.room) && !isMember(model, one));
   return [...new Set(unjoined.flatMap(({ roomId }) => roomId ?? []))];

@@ -23,8 +23,9 @@ export function querySidebar(room?: WhichRoom): Effect {
 }
 
 /**
- * Refetches a room's row after a reply, edit or deletion that may change what only the server knows: the inbox, followed threads,
- * or a row that is on its way. A conversation that a message reopens needs its row too. @param room before the event
+ * Refetches a room's sidebar row after a reply, edit or deletion that may change counts which only the server knows,
+ * such as unread mentions and replies. A direct conversation that a message reopens needs its row too.
+ * @param room the room as it was before the event
  */
 export function recountOnServer(room: RoomModel | undefined, event: MessageEvent | RoomEvent): readonly Effect[] {
   return room && outdatesRow(room, event) ? [querySidebar(event.roomId ?? event.room)] : [];
@@ -33,7 +34,7 @@ export function recountOnServer(room: RoomModel | undefined, event: MessageEvent
 function outdatesRow({ name, readThrough, unreadSet }: RoomModel, event: MessageEvent | RoomEvent): boolean {
   if (readThrough === undefined && event.index > 1 && isConversation(name)) return true;
   if (!event.target || (event.type === 'room-event' && !changesText(event))) return false;
-  // An alert's change of state leaves every count as it is.
+  // A change of an alert's state does not affect any unread count.
   if ('alert' in event && event.alert) return false;
   if (unreadSet.mentions.length + unreadSet.replies + unreadSet.replyMentions > 0) return true;
   if ('notifies' in event && event.notifies) return true;
@@ -54,7 +55,10 @@ export function onSidebar(before: ChatModel, { rows }: SidebarRowsEvent): ChatMo
   return inDisplayOrder({ ...model, rooms, current: rooms.get(model.current.key) ?? model.current });
 }
 
-/** Opens and closes conversations as the rows say. If not all fit, those with unread messages come first. */
+/**
+ * Opens and closes direct conversations to match the server's sidebar rows. If there are too many, those with unread
+ * messages are preferred.
+ */
 function withConversations(before: ChatModel, rows: readonly SidebarRow[]): ChatModel {
   let model = before;
   let free = MAX_CONVERSATIONS - roomsOf(model).filter(({ name }) => isConversation(name)).length;

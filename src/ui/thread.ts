@@ -51,7 +51,7 @@ import {
   showRoom,
 } from './rooms';
 
-/** The command ID of a read marker. The user is not told if one is refused. */
+/** The command ID under which a thread's read markers are posted. The user is not told if one is refused. */
 export const THREAD_MARKER = 'thread marker';
 /** The next page is fetched when at most this many loaded replies remain beyond the bottom of the view, in that direction. */
 const PREFETCH_REPLIES = 60;
@@ -122,7 +122,7 @@ export function threadAsCurrent(model: ChatModel): ChatModel {
   return { ...model, roomOfThread, current: thread, rooms: new Map(model.rooms).set(thread.key, thread) };
 }
 
-/** Applies to the open thread a change that is written for the current room. Posts become replies. */
+/** Runs a change that is written for the current room on the open thread instead. Posts become replies. */
 export function inThread<Wanted>(
   model: ChatModel,
   change: (model: ChatModel) => Updated<ChatModel, Wanted>,
@@ -191,7 +191,7 @@ function messagesOf(messages: readonly MessageEvent[], root: number): readonly M
     .map(({ threadOnly, target, notifies, headsThread, ...message }) => ({
       ...message,
       ...(headsThread && { thread: undefined }),
-      // Every reply notifies a follower. Highlighting them all would hide the mentions among them.
+      // Do not highlight ordinary replies. They all notify a follower of the thread, and would drown out real mentions.
       ...(notifies && notifies !== 'reply' && { notifies }),
       ...(target && target !== root && { target }),
       ...(message.index !== root && { root }),
@@ -329,7 +329,8 @@ export function updateThread(before: ChatModel, model: ChatModel, visible: Visib
       ? updateOpen(model, model.thread, lastSeen(before, model, visible))
       : noEffects(closeThread(model));
   const closed = before.thread?.draftId !== next.model.thread?.draftId && before.thread;
-  // If the log was replaced, the position is reset, and the thread's marker means nothing.
+  // Send the read marker of a thread that was just closed, unless the log was replaced, which resets `position` and
+  // invalidates the marker.
   return closed && model.position >= before.position
     ? { ...next, effects: [...markerOf(closed), ...next.effects] }
     : next;
@@ -365,7 +366,7 @@ function lastSeen(before: ChatModel, model: ChatModel, visible: VisibleMessages)
 
 function markRead(model: ChatModel, seen: number): Updated {
   const thread = model.thread as ThreadModel;
-  // Until the first page arrives, it is not known where the view will be.
+  // Mark nothing as read until the first page has arrived, because the scroll position is not known before.
   if (thread.readThrough === undefined) return noEffects(model);
   const readThrough = Math.max(seen, thread.readThrough);
   const effects =

@@ -15,7 +15,7 @@ export interface CommandEntry {
   readonly help: string;
   /** Set if only admins may use the command. `/help` lists such commands separately. */
   readonly admins?: true;
-  /** Set if `--plain` and `--json` lack the command: the advice to show there instead. */
+  /** Set if the command is unavailable with `--plain` and `--json`: the advice to show in those modes instead. */
   readonly onlyInWindow?: string;
   /**
    * @param first,second the arguments; '' if one was left out

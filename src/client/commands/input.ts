@@ -60,7 +60,7 @@ function withArguments(entry: CommandEntry, typed: string, room: string): Action
   if (usage.includes('|') || usage.startsWith('[#INDEX] ')) return entry.action(typed, '', room);
   const wanted = usage.split(' ').filter((word) => word !== '');
   const last = wanted.at(-1)?.replace(/[[\]]/g, '') ?? '';
-  // A path may have spaces, so the code that reads the file finds its end.
+  // Do not split after a PATH. It may contain spaces, so only the code that reads the file can tell where it ends.
   const [first, second] = wanted.length < 2 || wanted[0] === 'PATH' ? [typed, ''] : split(typed);
   const given = [first, second].filter((argument) => argument !== '').length;
   if (given < wanted.filter((word) => !word.startsWith('[')).length) return needs(name, usage);

@@ -282,7 +282,8 @@ class OpenChat implements Chat {
   private async untilApplied(position: number): Promise<void> {
     const isBehind = () => this.state === 'open' && this.session.state.position < position;
     if (isBehind()) await settledWithin(DELIVERY_MS, this.nextEvent.promise);
-    // A server reports a command's outcome only after it has applied all earlier rounds.
+    // Post a placeholder and wait for its outcome, which the server reports only after it has applied all earlier
+    // rounds.
     if (isBehind()) await this.outcomeOf(PLACEHOLDER);
   }
 

@@ -56,13 +56,13 @@ const ADDRESSES_REQUEST = [encodeClient({ type: 'addresses-request' }), NO_PAYLO
 export interface Balancers {
   /** The addresses among which the first one to try is chosen at random; at least one. */
   readonly endpoints: readonly string[];
-  /** Without it, the client only ever uses `endpoints`. */
+  /** Further addresses to fail over to. If it is missing, the client only ever uses `endpoints`. */
   readonly addressBook?: AddressBook | undefined;
   /** The expected cluster name; '' accepts any cluster. */
   readonly cluster: string;
   readonly transport: ClientTransport;
   readonly machine: Machine;
-  /** What to send first on each connection to an endpoint. It needs an `addressBook`. */
+  /** Returns the frames to send first on each connection to an endpoint. Only used together with an `addressBook`. */
   readonly preambleFor?: (endpoint: string) => Frames | undefined;
   /** If set, the client uses this shared connection instead of opening its own. */
   readonly sharedConnection?: SharedConnection;
@@ -83,13 +83,15 @@ export interface BalancerConnection extends Dealer {
   onStall?(): void;
   /** Reports that the client has refused one of its own requests for its size, so that a gateway can log it. */
   onTooLarge?(): void;
-  /** Makes the endpoint answer, so that its loss is noticed although the client has nothing to send. */
+  /**
+   * Sends a request that the endpoint must answer, so that a dead endpoint is noticed even while the client is idle.
+   */
   probe?(): void;
 }
 
 /** A connection shared by many clients in one process. It detects a silent balancer on behalf of all of them. */
 export interface SharedConnection {
-  /** Set while the connection has no server, which its clients learn only later. It resolves when there is one again. */
+  /** Set while the connection has no server, before its clients are told so. Resolves when it has a server again. */
   readonly recovery?: Promise<void> | undefined;
   open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): BalancerConnection;
 }
@@ -144,7 +146,7 @@ class Failover implements BalancerConnection {
   private stallTicks = 0;
   /** How many ticks the endpoint has left the client without a reply; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
-  /** The ticks that the largest unanswered frame may need to be sent. */
+  /** Extra ticks of timeout, for the time that the largest unanswered frame may take to send. */
   private sendingTicks = 0;
   private timeoutTicks = TIMEOUT_TICKS;
   /** When the network last seemed slow. */
@@ -308,7 +310,10 @@ class Failover implements BalancerConnection {
     this.slowMs = this.nowMs();
   }
 
-  /** Only an endpoint with a server is asked for the addresses: one that was taken out of the cluster has an outdated list. */
+  /**
+   * Ends the search, and asks once for the cluster's addresses. Only an endpoint with a server is asked, because one
+   * that was removed from the cluster has an outdated list.
+   */
   private onHealthy(): void {
     this.stopSearching();
     if (this.hasRequestedAddresses || !this.balancers.addressBook?.learn) return;
@@ -351,7 +356,7 @@ class Failover implements BalancerConnection {
     this.onStateChange(state, refused);
   }
 
-  /** Dials the endpoints that are worth trying by now. */
+  /** Connects to the other endpoints that are worth trying at this stage of the search. */
   private search(): void {
     if (this.isClosed) return;
     const { addressBook, endpoints } = this.balancers;

@@ -131,7 +131,7 @@ export class ChatSession {
     return page.messages.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
   }
 
-  /** The present state of an urgent message; undefined for another message, or if the query fails. */
+  /** The current state of an urgent message; undefined if the message is not urgent, or if the query fails. */
   async urgencyOf(room: WhichRoom, index: number): Promise<Urgency | undefined> {
     const message = await this.messageAt(room, index);
     return message?.type === 'message' ? message.urgency : undefined;

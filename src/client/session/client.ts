@@ -115,7 +115,9 @@ export class Client {
     return this.session;
   }
 
-  /** The file that keeps unconfirmed posts for the next process; '' for none. */
+  /**
+   * The file in which unconfirmed posts are saved for the next process; '' if there is none, or if saving has failed.
+   */
   get savedIn(): string {
     return this.saveError === '' ? (this.options.outbox?.file ?? '') : '';
   }

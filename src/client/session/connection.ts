@@ -27,7 +27,7 @@ const SUSPENDED_MS = 2000;
 export class Connection {
   private phase: 'connecting' | 'waiting' | 'assigned' = 'connecting';
   private assignment: Assignment = 0;
-  /** The server that serves this client; 0: none. */
+  /** The ID of the server that serves this client; 0 if there is none. */
   server = 0;
   /** The cluster's name. If the client did not specify one, it is the name that the balancer reported. */
   clusterName: string;
@@ -62,7 +62,7 @@ export class Connection {
     private readonly out: EffectQueue,
     /** Whether the transport itself detects a silent balancer. If so, no pings are sent. */
     private readonly transportHasHeartbeat: boolean,
-    /** The request that goes with each `hello` frame. */
+    /** A request that is sent along with each `hello` frame, to save a round trip. */
     private readonly firstRequest: ClientRequest | undefined,
   ) {
     this.clusterName = cluster;
@@ -129,7 +129,7 @@ export class Connection {
     return true;
   }
 
-  /** @param server 0 if the client's gateway has none yet */
+  /** Records the current server, and reports a change. @param server 0 if the client's gateway has no server yet */
   setServer(server: number): void {
     if (server && this.previousServer && server !== this.previousServer)
       this.out.emitStatus('rerouted', server, `was on server ${this.previousServer}, now on server ${server}`);

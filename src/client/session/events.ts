@@ -44,7 +44,7 @@ export interface Origin {
 
 export const NO_ORIGIN: Origin = { id: '', line: 0 };
 
-/** The fields that an event repeats from its request. */
+/** The fields that an answer or error event echoes from its request, so that the caller can match the two. */
 export function idOf({ id, purpose }: Origin = NO_ORIGIN): Partial<Pick<Origin, 'id' | 'purpose'>> {
   return { ...(id !== '' && { id }), ...(purpose !== undefined && { purpose }) };
 }
@@ -94,14 +94,14 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly tags?: string;
   /** In a direct conversation: the same as `roomId`, for the programs that read this field. */
   readonly conversation?: number;
-  /** Stands in for a message that retention has deleted, in an inbox. Only its room and index are known. */
+  /** Set on an inbox's placeholder for a message that retention has deleted. Only its room and index are known. */
   readonly expired?: true;
   /**
    * Set by the UI model on a reply that represents its thread in the room, because the thread's first message cannot be
    * shown.
    */
   readonly headsThread?: boolean;
-  /** Posted before this client joined the room. */
+  /** Set if the message was posted before this client joined the room. */
   readonly earlier?: true;
 }
 
@@ -327,7 +327,9 @@ export interface InboxEvent extends Reply {
 /** An entry of the inbox: a message, thread or direct conversation that needs the user's attention. */
 export type InboxItem = {
   readonly room: string;
-  /** How many messages wait. It is 0 for a mention that has been read, and for a saved message that is not due. */
+  /**
+   * The number of unread messages. It is 0 for a mention that has been read, and for a saved message that is not due.
+   */
   readonly unread: number;
   /** Set if counting stopped early, so that there may be more. */
   readonly capped?: true;
@@ -335,7 +337,7 @@ export type InboxItem = {
   readonly remindAt?: number;
 } & (
   | { readonly reason: 'urgent' | 'thread' | 'saved' | 'notified'; readonly message: MessageEvent }
-  // Only the latest conversations have their last unread message.
+  // `message` is the last unread message. It is fetched only for the most recent conversations.
   | { readonly reason: 'conversation'; readonly message?: MessageEvent | undefined }
 );
 
@@ -370,7 +372,7 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<
   readonly more?: true;
   /** Set if the server pushed this answer without a query, because the result changed. */
   readonly isNews?: true;
-  /** Why a subscribed query has no rows. */
+  /** Set if the server has refused a subscribed query: the reason. There are then no rows. */
   readonly refusal?: string;
   /** In a change of `profiles`: the person shares no room with the user. */
   readonly outside?: boolean;

@@ -38,19 +38,22 @@ export interface GatewayOptions {
   readonly machine: Machine;
   /** The key that the cluster's balancers must have. Without it, the client takes the key from the greeting. */
   readonly balancerKey?: string;
-  /** A socket that has been silent for this long is replaced when it is next used. Not for a client that may pause its reading. */
+  /**
+   * A socket that has been silent for this long is replaced at the next send. Do not set it for a client that may pause
+   * reading, whose socket would then seem silent.
+   */
   readonly deadAfterMs?: number;
   /** @param url begins with `ws:` or `wss:` */
   openSocket(url: string, protocol: string): TextSocket;
   onGreeting?(greeting: Greeting, url: string): void;
   /** Receives the fragment from which invitation links are built. The gateway sends it only after a login. */
   onBaseLink?(fragment: string): void;
-  /** Called when an attempt ends without a greeting. */
+  /** Called when a connection attempt fails before the gateway has sent its greeting. */
   onFailed?(): void;
 }
 
 export class GatewayDealer implements Dealer {
-  /** Whether the gateway has greeted on the present socket. */
+  /** Whether the gateway has sent its greeting on the current socket. */
   isUp = false;
   private socket: TextSocket | undefined;
   private greeting: Greeting | undefined;
@@ -125,7 +128,7 @@ export class GatewayDealer implements Dealer {
     this.disconnect();
   }
 
-  /** Replaces the socket, or ends the pause before the next attempt. */
+  /** Connects at once. Replaces the current socket, or cuts short the backoff before the next attempt. */
   connect(): void {
     // Open the new socket before closing the old one. The disconnect makes the client probe the other hosts, and this
     // socket would have to wait for those, because a browser opens only one socket to an address at a time.
@@ -202,7 +205,10 @@ export class GatewayDealer implements Dealer {
   }
 }
 
-/** @returns undefined if something other than a gateway has answered */
+/**
+ * Parses a gateway's greeting or frames.
+ * @returns undefined if the line is neither, as when another program has answered
+ */
 function parse(line: string): Greeting | Uint8Array[] | undefined {
   return attempt(() => (line.startsWith('{') ? JSON.parse(line) : line.split(' ').map(fromBase64)));
 }

@@ -35,7 +35,7 @@ export interface IdentityOptions {
    * plain secret at the token's first use.
    */
   readonly tokenSecret?: string | undefined;
-  /** What a passkey has signed to add this device to its user. */
+  /** For a login with a passkey: its signed assertion, which adds this device to the user's account. */
   readonly passkey?: PasskeyProof;
   /** The display name for a new user who signs up through a join link. */
   readonly fullName?: string;
@@ -43,7 +43,7 @@ export interface IdentityOptions {
   readonly newSalt: () => Uint8Array;
   /** The balancer's public key in Z85, which may change; '' on a transport without keys. */
   readonly balancerKey: () => string;
-  /** The gateway, if the present connection is to one. */
+  /** Returns the gateway to which the client is connected; undefined if it is connected to a balancer. */
   readonly dialled?: () => DialledGateway | undefined;
 }
 

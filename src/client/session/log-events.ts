@@ -93,7 +93,7 @@ function convert(event: WireEvent): MessageEvent | RoomEvent | undefined {
   return details && (Object.assign(roomEvent, more) as RoomEvent);
 }
 
-/** Applies to a message those of the later events that refer to it, such as edits, reactions and replies. */
+/** Updates a message with the later events that refer to it, such as edits, reactions and replies. */
 export function withLater(message: MessageEvent, later: readonly WireEvent[]): MessageEvent {
   return later.reduce((result, one) => {
     const event = one.target === message.index ? eventOf(one) : undefined;

@@ -21,7 +21,10 @@ const MAX_REMEMBERED = 1024;
 /** With this many queries pending, nobody is checked for absence, so that bulk posts cannot fill the session's queue. */
 const BUSY_QUERIES = 32;
 
-/** The words after each `@` that may be a mention, by its offset. Only the servers know where a name ends. */
+/**
+ * The words after each `@` that may be a mention, keyed by offset. A name may have several words, and only the servers
+ * know where it ends.
+ */
 export function phrasesIn(text: string): Map<number, string> {
   const phrases = new Map<number, string>();
   findMentions(

@@ -122,7 +122,10 @@ export class Outstanding {
     return this.remove((each) => each.seq > this.everSent && each.id === id && !each.before);
   }
 
-  /** Whether an ended session may have committed pending commands. Sending waits until that is known, to avoid duplicates. */
+  /**
+   * Whether it is still unknown if a previous session committed some of the pending commands. Nothing is sent until
+   * that is known, to avoid duplicates.
+   */
   get isUncertain(): boolean {
     return this.uncertain > 0;
   }

@@ -36,7 +36,7 @@ const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-pe
 
 export type PostCommand = CommandOf<'say'>;
 
-/** What a batch of acknowledgements means for the rest of the session. */
+/** The consequences of a batch of acknowledgements, on which the rest of the session must act. */
 export interface Acknowledged {
   /** Whether the command that closes the session was acknowledged. */
   readonly closed: boolean;
@@ -317,7 +317,8 @@ export class Posts {
     const isJoin = ({ command }: OutstandingCommand) => command.type === 'join';
     const lost = sent.filter((open) => !isJoin(open));
     const unknown = this.emitLost(lost, MAYBE_POSTED);
-    // A room that the new log lacks may have been private, and a join would create it as a public one.
+    // Rejoin without creating. A room that the new log lacks may have been private, and a join would recreate it as
+    // public.
     for (const room of rooms)
       this.enqueue({ type: 'join', room, ...(room !== DEFAULT_ROOM && { create: false }) }, NO_ORIGIN, undefined);
     for (const open of [...sent.filter(isJoin), ...neverSent]) {

@@ -22,7 +22,10 @@ export interface ProfileLookup {
   search(text?: string): ReadonlyMap<string, Profile>;
 }
 
-/** How many profiles are kept up to date. If more people are drawn, each is subscribed to until their profile has arrived. */
+/**
+ * Max profiles that are subscribed to at once. If more people are on screen, they take turns: each stays subscribed
+ * until their profile has arrived.
+ */
 export const MAX_PEOPLE = 480;
 
 const callFor = (nick: PersonRef): QueryCall => ({ what: 'profile', args: { nick } });

@@ -105,7 +105,7 @@ function hasNewQuery({ query }: Pending): boolean {
   return query.type === 'query' && isNewQuery(query);
 }
 
-/** Whether a server of the previous release cannot decode the query. */
+/** Whether the query was added in this release, so that a server of the previous release cannot decode it. */
 export function isNewQuery({ what }: Pick<QueryCall, 'what'>): boolean {
   return QUERIES.get(what)?.since !== undefined;
 }
@@ -145,7 +145,7 @@ export class Queries {
     return this.pending.size;
   }
 
-  /** Whether the present server or gateway is known to lack the queries of this release. */
+  /** Whether the current server or gateway is known to run an older release, which lacks the newer queries. */
   get lacksNewQueries(): boolean {
     return this.isServerOld || this.session.isOldGateway();
   }
@@ -193,7 +193,10 @@ export class Queries {
     });
   }
 
-  /** Fetches messages, with one query for those that are close together. If a query fails, its error is the answer. */
+  /**
+   * Fetches messages by index, with one query for neighbouring ones. If a query fails, its error is emitted and `then`
+   * is not called.
+   */
   fetchMessages(
     wanted: readonly WhichMessage[],
     { origin }: QueryOptions,
@@ -222,7 +225,7 @@ export class Queries {
         const later = eventsOf(page.later);
         for (const event of eventsOf(page.runs).map(eventOf))
           if (event?.type === 'message') found.set(`${event.index} ${room}`, withLater(event, later));
-        // A page of long messages may end early.
+        // A page of long messages may be cut short by its size limit, so queue the messages that it did not reach.
         left.push(...near.filter((one) => one.index < index && !find(one)));
         next();
       });
@@ -319,7 +322,7 @@ export class Queries {
 
   /** Sends queries whose preceding commands have finished, up to `maxInFlight`. Status queries and file chunks do not count. */
   private sendNext(): void {
-    // An older gateway would drop a newer query, which would then wait for ever.
+    // Refuse newer queries here, because an older gateway would silently drop them and they would never be answered.
     if (this.session.isOldGateway())
       for (const entry of this.pending.values()) if (hasNewQuery(entry)) this.refuseAsTooNew(entry);
     let sent = 0;

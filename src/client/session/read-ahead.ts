@@ -4,11 +4,11 @@ import { TransferWindow } from './transfer-window';
 
 /** How many bytes of a file a server sends in one answer, with the default limits. */
 const PART_BYTES = 256 * 1024;
-/** The most parts of one download that are requested or wait for the reader. */
+/** Max parts of one download that are in flight or buffered for the consumer. */
 export const MAX_PARTS = 4;
 
 export interface PartSource {
-  /** Resolves with the first bytes of the range; with none beyond the end of the file. */
+  /** Reads a range. May resolve with only its first bytes, and resolves with no bytes beyond the end of the file. */
   read(offset: number, length: number): Promise<Uint8Array>;
   /** Whether a part that is not needed yet can be read without harm to other downloads. */
   mayReadAhead(): boolean;
@@ -20,7 +20,7 @@ export interface PartSource {
 export async function* readAhead(source: PartSource, from: number, to: number): AsyncGenerator<Uint8Array> {
   const request = (start: number, end: number) => {
     const answer = source.read(start, end - start);
-    // Nothing awaits the later parts once one has failed, or the reader has left.
+    // Avoid an unhandled rejection: nothing awaits the later parts once one has failed or the consumer has stopped.
     answer.catch(() => {});
     return { start, end, answer, sentMs: source.nowMs() };
   };

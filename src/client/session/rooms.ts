@@ -57,7 +57,10 @@ export class Rooms {
   private readonly requested = new Set<string>();
   /** The requested rooms that this client has joined so far. */
   private readonly entered = new Set<number>();
-  /** The present names of the rooms that this client has asked to join by a former name, by `keyOf` that name. */
+  /**
+   * For rooms that this client has asked to join by a former name: their current names, keyed by the normalized former
+   * name.
+   */
   private readonly presentNames = new Map<string, string>();
   /** How many messages each room is known to have. */
   private readonly messages = new Map<number, number>();
@@ -95,7 +98,7 @@ export class Rooms {
     return [...this.joined.values()];
   }
 
-  /** How many joins are acknowledged, but not yet shown. */
+  /** How many joins have been acknowledged, but not yet emitted as events. */
   get pendingJoins(): number {
     return this.joining.size + this.entering.length;
   }
@@ -142,7 +145,9 @@ export class Rooms {
     this.enter();
   }
 
-  /** Called before a join by a former name is acknowledged. */
+  /**
+   * Records that a room was requested by a former name, and now has another. Called before that join is acknowledged.
+   */
   onFormerName(former: string, name: string): void {
     this.presentNames.set(keyOf(former), name);
     if (this.requested.delete(keyOf(former))) this.requested.add(keyOf(name));
@@ -186,7 +191,8 @@ export class Rooms {
     this.messages.set(roomId, index);
     const isJoin = isOwn && kind === 'join';
     if (isJoin) this.joined.set(roomId, room);
-    // The rename of another room may have taken the name out of `requested` while this session's join was on its way.
+    // Also accept any join by this session, because renaming another room may have removed the name from `requested`
+    // while the join was in flight.
     if (isJoin && (this.requested.has(keyOf(room)) || event.session === this.identity.session))
       this.entered.add(roomId);
     if (this.entered.has(roomId) || !this.options.onlyJoined) {

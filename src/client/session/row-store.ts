@@ -70,7 +70,7 @@ export class RowStore {
     for (const [key, { call }] of this.entries) this.entries.set(key, { call, digest: 0 });
   }
 
-  /** Called when a message from the server was lost or late. */
+  /** Marks all subscriptions for a new sync, because a message from the server was lost or arrived out of order. */
   onMissed(): void {
     for (const key of this.entries.keys()) this.unsynced.add(key);
   }
@@ -109,7 +109,8 @@ export class RowStore {
     );
     this.queries.queryQuietly({ type: 'sync', subscriptions }, (answer) => {
       this.isSyncing = false;
-      // An older server refuses the whole request for one newer query, so it is repeated without those.
+      // Sync again if the answer was incomplete, or if an older server refused the whole request because of one newer
+      // query. The next request leaves such queries out.
       if (answer.type === 'sync' ? answer.more : answer.type === 'error' && answer.code === 'upgrading')
         this.onMissed();
       if (answer.type === 'error' && answer.code === TOO_LARGE) this.out.emit(answer);

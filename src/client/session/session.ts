@@ -69,7 +69,7 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly nickAdvice?: string;
   /** Advice appended to the error when the code is refused at a gateway. */
   readonly codeAdvice?: string;
-  /** Whether errors leave out the servers' hints about commands to type. */
+  /** Whether error messages omit the servers' hints about which command to type. */
   hidesHints?(): boolean;
   readonly random: Random;
   readonly limits: ClientLimits;
@@ -86,7 +86,7 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
    * refused, so this does not suit interactive clients.
    */
   readonly postsWithLogin?: boolean;
-  /** Do not ask who is absent or unreachable after a post. */
+  /** If set, the session does not check after each post whether the mentioned people are absent or unreachable. */
   readonly skipsMentionChecks?: boolean;
   /** Replay the events after this log position. By default only new events are delivered. */
   readonly after?: number | undefined;
@@ -122,7 +122,7 @@ export class ClientSession {
   private defaultKeyError = '';
   /** Why the servers refuse the login's signature; '' if they do not. */
   private proofError = '';
-  /** Whether the client has queried `profiles`, and so is told of their changes. */
+  /** Whether the client has queried `profiles`, in which case later changes of profiles are emitted too. */
   private watchesProfiles = false;
   /**
    * The command groups sent with the last `login` request; undefined if a plain `open` was used, which does not request
@@ -524,7 +524,10 @@ export class ClientSession {
     this.out.emitError('too-fast', message);
   }
 
-  /** The client's gateway has a new server, which knows the session, but not its requests and subscriptions. */
+  /**
+   * Called when the client's gateway has moved to a new server. That server knows the session, but its pending requests
+   * and subscriptions must be sent again.
+   */
   private onMoved({ server, reason, afterMs }: Extract<ToClientFrame, { readonly type: 'moved' }>): void {
     this.onServerLost();
     this.connection.setServer(server);
@@ -582,7 +585,7 @@ export class ClientSession {
    */
   private get maySendWithLogin(): boolean {
     const { size, bytes } = this.outstanding;
-    // The size is an estimate, and leaves out the header of each group.
+    // Allow only half of the limit, because `bytes` is an estimate that leaves out the header of each group.
     if (this.identity.isOpened || size > MAX_LOGIN_GROUPS || bytes > MAX_LOGIN_BYTES / 2) return false;
     return this.options.postsWithLogin || this.outstanding.pending.every(({ command }) => command.type === 'join');
   }
@@ -761,7 +764,8 @@ export class ClientSession {
       case 'error':
         if (message.code === 'not-open') return this.open();
         if (message.id === 0 && this.posts.replaceTooNew(message.code, this.nowMs)) return;
-        // A group that arrived twice is refused twice, perhaps after its replacement was acknowledged.
+        // Ignore a repeated refusal: a group of commands that arrived twice is refused twice, perhaps after its
+        // replacement was acknowledged.
         if (message.code === 'upgrading' && message.seq > 0) return;
         this.queries.onError(message);
         return this.outages.onProgress();
@@ -821,7 +825,7 @@ export class ClientSession {
     this.outages.onPostsLost(this.posts.giveUpHidden((seq) => this.queries.onRemoved(seq)));
     this.outages.onSentAgain(this.posts.resolve());
     this.sendPosts();
-    // Changes of the sidebar are not replayed, and a new server does not know of the subscription.
+    // Refetch the sidebar, because its changes are not replayed and a new server does not know of the subscription.
     this.sidebar.onChanged();
     this.outages.onLive(this.servedBy, this.nowMs);
     this.connection.emitOnline();
@@ -835,7 +839,7 @@ export class ClientSession {
     // A user who is in no room gets no `nick` event. Detect the change from the nick on this session's own later events.
     const missedNickChange = event.session === identity.session && event.nick !== identity.nick && !isRenamed;
     if (missedNickChange) this.onNewNick(event.nick, event.position);
-    // The author of a kick is the moderator.
+    // For a kick, look at the person who was kicked, because the event's author is the moderator.
     const kick = event.kind === 'kick' && eventOf(event);
     const isOwn = (kick && 'person' in kick ? kick.person : event.author) === identity.person;
     if (isOwn && event.kind === 'nick') identity.onNick(event.text, event.position);

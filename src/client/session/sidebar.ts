@@ -35,7 +35,7 @@ export class Sidebar {
   fetch({ watch = false, ...which }: Omit<SidebarQuery, 'type'>, options: QueryOptions, then: OnRows): void {
     const all: SidebarRow[] = [];
     const isDirect = (row: SidebarRow) => Number(isConversation(row.room));
-    // Only the first page waits for earlier commands, because they may be renumbered meanwhile.
+    // Only the first page waits for earlier commands, because their sequence numbers may change before the next page.
     const fetchFrom = (from: number, after = 0) =>
       this.queries.sendQuery({ ...which, type: 'sidebar', from, watch }, { ...options, after }, (page) => {
         all.push(...page.rows);

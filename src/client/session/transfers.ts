@@ -67,7 +67,9 @@ interface Upload {
   isPosted: boolean;
 }
 
-/** The bounds on the chunks in flight. A server drops the requests of a session beyond `server.queriesOfClient`. */
+/**
+ * The bounds on the number of chunks in flight. A server drops a session's requests beyond `server.queriesOfClient`.
+ */
 const MIN_CHUNKS = 3;
 export const MAX_CHUNKS = 16;
 /** The minimum time between two reports of progress. Each redraws the screen, which takes longer than sending a chunk. */
@@ -89,7 +91,7 @@ export class Transfers {
   private lastUpload = Promise.resolve();
   private readonly replies = new PendingReplies<QueryReply | AckEvent | ErrorEvent>('transfer ');
   private interrupt = () => {};
-  /** The unanswered reads of all downloads. */
+  /** How many reads are in flight, across all downloads. */
   private reads = 0;
 
   constructor(private readonly client: TransferClient) {}

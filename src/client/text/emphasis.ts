@@ -1,6 +1,6 @@
 /**
- * Decides which `*`, `_` and `~~` may begin or end emphasis. They count only around words, so that wildcards, pointers and
- * identifiers keep them (ADR 38). Pure.
+ * Decides which `*`, `_` and `~~` may begin or end Markdown emphasis. They do so only around words, so that pasted
+ * wildcards, pointers and identifiers are shown unchanged (ADR 38). Pure.
  */
 import { withoutCode } from './code';
 
@@ -28,7 +28,7 @@ const CLOSES_SINGLE = pattern(
 const OPENS_DOUBLE = pattern(
   String.raw`(?:(?<=^|${GAP})|(?<![a-zA-Z\d/\\.)\]])(?=[*~]+[-_@#$([]{0,3}${WORD}))(?:\*{2,3}(?![*/])|~~(?![~^]))`,
 );
-/** Parts of a line that show it to be a command or code. */
+/** Patterns that indicate that a line is a shell command or code. */
 const COMMAND_PARTS = [
   // An option, an assignment, or a pattern in a shell's `case`.
   /(?:^|\s)--?[a-z]| = |^\s*\(?\*\S+\*\)/,

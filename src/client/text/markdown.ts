@@ -51,7 +51,10 @@ export interface Table {
 type Token = ReturnType<Parser['parse']>[number];
 type Parser = InstanceType<typeof MarkdownIt>;
 
-/** The parser drops content nested deeper than this, so such a text is parsed again without quotations and lists. */
+/**
+ * The parser drops content that is nested deeper than this, so such a text is parsed again without quotations and
+ * lists.
+ */
 const MAX_DEPTH = 12;
 /** Bounds parsing time: a text over this many UTF-16 units gets no quotations, lists or headings, and other formatting stops there. */
 const MAX_RICH_UNITS = 16_384;
@@ -105,7 +108,7 @@ function newParser(more: readonly string[]): Parser {
       fence?.(state, line, end, isSilent) === true,
     { alt: ['paragraph', 'blockquote', 'list'] },
   );
-  // Narrow CommonMark's rule for emphasis. The source of an inline state is one line.
+  // Apply stricter rules for emphasis than CommonMark's (emphasis.ts). `this.src` is always a single line.
   parser.inline.State = class extends parser.inline.State {
     private readonly isCommand = isLikeCommand(this.src);
 

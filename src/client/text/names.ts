@@ -91,7 +91,10 @@ export function withMentionNames(profiles: Profiles, message: ListedMessage): Li
   return { ...message, text, matches: mergeRanges(matches), mentions: undefined };
 }
 
-/** An event with display names in place of nicks. A sentence such as "bob is now called rob" keeps the nick of its time. */
+/**
+ * Replaces the nicks in an event with display names. A nick that has changed since is kept, so that "bob is now called
+ * rob" still makes sense.
+ */
 export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: string | undefined }): RoomEvent {
   const named = (who: Author) => (profileOf(profiles, who)?.nick === who.nick ? nameOf(profiles, who) : who.nick);
   const by = event.by && named({ nick: event.by, author: event.event === 'join' ? event.byPerson : event.author });

@@ -1,4 +1,7 @@
-/** Finds the headings and tables of a message. Scripts and configuration files have `#` and `|` too, so the rules are strict. Pure. */
+/**
+ * Finds the Markdown headings and tables in a message. Pasted scripts and configuration files also contain `#` and `|`,
+ * so the rules are stricter than standard Markdown's. Pure.
+ */
 
 /**
  * Captures the `#` marks and the text of a heading. Lines that end in `.` or `#` do not match, because they are more
@@ -19,7 +22,7 @@ const TABLE_RULE = /^(?=.*\|)\|?(?: *:?-+:? *(?:\||$)){2,}$/;
 /** Max length of a table's column heading, because a narrow terminal repeats the heading for each row. */
 const MAX_NAME_UNITS = 100;
 
-/** Some lines of a paragraph. `heading`: its level, from 1. */
+/** A part of a paragraph: a heading, ordinary text or a table. `heading` is the heading's level, from 1. */
 export type Section =
   | { readonly text: string; readonly heading?: number }
   | { readonly rows: readonly (readonly string[])[]; readonly isRight: readonly boolean[] };

@@ -60,7 +60,10 @@ function pathOf({ position }: MessageEvent, { name }: Attachment): string {
   return `files/${position}-${safeName(name)}`;
 }
 
-/** A heading, and the text below it. Only headings are not indented, so that a program can tell the messages apart. */
+/**
+ * Formats a message as a heading line with the text below it. The text is indented, so that a program can tell where
+ * each message begins.
+ */
 function formatMessage(message: MessageEvent): string {
   const { room, index, time, text, target, edited, action, file } = message;
   const place = `${dateOf(time)} ${clockOf(time)} ${isConversation(room) ? 'to ' : 'in #'}${room}, message ${index}`;
