@@ -54,14 +54,14 @@ export function onAbsent(model: ChatModel, event: AnswerEvent<'absent'>): ChatMo
   const outside = event.rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
   const next = { ...model, outsiders: outside[0] && { room: outside[0].room, people: outside } };
   if (!model.hasButtons) return notice(next, answerLines(event).join('\n'));
-  // The web app names the outsiders in a banner, and keeps unclear names at the input.
+  // The web app lists mentioned non-members in a banner, and shows ambiguous or unknown names at the input.
   const unclear = event.rows.filter(({ typed, room }) => typed && findRoom(model, room) === model.current);
   const rows = event.rows.filter((row) => !outside.includes(row) && !unclear.includes(row));
   const unnotified = { room: model.current.key, lines: answerLines({ ...event, rows: unclear }) };
   return notice({ ...next, unnotified }, ...answerLines({ ...event, rows }));
 }
 
-/** Adds the people whom the user's last message named to its room. */
+/** Adds to the room those people whom the user's last message mentioned but who are not its members. */
 export function addOutsiders(model: ChatModel): Updated {
   const { room = '', people = [] } = model.outsiders ?? {};
   const effects = people.map(({ person }) => sendCommand({ type: 'add-to-room', room, nick: person }));
@@ -82,7 +82,7 @@ export function onTyping(
 
 /** The text of the typing indicator for the current room; '' if nobody is typing. */
 export function formatTyping({ typists, current, time, profiles }: ChatModel): string {
-  // An absolute difference, because this machine's clock may have been set back.
+  // Compare the absolute time difference, because this machine's clock may have been set back.
   const here = typists.filter((one) => one.room === current.key && Math.abs(time - one.time) < TYPING_MS);
   const nicks = here.map(({ who }) => nameOf(profiles, who)).sort();
   if (nicks.length > MAX_NAMED) return 'several people are typing';

@@ -88,14 +88,15 @@ export function reconcileDrafts(before: ChatModel, base: Drafts, stored: Drafts)
     const isUrgent = text === '' ? undefined : (isSwitchedHere ? our : their)?.isUrgent;
     const draft = { ...their, ...our, text, isUrgent } as RoomDraft;
     if (text !== '') drafts.push(draft);
-    // A draft can arrive under a room's new name before this tab learns of that name.
+    // Another tab may have saved a draft under a room's new name before this tab learned of the rename. Move it to the
+    // room now.
     const isUnplaced = !draft.thread && findRoom(model, draft.name) && before.drafts.some((one) => keyOf(one) === key);
     if (text !== (our?.text ?? '') || isUrgent !== our?.isUrgent || isUnplaced) model = placeDraft(model, draft);
   }
   return { model, drafts };
 }
 
-/** If both tabs have changed a text, both versions are kept. */
+/** A three-way merge of one draft's text. If both tabs have changed it, both versions are kept. */
 function mergeTexts(base = '', ours = '', theirs = ''): string {
   if (theirs === base) return ours;
   if (ours === base || theirs.startsWith(ours)) return theirs;
@@ -114,7 +115,10 @@ function placeDraft(before: ChatModel, saved: RoomDraft): ChatModel {
   return text === '' ? model : { ...model, drafts: [saved, ...model.drafts] };
 }
 
-/** A text as it stands in a draft. @param target the index of the message that it replies to */
+/**
+ * Formats a text for the input line, with a `/reply` prefix if it is a reply.
+ * @param target the index of the message that it replies to
+ */
 export function replyDraft(text: string, target: number | undefined): string {
   return target ? `/reply #${target} ${text}` : text;
 }
@@ -143,7 +147,10 @@ export function draftOf({ id, name, lostName, root, recipients, isUrgent }: Room
   };
 }
 
-/** An import numbers rooms and messages anew, so the draft of a thread whose room ID is gone moves to the room with its name. */
+/**
+ * Moves a thread's draft to the room of the same name if the saved room ID no longer exists. That happens after an
+ * import, which renumbers rooms and messages.
+ */
 export function rescueThreadDraft(model: ChatModel, saved: RoomDraft): ChatModel {
   const room = findRoom(model, saved.name);
   if (!room?.id || !saved.thread?.roomId || requestedRoom(model, saved.thread.roomId)) return model;

@@ -115,14 +115,14 @@ function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocat
 function roomOfPlace({ search, current, nick, linked }: ChatModel, place: HistoryLocation): string | undefined {
   if (place.type !== 'position') return current.name;
   const found = search?.messages.find(({ position }) => position === place.position);
-  // A link's name may have passed to another room.
+  // Prefer the room of the already fetched message, because the name in the link may now belong to another room.
   const shown = linked.find(({ message }) => message?.position === place.position)?.message;
   return place.room === undefined ? (found?.room ?? current.name) : (shown?.room ?? linkedRoom(place.room, nick));
 }
 
 /** Starts a jump. @param position the log position that the user typed, if any */
 function startJump(model: ChatModel, position?: number): ChatModel {
-  // The destination takes precedence over the first unread message.
+  // Stop the room from opening at its first unread message, because the jump's destination takes precedence.
   const next =
     model.current.name === NO_ROOM ? model : changeCurrent(model, (room) => ({ ...room, opensAtUnread: false }));
   return { ...next, destination: { from: model.current.key, position, index: undefined, remark: '' } };
@@ -161,7 +161,9 @@ function continueWith(model: ChatModel, room: string, query: Query): Updated {
   return { model: changeDestination(model, { pending }), effects: [queryFor(pending, query)] };
 }
 
-/** The other room that a jump will show once the servers have answered; undefined if there is none. */
+/**
+ * The room to which a pending jump will switch once the servers have answered; undefined if it will not switch rooms.
+ */
 export function awaitedRoom(model: ChatModel): string | undefined {
   const { destination, current, rooms } = model;
   const room = destination?.pending?.room;
@@ -221,7 +223,8 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
     return noEffects({ ...model, wantedThread: { room: name, index: highlighted } });
   if (!isWanted)
     return { model: notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`), effects };
-  // A notification, a link or a search result opens a mention just as the inbox does.
+  // Jumping to a mention from a notification, link or search result marks it as done, as opening it from the inbox
+  // does.
   if (highlighted && room.unreadSet.mentions.includes(highlighted))
     effects.push(sendCommand({ type: 'settle', room: name, index: highlighted }));
   const remark = model.destination?.remark;

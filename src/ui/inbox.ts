@@ -21,10 +21,10 @@ import type { Call, ChatModel } from './model';
 import { errorNotice, findRoom, notice, openRoom, roomsOf, showRoom } from './rooms';
 import { lastIndexOf } from './unread';
 
-/** The queries to which a window subscribes, so that it knows when the inbox changes. */
+/** The queries to which the model subscribes, so that it notices when the inbox changes. */
 export const INBOX_CALLS = [queryOf('threads'), queryOf('reminders')];
 
-/** The number on the inbox: mentions, direct messages, and what is due. */
+/** The number on the inbox's badge: unread mentions and direct messages, unacknowledged pages, and due reminders. */
 export function inboxCount(model: ChatModel): number {
   const due = dueItems(model).length - model.calls.filter((call) => isCountedAsUnread(model, call)).length;
   return roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, due);
@@ -36,7 +36,7 @@ function isCountedAsUnread(model: ChatModel, { room: name, index }: Call): boole
   return isConversation(name) ? has(room.unreadSet.ranges, index) : room.unreadSet.mentions.includes(index);
 }
 
-/** The messages that wait in the inbox although their rooms may have been read. */
+/** Unacknowledged pages and due reminders. They stay in the inbox even if their rooms have been read. */
 export function dueItems({ calls, reminders }: ChatModel): readonly WhichMessage[] {
   return [...calls, ...reminders.filter(({ due }) => due)];
 }
@@ -85,14 +85,16 @@ export function onInbox(model: ChatModel, { items }: InboxEvent): ChatModel {
     .map((item) => ({ ...item, unread: unreadOf(model, item) }))
     .filter(({ reason, message, unread }) => {
       if (reason === 'conversation') return unread > 0;
-      // A thread that an ignored person began is listed by its replies instead.
+      // Hide a thread that an ignored person began. Its replies are listed individually instead.
       if (reason === 'thread') return !isIgnored(model.settings.ignored, message);
       return reason !== 'notified' || !saved.has(message.position);
     });
   return { ...model, inbox };
 }
 
-/** The servers' read markers may lag behind the local read position. */
+/**
+ * An inbox item's unread count, corrected by the local read position, because the servers' read markers may lag behind.
+ */
 function unreadOf(model: ChatModel, { reason, room: name, message, unread }: InboxItem): number {
   const room = findRoom(model, name);
   if (room && reason === 'conversation') return countsOf(room).unread - countsOf(room).replies;
@@ -101,7 +103,10 @@ function unreadOf(model: ChatModel, { reason, room: name, message, unread }: Inb
   return isReadWithRoom && message.index <= (room.readThrough ?? 0) ? 0 : unread;
 }
 
-/** The items, with one row for all replies of a thread, so that a long thread does not bury the mentions. */
+/**
+ * The inbox's items for display. All replies of a thread share one row, so that a long thread does not bury the
+ * mentions.
+ */
 export function inboxItems({ inbox = [] }: ChatModel): readonly InboxItem[] {
   const listed = new Set<string>();
   return inbox.filter(({ reason, room, message }) => {
@@ -112,7 +117,9 @@ export function inboxItems({ inbox = [] }: ChatModel): readonly InboxItem[] {
   });
 }
 
-/** Settles a new mention. A message that is saved for later stays until it is marked as done. */
+/**
+ * Marks an unread mention as done. Other items are not affected: a saved message stays until the user marks it as done.
+ */
 export function settleItem(model: ChatModel, { reason, room, message, unread }: InboxItem): Updated {
   const isNew = reason === 'notified' && unread > 0;
   return { model, effects: isNew ? [sendCommand({ type: 'settle', room, index: message.index })] : [] };

@@ -34,7 +34,10 @@ export function onLeft(model: ChatModel, { room, roomId = 0 }: RoomRef): ChatMod
   return loseRoom({ ...model, leftRooms: [...model.leftRooms, roomId].slice(-MAX_LEFT_ROOMS) }, room);
 }
 
-/** Reloads a room that the user returns to. The session repeats no message, and the changes in between were not delivered. */
+/**
+ * Reloads the timeline of a room that the user has rejoined. Edits and deletions during their absence were not
+ * delivered, and the session does not emit old messages again.
+ */
 export function onReturned(model: ChatModel, { room: name, roomId, position }: RoomEvent): Updated {
   const next = changeRoom(model.thread?.id === roomId ? closeThread(model) : model, name, (room) => ({
     ...mapEntries(room, (entry) => (isLoggedEntry(entry) && entry.position < position ? undefined : entry)),
@@ -81,7 +84,7 @@ export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
     session,
     position: Math.max(model.position, position),
   };
-  // Conversations are opened by their rows of the sidebar.
+  // Do not open further direct conversations here. They are opened when their sidebar rows arrive.
   const opened = openJoinedRooms(
     next,
     listed.filter(({ room }) => !isConversation(room) || findRoom(next, room)),
@@ -104,7 +107,10 @@ function openJoinedRooms(model: ChatModel, places: readonly RoomRef[]): ChatMode
   return putRooms(model, rooms);
 }
 
-/** Closes the rooms that the user is no longer in, unless they have pending posts. A deleted room has no events that say so. */
+/**
+ * Closes the rooms that the user is no longer in, unless they have pending posts. This is needed because no event is
+ * replayed for a room that was deleted while the client was away.
+ */
 export function closeStaleRooms(model: ChatModel): ChatModel {
   const open = model.assumedRooms.flatMap((one) => findRoom(model, one) ?? []);
   const stale = open.filter(({ echoes, isKicked }) => echoes.length === 0 && !isKicked);

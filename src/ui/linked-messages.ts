@@ -1,4 +1,7 @@
-/** Fetches the messages that links in view point to, with the reader's rights, and keeps them current (ADR 92). Pure. */
+/**
+ * Fetches the messages that visible links point to, in order to preview them, and keeps them current (ADR 92). The
+ * queries run with the reader's permissions, not the sender's. Pure.
+ */
 
 import { queryOf } from '../chat/api/queries';
 import { isConversation } from '../chat/values/names';
@@ -16,9 +19,11 @@ import type { ChatModel, LinkedMessage } from './model';
 import { isUpToDate } from './rooms';
 import { unjoinedRoomsOf } from './search';
 
-/** Max links that are resolved: in one message, upward from the bottom of a view, and at the same time. */
+/** Limits on the links that are resolved: per message, per view (counted from the bottom), and concurrently. */
 const MAX_LINKS = { message: 3, view: 24, pending: 2 };
-/** How often a link is resolved again. The changes in the user's own rooms also arrive as events. */
+/**
+ * How often a linked message is fetched again. Less often in the user's own rooms, whose changes also arrive as events.
+ */
 const RECHECK_MS = { ownRoom: 300_000, other: 15_000 };
 const EXCERPT_UNITS = 512;
 export const NOTES = { loading: 'Loading the linked message…', unavailable: 'The linked message is not available.' };
@@ -50,7 +55,10 @@ export function excerptOf({ profiles }: ChatModel, message: MessageEvent): strin
   return (file ? `[file: ${file.name}] ` : cards ? '[card] ' : '') + plainOf(clipped(text, EXCERPT_UNITS));
 }
 
-/** A view runs this after `afterChange`. It is not a part of that, so that the web app can load it with the first link. */
+/**
+ * Resolves the links in view. A view calls this after `afterChange`. It is separate so that the web app can load this
+ * module only when it meets the first link.
+ */
 export function updateLinked(model: ChatModel, cause?: ClientEvent): Updated {
   const wanted = [model.thread, model.current].flatMap((room) =>
     (room ? messagesInView(room) : []).flatMap((one) => messageLinksOf(model, one)).slice(0, MAX_LINKS.view),
@@ -80,7 +88,7 @@ function begin(model: ChatModel, one: LinkedMessage): LinkedMessage {
   if (message) return { ...one, pending: { type: 'link', query: messageQuery(message.room, message.index) } };
   const room = linkedRoom(link.room, model.nick);
   if (!room || isConversation(room)) return lookIn(model, one, room ? [room] : []);
-  // The room may have been renamed, and another one may have its name now.
+  // First look up the link's room, because it may have been renamed, and another room may have its name now.
   return { ...one, pending: { type: 'link', query: queryOf('rooms', { room, position: link.position }) } };
 }
 
@@ -91,7 +99,10 @@ function lookIn({ time }: ChatModel, one: LinkedMessage, [room, ...rooms]: reado
   return { ...one, pending: { type: 'link', query, rooms } };
 }
 
-/** Takes the next step from a link's room to its index and to its message. */
+/**
+ * Handles an answer while a link is resolved. That takes up to three queries: for the room, for the message's index,
+ * and for the message.
+ */
 function onResponse(model: ChatModel, one: LinkedMessage, event: ClientEvent): LinkedMessage {
   const { link, pending } = one;
   if (event.type === 'place' && event.position === link.position)

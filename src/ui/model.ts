@@ -44,9 +44,9 @@ export interface ChatModel {
   readonly followed: readonly RowOf<'threads'>[];
   /** The messages that the person keeps for later. */
   readonly reminders: readonly RowOf<'reminders'>[];
-  /** The names of the rooms whose members are subscribed to. */
+  /** The IDs of the rooms whose member lists are subscribed to. */
   readonly watchedRooms?: readonly number[];
-  /** The cards of the current room whose alerts fire, the most severe first. */
+  /** The current room's cards that have firing alerts, the most severe first. */
   readonly openAlerts: readonly OpenAlert[];
   /** The chat's name and icon, once a server has sent them. */
   readonly branding?: BrandingRow | undefined;
@@ -62,7 +62,7 @@ export interface ChatModel {
   readonly inputAt: number;
   /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
-  /** The list that the view shows. The model keeps it up to date. */
+  /** Which list of messages the view has open, if any. The model keeps that list up to date. */
   readonly list?: 'inbox' | 'pins' | 'search' | undefined;
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;
@@ -70,13 +70,16 @@ export interface ChatModel {
   readonly destination?: Destination | undefined;
   /** Answers, hints and errors, oldest first. The view shows them outside the timeline, and removes them. */
   readonly notices: readonly Notice[];
-  /** Whether the view has buttons at its input for `confirmation` and `outsiders`, so that they need no notice. */
+  /**
+   * Whether the view shows buttons at its input for `confirmation` and `outsiders`, in which case no notice is added
+   * for them.
+   */
   readonly hasButtons?: boolean;
   /** Whether notices leave out hints about commands, for a user who has only used buttons. */
   readonly hidesHints?: boolean;
   /** The open thread, which is in the current room. */
   readonly thread?: ThreadModel | undefined;
-  /** The current room, while its thread stands in for it (`inThread`). */
+  /** Holds the actual current room while `inThread` has temporarily put the open thread in `current`. */
   readonly roomOfThread?: RoomModel | undefined;
   /** Whether the view currently shows something else instead of the open thread. */
   readonly isThreadCovered?: boolean;
@@ -110,9 +113,12 @@ export interface ChatModel {
   readonly leftRooms: readonly number[];
   /** The room to join if the server reports that the user is in no room; undefined after that report. */
   readonly defaultRoom: string | undefined;
-  /** The names or keys of open rooms that the user may not be in: from the web app's offline copy, or missing from a welcome. */
+  /**
+   * The names or keys of open rooms whose membership is unconfirmed: they come from the web app's offline copy, or the
+   * server's `welcome` did not list them.
+   */
   readonly assumedRooms: readonly (string | number)[];
-  /** The key of the room that was shown when the person asked to join one in a dialog of the web app. */
+  /** The key of the room that was on screen when the user asked to join another room in a dialog of the web app. */
   readonly joinedFrom?: number | undefined;
 
   // Posting (run-command.ts)
@@ -129,7 +135,7 @@ export interface ChatModel {
   /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
   readonly entered?:
     | (Readonly<{ typed: string; room: number; root: number | undefined; id: string }> & {
-        /** Those whom the notes of its draft have named. */
+        /** The unreachable people about whom the user was already warned while typing this input. */
         readonly unreachable: RowsOf<'unreachable'>;
       })
     | undefined;
@@ -160,7 +166,7 @@ export interface ChatModel {
   readonly levels: ReadonlyMap<string, Level>;
   /** The people whom the user's last message named, but who are not in its room. */
   readonly outsiders?: { readonly room: string; readonly people: RowsOf<'absent'> } | undefined;
-  /** Why names in the user's last message notified nobody, for a view that `hasButtons`. `room` is a key. */
+  /** Why mentions in the user's last message notified nobody. Only set if `hasButtons`. `room` is the room's key. */
   readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: readonly InboxItem[] | undefined;
@@ -174,11 +180,11 @@ export interface ChatModel {
   readonly typed?: { readonly room: string; readonly time: number } | undefined;
 
   // Urgent messages and groups (calls.ts, reach.ts)
-  /** The urgent messages that have called the user, and that nobody has acknowledged. The oldest comes first. */
+  /** The urgent messages that have paged the user, and that nobody has acknowledged. The oldest comes first. */
   readonly calls: readonly Call[];
-  /** Whether calls get through the user's pauses, quiet hours and muted rooms. */
+  /** Whether pages ring even during the user's notification pauses and quiet hours, and in muted rooms. */
   readonly allowsUrgent: boolean;
-  /** The numbers of the people who have paused their notifications, or are in quiet hours. */
+  /** The numeric IDs of the people who have paused their notifications, or are in quiet hours. */
   readonly paused: ReadonlySet<number>;
   readonly reach: readonly Reach[];
   /** The groups for completion, and when they were last requested. */
@@ -188,33 +194,36 @@ export interface ChatModel {
 
 export interface Call extends RowOf<'urgent-messages'> {
   readonly message?: MessageEvent | undefined;
-  /** Set while the message has to be fetched, because a step may have to ring. */
+  /** Set while the message has to be fetched to decide whether a new escalation step should ring. */
   readonly fetch?: 'wanted' | 'requested' | undefined;
-  /** The time of the last step that has rung. */
+  /** The time of the last escalation step for which this client has rung. */
   readonly rungAt?: number;
 }
 
 export interface LinkedMessage {
   readonly link: Link;
   readonly message?: MessageEvent | undefined;
-  /** The purpose of the query in flight. `rooms`: those that may have the message, if the queried one does not. */
+  /**
+   * The query in flight for this link. `rooms` lists the rooms to try next if the queried one does not have the
+   * message.
+   */
   readonly pending?: { readonly type: 'link'; readonly query: Query; readonly rooms?: readonly string[] };
   /** When the link was last resolved, milliseconds since the epoch. */
   readonly checkedAt?: number;
 }
 
-/** Whom a draft would not reach. */
+/** The result of checking a draft for addressed people who would not be notified (reach.ts). */
 export interface Reach {
   readonly draftId: number;
   readonly draft: string;
   readonly isUrgent: boolean | undefined;
-  /** Whom the draft addresses; undefined if it is no message. */
+  /** The arguments for the query `unreachable`: whom the draft addresses. Undefined if the draft is not a message. */
   readonly args: (ArgsOf<'unreachable'> & { readonly room: string }) | undefined;
   /** When `args` changed; undefined once the query is sent. */
   readonly changedAt?: number | undefined;
   readonly answeredAt?: number | undefined;
   readonly rows: RowsOf<'unreachable'>;
-  /** The names in an urgent draft that nobody has. */
+  /** The names mentioned in an urgent draft that match no person or group. */
   readonly unknown: readonly string[];
 }
 
@@ -257,7 +266,7 @@ export interface RoomDraft {
 export type Drafts = readonly RoomDraft[];
 
 export interface Menu extends Typed {
-  /** The end of `before`, which a candidate replaces. */
+  /** The word being completed. It is the end of `before`, and the chosen candidate replaces it. */
   readonly word: string;
   readonly candidates: readonly Candidate[];
   /** The index of the selected candidate, which has been inserted into the draft; -1 for none. */
@@ -283,13 +292,13 @@ export interface Destination {
   readonly pending?: { readonly room: string } | undefined;
   /** The index of the message to show; undefined until the server has resolved it. */
   readonly index: number | undefined;
-  /** Set if a room opens at its first unread message. That message is not selected. */
+  /** Set if the jump only opens a room at its first unread message. That message is then not selected. */
   readonly isOpening?: true;
   /** The key of the room that was shown when the user started the jump. */
   readonly from: number;
   /** The log position that the user typed; undefined for other kinds of destination. */
   readonly position: number | undefined;
-  /** Whether the room's name is from a link, and may have belonged to another room when that was made. */
+  /** Set if the room's name comes from a link. The name may have belonged to another room when the link was made. */
   readonly isNameUnchecked?: true;
   /** A notice to add once the message is shown; '' for none. */
   readonly remark: string;

@@ -79,7 +79,7 @@ import {
 import { startSearch } from './search';
 import { lastIndexOf, markAllRead } from './unread';
 
-/** From this many members on, the user has to confirm `@channel`. */
+/** In a room with at least this many members, the user has to confirm a message with `@channel`. */
 const LARGE_ROOM = 10;
 /** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
@@ -111,13 +111,16 @@ export function enter(
   return { ...done, model: action === parsed ? sent : setUrgent(sent, false) };
 }
 
-/** Shows the prompt that the draft's action needs. @returns undefined if there is none, or if it was shown for this draft */
+/**
+ * Asks for confirmation if the action needs it, as `@channel` in a large room does.
+ * @returns undefined if it needs none, or if the user has entered the same draft again
+ */
 export function promptFirst(model: ChatModel, action: Action, typed = model.current.draft): ChatModel | undefined {
   const [room, audience] = [model.current.name, audienceOf(model, action)];
   const prompt = audience
     ? `Notify ${audience}? Press Enter again to confirm.`
     : callsNobody(addresseesOf(model, action))
-      ? 'Not sent yet: mention whom to call, or send it again to post it anyway'
+      ? 'Not sent yet: mention whom to page, or send it again to post it anyway'
       : privateRoomConfirmation(model, action) || pendingJumpConfirmation(model, action);
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
   const next = { ...model, confirmation: { typed, room, id: '', isWarned: true, audience } };
@@ -125,14 +128,20 @@ export function promptFirst(model: ChatModel, action: Action, typed = model.curr
   return audience && model.hasButtons ? next : notice(next, prompt);
 }
 
-/** The question to ask before a message is posted in the room that a slow jump is about to leave; otherwise ''. */
+/**
+ * The confirmation prompt for a message typed while a slow jump to another room is pending, which may be meant for that
+ * room; otherwise ''.
+ */
 function pendingJumpConfirmation(model: ChatModel, action: Action): string {
   const [room, here] = [awaitedRoom(model), model.current.name];
   if (!room || addresseesOf(model, action)?.room !== here) return '';
   return `${roomLabel(room)} is not open yet. Send it again to post in ${roomLabel(here)}.`;
 }
 
-/** The question to ask before a new guest, bot or webhook gets into a private room only because that is open; otherwise ''. */
+/**
+ * The confirmation prompt for an invitation that would let a guest, bot or webhook into a private room merely because
+ * it is the current room; otherwise ''.
+ */
 function privateRoomConfirmation({ current, connecting }: ChatModel, action: Action): string {
   if (action.type !== 'invite' || !('room' in action.invitation) || action.invitation.room === '') return '';
   // Until the client has connected, it does not know which rooms are private.
@@ -298,7 +307,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const shows = confirmationOf(model, command);
   if (shows) next = { ...next, onAck: { id, shows } };
   if ('group' in command) next = { ...next, groupsAt: 0 };
-  // Taking part in a previewed room joins it.
+  // Posting or reacting in a previewed room joins the room first.
   const room = command.type === 'say' || command.type === 'react' ? command.room : '';
   const join = findRoom(roomAsCurrent(model), room)?.preview
     ? [sendCommand({ type: 'join', room, create: false })]
@@ -312,7 +321,8 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const effects: Effect[] = [...join, sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
-    // A room with an ID is a remembered one, which a join would create again if it has been deleted.
+    // Skip the join if the room's ID is remembered from the last run: the room may have been deleted, and a join would
+    // recreate it.
     if (!findRoom(model, name)?.id) effects.unshift(joinFirstRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
@@ -332,7 +342,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
 function confirmationOf(model: ChatModel, command: ByName<Command>): string | Query | undefined {
   if (command.type === 'later') return laterConfirmation(command);
   if (command.type === 'away') return statusConfirmation(model, command);
-  if (command.type === 'acknowledge-incidents') return 'the incidents are acknowledged';
+  if (command.type === 'acknowledge-incidents') return 'the disk events are acknowledged';
   if (command.type === 'acknowledge') return acknowledgedText(model, command);
   if (command.type === 'allow-urgent') return queryOf('urgent-setting');
   if (command.type === 'set-alert-group' || command.type === 'set-heartbeat')
@@ -371,14 +381,17 @@ function confirmFirst(
   return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
-/** Executes an action. If it would also end bots or other credentials, it first lists them, and runs when entered again. */
+/**
+ * Executes an action. If it would also revoke bots or other credentials, these are listed first, and the action runs
+ * only when it is entered again.
+ */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.confirmation?.typed === typed && model.confirmation.isWarned ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);
   const { queries, advice } = review;
   return {
     model: { ...model, confirmation: { typed, room: model.current.name, id: '', isWarned: false } },
-    // The advice refers to the lists, so it follows the last one.
+    // The advice refers to the queried lists, so it is shown after the answer to the last query.
     effects: queries.map((query) =>
       query === queries.at(-1) ? queryFor({ type: 'review', typed, advice }, query) : sendQuery(query),
     ),
@@ -410,7 +423,7 @@ function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
   if (query.type !== 'query' || query.what !== 'pins') return { model, effects: [sendQuery(query)] };
   const room = requestedRoom(model, query.args.room);
-  // Only members learn of deletions, so the pins of another room would outlive their messages on the screen.
+  // Refuse for other rooms: only members receive deletions, so a deleted pinned message would stay on screen.
   if (!room) return noEffects(errorNotice(model, notIn(model, String(query.args.room))));
   return { model: showRoom(model, room.key), effects: [{ type: 'pins' }] };
 }

@@ -15,7 +15,7 @@ export interface CommandEntry {
   readonly help: string;
   /** Set if only admins may use the command. `/help` lists such commands separately. */
   readonly admins?: true;
-  /** Set if `--plain` and `--json` lack the command: the advice to show there instead. */
+  /** Set if the command is unavailable with `--plain` and `--json`: the advice to show in those modes instead. */
   readonly onlyInWindow?: string;
   /**
    * @param first,second the arguments; '' if one was left out
@@ -35,7 +35,10 @@ export interface MessageAction {
   readonly key: string;
   /** Returns the text with which to prefill the draft. If undefined, the command runs at once, or starts an edit. */
   readonly start?: (message: MessageEvent) => string;
-  /** With `own`, the action defaults to the user's own last message if none is selected. With `alert`, it needs one that fires. */
+  /**
+   * With `own`, the action defaults to the user's last message if none is selected. With `alert`, it needs a firing
+   * alert.
+   */
   readonly of?: 'own' | 'alert';
 }
 

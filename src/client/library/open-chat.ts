@@ -49,7 +49,10 @@ export interface OpenOptions
 const CLOSE_MS = 10_000;
 /** How long `close` waits for the servers if no post is pending. */
 const IDLE_CLOSE_MS = 1000;
-/** How long a consumer waits for its event to reach the main session too, before it sends a command instead. */
+/**
+ * How long a consumer waits for its event to reach the main session too. After that, it posts a placeholder command,
+ * whose outcome proves that the main session's server has caught up.
+ */
 const DELIVERY_MS = 50;
 
 const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connection to the chat is closed' };
@@ -279,7 +282,8 @@ class OpenChat implements Chat {
   private async untilApplied(position: number): Promise<void> {
     const isBehind = () => this.state === 'open' && this.session.state.position < position;
     if (isBehind()) await settledWithin(DELIVERY_MS, this.nextEvent.promise);
-    // A server reports a command's outcome only after it has applied all earlier rounds.
+    // Post a placeholder and wait for its outcome, which the server reports only after it has applied all earlier
+    // rounds.
     if (isBehind()) await this.outcomeOf(PLACEHOLDER);
   }
 

@@ -33,12 +33,15 @@ const PROBE_AFTER_TICKS = 2;
 /** Ticks of silence before the other endpoints are probed. It grows while the client's own network seems slow. */
 const TIMEOUT_TICKS = 4;
 const MAX_TIMEOUT_TICKS = 64;
-/** A longer timeout is reset when the network has not seemed slow for this multiple of it. */
+/** A raised timeout returns to its default once the network has not seemed slow for this many times that timeout. */
 const SETTLED_TIMEOUTS = 5;
-/** A frame gets one more tick for this many of its bytes, which is what a slow mobile network sends in that time. */
+/** A large frame extends the timeout by one tick per this many bytes, which a slow mobile network sends in a tick. */
 const BYTES_PER_TICK = 8 * 1024;
 const PROBE_EVERY_TICKS = 4;
-/** How long a search leaves gateways out. An election is over sooner, and so is the handshake with a balancer that can be reached. */
+/**
+ * A search for another endpoint tries gateways only after this many ticks. An election, or the handshake with a
+ * reachable balancer, takes less time.
+ */
 const GATEWAYS_AFTER_TICKS = 4;
 /** This many ticks after its timeout, a silent gateway is reported as down and dialled again: its name may lead elsewhere by now. */
 const LOST_AFTER_TICKS = 10;
@@ -53,13 +56,13 @@ const ADDRESSES_REQUEST = [encodeClient({ type: 'addresses-request' }), NO_PAYLO
 export interface Balancers {
   /** The addresses among which the first one to try is chosen at random; at least one. */
   readonly endpoints: readonly string[];
-  /** Without it, the client only ever uses `endpoints`. */
+  /** Further addresses to fail over to. If it is missing, the client only ever uses `endpoints`. */
   readonly addressBook?: AddressBook | undefined;
   /** The expected cluster name; '' accepts any cluster. */
   readonly cluster: string;
   readonly transport: ClientTransport;
   readonly machine: Machine;
-  /** What to send first on each connection to an endpoint. It needs an `addressBook`. */
+  /** Returns the frames to send first on each connection to an endpoint. Only used together with an `addressBook`. */
   readonly preambleFor?: (endpoint: string) => Frames | undefined;
   /** If set, the client uses this shared connection instead of opening its own. */
   readonly sharedConnection?: SharedConnection;
@@ -80,13 +83,15 @@ export interface BalancerConnection extends Dealer {
   onStall?(): void;
   /** Reports that the client has refused one of its own requests for its size, so that a gateway can log it. */
   onTooLarge?(): void;
-  /** Makes the endpoint answer, so that its loss is noticed although the client has nothing to send. */
+  /**
+   * Sends a request that the endpoint must answer, so that a dead endpoint is noticed even while the client is idle.
+   */
   probe?(): void;
 }
 
 /** A connection shared by many clients in one process. It detects a silent balancer on behalf of all of them. */
 export interface SharedConnection {
-  /** Set while the connection has no server, which its clients learn only later. It resolves when there is one again. */
+  /** Set while the connection has no server, before its clients are told so. Resolves when it has a server again. */
   readonly recovery?: Promise<void> | undefined;
   open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): BalancerConnection;
 }
@@ -137,11 +142,11 @@ class Failover implements BalancerConnection {
   private ticks = 0;
   /** For how many ticks the client has been looking for another endpoint. */
   private searchTicks = 0;
-  /** How many more ticks the last stall counts. */
+  /** For how many more ticks the endpoint counts as unhealthy because of the last reported stall. */
   private stallTicks = 0;
   /** How many ticks the endpoint has left the client without a reply; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
-  /** The ticks that the largest unanswered frame may need to be sent. */
+  /** Extra ticks of timeout, for the time that the largest unanswered frame may take to send. */
   private sendingTicks = 0;
   private timeoutTicks = TIMEOUT_TICKS;
   /** When the network last seemed slow. */
@@ -202,7 +207,10 @@ class Failover implements BalancerConnection {
     return (this.silentTicks ?? 0) >= this.timeoutTicks + this.sendingTicks;
   }
 
-  /** Whether a gateway has been silent for so long that the session is told. In a browser it has no pings of its own. */
+  /**
+   * Whether the gateway has been silent for so long that it is reported as down. A session in a browser sends no pings,
+   * so it would not notice by itself.
+   */
   private get isGatewayLost(): boolean {
     const lostTicks = this.timeoutTicks + this.sendingTicks + LOST_AFTER_TICKS;
     return isGatewayUrl(this.current.endpoint) && this.current.isUp && (this.silentTicks ?? 0) >= lostTicks;
@@ -253,7 +261,7 @@ class Failover implements BalancerConnection {
     if (connection === this.current) {
       this.availability = 'unheard';
       this.hasRequestedAddresses = false;
-      // The silence of an earlier socket says nothing about this one.
+      // Restart the silence count for a new socket, because the previous socket's silence says nothing about it.
       if (state === 'up') this.silentTicks &&= 0;
       this.scheduleTick();
       if (state === 'down') this.search();
@@ -302,7 +310,10 @@ class Failover implements BalancerConnection {
     this.slowMs = this.nowMs();
   }
 
-  /** Only an endpoint with a server is asked for the addresses: one that was taken out of the cluster has an outdated list. */
+  /**
+   * Ends the search, and asks once for the cluster's addresses. Only an endpoint with a server is asked, because one
+   * that was removed from the cluster has an outdated list.
+   */
   private onHealthy(): void {
     this.stopSearching();
     if (this.hasRequestedAddresses || !this.balancers.addressBook?.learn) return;
@@ -345,7 +356,7 @@ class Failover implements BalancerConnection {
     this.onStateChange(state, refused);
   }
 
-  /** Dials the endpoints that are worth trying by now. */
+  /** Connects to the other endpoints that are worth trying at this stage of the search. */
   private search(): void {
     if (this.isClosed) return;
     const { addressBook, endpoints } = this.balancers;

@@ -124,14 +124,14 @@ export class ChatSession {
     return this.requests.sendQuery(query);
   }
 
-  /** A message as it is now; undefined if the room no longer has it. */
+  /** Fetches a message with its edits and reactions applied; undefined if the room no longer contains it. */
   async messageAt(room: WhichRoom, index: number): Promise<MessageEvent | ErrorEvent | undefined> {
     const page = await this.sendQuery(messageQuery(room, index));
     if (page.type === 'error') return page;
     return page.messages.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
   }
 
-  /** The present state of an urgent message; undefined for another message, or if the query fails. */
+  /** The current state of an urgent message; undefined if the message is not urgent, or if the query fails. */
   async urgencyOf(room: WhichRoom, index: number): Promise<Urgency | undefined> {
     const message = await this.messageAt(room, index);
     return message?.type === 'message' ? message.urgency : undefined;

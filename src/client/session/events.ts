@@ -38,13 +38,13 @@ export interface Origin {
   readonly id: string;
   /** The input line number, from 1; 0 for none. */
   readonly line: number;
-  /** Any data by which the caller tells what a query was for. It stays in this process. */
+  /** Arbitrary data with which the caller recognises what a query was for. It is never sent to a server. */
   readonly purpose?: unknown;
 }
 
 export const NO_ORIGIN: Origin = { id: '', line: 0 };
 
-/** The fields that an event repeats from its request. */
+/** The fields that an answer or error event echoes from its request, so that the caller can match the two. */
 export function idOf({ id, purpose }: Origin = NO_ORIGIN): Partial<Pick<Origin, 'id' | 'purpose'>> {
   return { ...(id !== '' && { id }), ...(purpose !== undefined && { purpose }) };
 }
@@ -84,7 +84,7 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly action?: true;
   /** Set for a notice, to which bots do not reply. */
   readonly notice?: true;
-  /** Set if the message has called people. `urgency` has its state, also if it was sent as urgent and called nobody. */
+  /** Set if the message has paged people. `urgency` has its state, even if it was sent as urgent but paged nobody. */
   readonly urgent?: boolean;
   /** Set for a reply that the servers wrote, to say how the alert in its `target` has changed. */
   readonly alertChange?: boolean;
@@ -94,11 +94,14 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly tags?: string;
   /** In a direct conversation: the same as `roomId`, for the programs that read this field. */
   readonly conversation?: number;
-  /** Stands in for a message that retention has deleted, in an inbox. Only its room and index are known. */
+  /** Set on an inbox's placeholder for a message that retention has deleted. Only its room and index are known. */
   readonly expired?: true;
-  /** Set by a view's model for a reply that shows its thread in the room, because the first message cannot. */
+  /**
+   * Set by the UI model on a reply that represents its thread in the room, because the thread's first message cannot be
+   * shown.
+   */
   readonly headsThread?: boolean;
-  /** Posted before this client joined the room. */
+  /** Set if the message was posted before this client joined the room. */
   readonly earlier?: true;
 }
 
@@ -199,7 +202,7 @@ interface RoomEventBase extends RoomRef {
   readonly outside?: boolean;
   /** Set on a join that is not in the log: the client generates it on opening a room of which the user is already a member. */
   readonly again?: true;
-  /** Set on such a join if the room was asked for by this former name. */
+  /** Set on a join with `again` if the client asked for the room by a former name: that name. */
   readonly former?: string;
 }
 
@@ -321,10 +324,12 @@ export interface InboxEvent extends Reply {
   readonly items: readonly InboxItem[];
 }
 
-/** Something that waits for the user. */
+/** An entry of the inbox: a message, thread or direct conversation that needs the user's attention. */
 export type InboxItem = {
   readonly room: string;
-  /** How many messages wait. It is 0 for a mention that has been read, and for a saved message that is not due. */
+  /**
+   * The number of unread messages. It is 0 for a mention that has been read, and for a saved message that is not due.
+   */
   readonly unread: number;
   /** Set if counting stopped early, so that there may be more. */
   readonly capped?: true;
@@ -332,7 +337,7 @@ export type InboxItem = {
   readonly remindAt?: number;
 } & (
   | { readonly reason: 'urgent' | 'thread' | 'saved' | 'notified'; readonly message: MessageEvent }
-  // Only the latest conversations have their last unread message.
+  // `message` is the last unread message. It is fetched only for the most recent conversations.
   | { readonly reason: 'conversation'; readonly message?: MessageEvent | undefined }
 );
 
@@ -367,7 +372,7 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<
   readonly more?: true;
   /** Set if the server pushed this answer without a query, because the result changed. */
   readonly isNews?: true;
-  /** Why a subscribed query has no rows. */
+  /** Set if the server has refused a subscribed query: the reason. There are then no rows. */
   readonly refusal?: string;
   /** In a change of `profiles`: the person shares no room with the user. */
   readonly outside?: boolean;
@@ -420,7 +425,7 @@ export interface SidebarEvent extends Reply {
 export type ListedMessage = MessageEvent & Partial<FoundMessage>;
 export type SearchResults = Omit<FoundEvent, 'type' | 'messages'> & { readonly messages: readonly ListedMessage[] };
 
-/** New rows of a sidebar that is watched. */
+/** Updated rows of the sidebar. Emitted only after a `sidebar` query with `watch`. */
 export interface SidebarRowsEvent {
   readonly type: 'sidebar-rows';
   readonly rows: readonly SidebarRow[];

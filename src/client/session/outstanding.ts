@@ -28,7 +28,10 @@ export interface OutstandingCommand {
   sends: number;
   /** Set if the command needs a newer protocol version than the cluster runs. A placeholder is then sent in its place. */
   isTooNew?: true;
-  /** Set if a replay may lack the command's event, as when the user lost its room after sending it. */
+  /**
+   * Set if the command's event may be missing when the log is replayed, for example because the user lost access to its
+   * room after sending it.
+   */
   mayBeHidden?: true;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierSend | undefined;
@@ -119,7 +122,10 @@ export class Outstanding {
     return this.remove((each) => each.seq > this.everSent && each.id === id && !each.before);
   }
 
-  /** Whether an ended session may have committed pending commands. Sending waits until that is known, to avoid duplicates. */
+  /**
+   * Whether it is still unknown if a previous session committed some of the pending commands. Nothing is sent until
+   * that is known, to avoid duplicates.
+   */
   get isUncertain(): boolean {
     return this.uncertain > 0;
   }

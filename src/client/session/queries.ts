@@ -105,7 +105,7 @@ function hasNewQuery({ query }: Pending): boolean {
   return query.type === 'query' && isNewQuery(query);
 }
 
-/** Whether a server of the previous release cannot decode the query. */
+/** Whether the query was added in this release, so that a server of the previous release cannot decode it. */
 export function isNewQuery({ what }: Pick<QueryCall, 'what'>): boolean {
   return QUERIES.get(what)?.since !== undefined;
 }
@@ -145,7 +145,7 @@ export class Queries {
     return this.pending.size;
   }
 
-  /** Whether the present server or gateway is known to lack the queries of this release. */
+  /** Whether the current server or gateway is known to run an older release, which lacks the newer queries. */
   get lacksNewQueries(): boolean {
     return this.isServerOld || this.session.isOldGateway();
   }
@@ -193,7 +193,10 @@ export class Queries {
     });
   }
 
-  /** Fetches messages, with one query for those that are close together. If a query fails, its error is the answer. */
+  /**
+   * Fetches messages by index, with one query for neighbouring ones. If a query fails, its error is emitted and `then`
+   * is not called.
+   */
   fetchMessages(
     wanted: readonly WhichMessage[],
     { origin }: QueryOptions,
@@ -222,7 +225,7 @@ export class Queries {
         const later = eventsOf(page.later);
         for (const event of eventsOf(page.runs).map(eventOf))
           if (event?.type === 'message') found.set(`${event.index} ${room}`, withLater(event, later));
-        // A page of long messages may end early.
+        // A page of long messages may be cut short by its size limit, so queue the messages that it did not reach.
         left.push(...near.filter((one) => one.index < index && !find(one)));
         next();
       });
@@ -254,14 +257,14 @@ export class Queries {
   /** Handles an error from the server. An error with ID 0 belongs to no query. */
   onError({ id, code, message }: ErrorAnswer): void {
     if (code === TOO_MANY_QUERIES) return; // The query stays pending and is retried later.
-    // An older server cannot decode a newer query, and so cannot tell its ID (ADR 26).
+    // An older server cannot decode a newer query, so its error does not have the query's ID (ADR 26).
     const tooNew =
       id === 0 && code === 'bad-request' && [...this.pending.values()].find((one) => one.isSent && hasNewQuery(one));
     if (tooNew) {
       this.isServerOld = true;
       return this.refuseAsTooNew(tooNew);
     }
-    // A query that was sent twice is refused twice.
+    // Ignore the second error that an older server sends if the newer query was resent.
     if (id === 0 && code === 'bad-request' && this.isServerOld) return;
     const entry = this.forget(id);
     if (entry?.onError) entry.onError(code, message);
@@ -319,7 +322,7 @@ export class Queries {
 
   /** Sends queries whose preceding commands have finished, up to `maxInFlight`. Status queries and file chunks do not count. */
   private sendNext(): void {
-    // An older gateway would drop a newer query, which would then wait for ever.
+    // Refuse newer queries here, because an older gateway would silently drop them and they would never be answered.
     if (this.session.isOldGateway())
       for (const entry of this.pending.values()) if (hasNewQuery(entry)) this.refuseAsTooNew(entry);
     let sent = 0;
@@ -391,7 +394,7 @@ export class Queries {
   }
 }
 
-/** The query for one message as it is now. */
+/** Builds the query that fetches a single message with its later edits and reactions. */
 export function messageQuery(room: WhichRoom, index: number) {
   return { type: 'history', room, before: index + 1, limit: 1 } as const;
 }

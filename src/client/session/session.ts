@@ -69,7 +69,7 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly nickAdvice?: string;
   /** Advice appended to the error when the code is refused at a gateway. */
   readonly codeAdvice?: string;
-  /** Whether errors leave out the servers' hints about commands to type. */
+  /** Whether error messages omit the servers' hints about which command to type. */
   hidesHints?(): boolean;
   readonly random: Random;
   readonly limits: ClientLimits;
@@ -81,9 +81,12 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly outbox?: Pick<Outbox, 'saved'>;
   /** Connect without opening a session, only to download files with tickets and to query the chat's name. */
   readonly withoutSession?: boolean;
-  /** Send the first posts with the login. They then count as sent even if that is refused, so it is not for a user who waits. */
+  /**
+   * Sends the first posts together with the login, to save a round trip. They count as sent even if the login is
+   * refused, so this does not suit interactive clients.
+   */
   readonly postsWithLogin?: boolean;
-  /** Do not ask who is absent or unreachable after a post. */
+  /** If set, the session does not check after each post whether the mentioned people are absent or unreachable. */
   readonly skipsMentionChecks?: boolean;
   /** Replay the events after this log position. By default only new events are delivered. */
   readonly after?: number | undefined;
@@ -119,9 +122,12 @@ export class ClientSession {
   private defaultKeyError = '';
   /** Why the servers refuse the login's signature; '' if they do not. */
   private proofError = '';
-  /** Whether the client has queried `profiles`, and so is told of their changes. */
+  /** Whether the client has queried `profiles`, in which case later changes of profiles are emitted too. */
   private watchesProfiles = false;
-  /** The commands that the last login has carried; undefined if that was a plain `open`, which carries no `read` either. */
+  /**
+   * The command groups sent with the last `login` request; undefined if a plain `open` was used, which does not request
+   * the log's first page either.
+   */
   private loginGroups: Uint8Array[] | undefined;
 
   private readonly out = new EffectQueue();
@@ -212,7 +218,10 @@ export class ClientSession {
     return this.identity.person;
   }
 
-  /** The numeric ID of the person whose budgets the user shares, such as a bot's owner. */
+  /**
+   * The numeric ID of the user's budget owner: the person against whose limits the user's activity counts, such as a
+   * bot's owner.
+   */
   get payer(): number {
     return this.identity.payer;
   }
@@ -317,7 +326,9 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Keeps the rows of these queries up to date, instead of those that `owner` has subscribed to before. */
+  /**
+   * Subscribes to these queries, so that their rows are kept current. Replaces the earlier subscriptions of `owner`.
+   */
   subscribe(owner: unknown, calls: readonly QueryCall[], nowMs: number): Effects {
     this.nowMs = nowMs;
     this.rows.subscribe(owner, calls);
@@ -406,7 +417,10 @@ export class ClientSession {
     return this.finishStep();
   }
 
-  /** Answered pings prove little: they are small, and go no further than the balancer. */
+  /**
+   * Reports a stall if the session has waited too long for the cluster. Answered pings do not count as progress,
+   * because they are small and only reach the balancer.
+   */
   private watchProgress(listening: boolean): void {
     const isWaiting = !this.options.withoutSession && (this.outstanding.size > 0 || !this.reader.live);
     if (!isWaiting || !listening) this.stall.disarm();
@@ -510,7 +524,10 @@ export class ClientSession {
     this.out.emitError('too-fast', message);
   }
 
-  /** The client's gateway has a new server, which knows the session, but not its requests and subscriptions. */
+  /**
+   * Called when the client's gateway has moved to a new server. That server knows the session, but its pending requests
+   * and subscriptions must be sent again.
+   */
   private onMoved({ server, reason, afterMs }: Extract<ToClientFrame, { readonly type: 'moved' }>): void {
     this.onServerLost();
     this.connection.setServer(server);
@@ -562,10 +579,13 @@ export class ClientSession {
     this.connection.request('then' in signed ? signed.then(login) : login(signed), this.nowMs);
   }
 
-  /** Another process may have used a session that was open before, which only the `welcome` reveals. */
+  /**
+   * Whether pending commands may be sent with the login. Never for a session that was open before: another process may
+   * have used it since, which only the `welcome` message reveals.
+   */
   private get maySendWithLogin(): boolean {
     const { size, bytes } = this.outstanding;
-    // The size is an estimate, and leaves out the header of each group.
+    // Allow only half of the limit, because `bytes` is an estimate that leaves out the header of each group.
     if (this.identity.isOpened || size > MAX_LOGIN_GROUPS || bytes > MAX_LOGIN_BYTES / 2) return false;
     return this.options.postsWithLogin || this.outstanding.pending.every(({ command }) => command.type === 'join');
   }
@@ -592,7 +612,10 @@ export class ClientSession {
     else this.reader.catchUp(this.nowMs);
   }
 
-  /** @param hasCommands whether the server has the commands that were sent so far */
+  /**
+   * Resends the pending commands and queries to a new server.
+   * @param hasCommands whether the commands were already sent with the login
+   */
   private resendRequests(hasCommands = false): void {
     this.connection.onMajority(true, '');
     if (hasCommands) this.posts.flush(this.nowMs);
@@ -698,7 +721,8 @@ export class ClientSession {
       }
       case 'cluster':
         return this.queries.onAnswer(message);
-      // The settings precede the welcome, so that nothing of an ignored person is shown even for a moment.
+      // Accept these updates before the session is open. The user's settings arrive ahead of `welcome`, so that no
+      // message of an ignored person is shown even briefly.
       case 'sync':
         if (order !== 'late') for (const update of message.updates) this.rows.apply(update);
         return this.queries.onAnswer(message);
@@ -740,7 +764,8 @@ export class ClientSession {
       case 'error':
         if (message.code === 'not-open') return this.open();
         if (message.id === 0 && this.posts.replaceTooNew(message.code, this.nowMs)) return;
-        // A group that arrived twice is refused twice, perhaps after its replacement was acknowledged.
+        // Ignore a repeated refusal: a group of commands that arrived twice is refused twice, perhaps after its
+        // replacement was acknowledged.
         if (message.code === 'upgrading' && message.seq > 0) return;
         this.queries.onError(message);
         return this.outages.onProgress();
@@ -800,7 +825,7 @@ export class ClientSession {
     this.outages.onPostsLost(this.posts.giveUpHidden((seq) => this.queries.onRemoved(seq)));
     this.outages.onSentAgain(this.posts.resolve());
     this.sendPosts();
-    // Changes of the sidebar are not replayed, and a new server does not know of the subscription.
+    // Refetch the sidebar, because its changes are not replayed and a new server does not know of the subscription.
     this.sidebar.onChanged();
     this.outages.onLive(this.servedBy, this.nowMs);
     this.connection.emitOnline();
@@ -814,7 +839,7 @@ export class ClientSession {
     // A user who is in no room gets no `nick` event. Detect the change from the nick on this session's own later events.
     const missedNickChange = event.session === identity.session && event.nick !== identity.nick && !isRenamed;
     if (missedNickChange) this.onNewNick(event.nick, event.position);
-    // The author of a kick is the moderator.
+    // For a kick, look at the person who was kicked, because the event's author is the moderator.
     const kick = event.kind === 'kick' && eventOf(event);
     const isOwn = (kick && 'person' in kick ? kick.person : event.author) === identity.person;
     if (isOwn && event.kind === 'nick') identity.onNick(event.text, event.position);
