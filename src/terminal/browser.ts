@@ -5,9 +5,9 @@ import { spawn } from 'node:child_process';
 const FAILURE_WINDOW_MS = 3000;
 
 /**
- * Opens a URL with the commands in `BROWSER`, falling back to `xdg-open` and `open`.
- * @param address a link from `linksIn`
- * @param onDone receives a notice for the user; just the URL if no command could open it
+ * Opens a URL with the commands in the environment variable `BROWSER`, falling back to `xdg-open` and `open`.
+ * @param address a link that `linksIn` found in a message
+ * @param onDone receives a notice for the user. If no command could open the URL, the notice is the URL itself.
  */
 export function openInBrowser(address: string, env: NodeJS.ProcessEnv, onDone: (text: string) => void) {
   const { BROWSER = '' } = env;

@@ -16,7 +16,7 @@ export function draftsToSave(state: WindowState): Drafts {
 export class DraftSaver {
   private state: WindowState | undefined;
   private timer: NodeJS.Timeout | undefined;
-  /** The saved drafts, as JSON. */
+  /** The drafts that were last saved, as JSON. They are compared with the current ones to skip needless writes. */
   private saved: string;
   private lastProblem = '';
 

@@ -8,7 +8,7 @@ import type { EditedDraft } from './on-key';
 import { MAX_DRAFT_UNITS } from './state/draft';
 import { draftInFile } from './state/editor';
 
-/** How long an editor may take to restore the terminal after SIGTERM, milliseconds. */
+/** How long the external editor may take to restore the terminal after SIGTERM, before it is killed. */
 const GRACE_MS = 500;
 /** Ctrl-C sends SIGINT to both the editor and this process. This is the longest expected delay between the two signals. */
 const SAME_SIGNAL_MS = 100;
@@ -24,14 +24,14 @@ export class ExternalEditor {
 
   constructor(private readonly env: NodeJS.ProcessEnv) {}
 
-  /** Whether the editor is running and has the terminal. */
+  /** Whether the external editor is running, and so is in control of the terminal. */
   get isRunning(): boolean {
     return this.child !== undefined;
   }
 
   /**
-   * Waits until the editor ends, and deletes its file. Keeps the file only if its text is too long for a message. Never
-   * rejects: the result says what went wrong.
+   * Opens `text` in the external editor, waits until the editor exits, and returns the edited text. The temporary file
+   * is deleted, unless its text is too long for a message. This never rejects: errors are part of the result.
    */
   async edit(text: string): Promise<EditedText> {
     const command = this.env.VISUAL || this.env.EDITOR;
@@ -54,7 +54,7 @@ export class ExternalEditor {
     }
   }
 
-  /** Ends the editor, by force if necessary. Afterwards the terminal is free. */
+  /** Stops the external editor with SIGTERM, or with SIGKILL if it does not exit in time, to free the terminal. */
   async end(): Promise<void> {
     const { child } = this;
     if (!child) return;

@@ -1,6 +1,9 @@
 /**
- * Highlights code blocks, one between two frames; until then a block has one colour. Some grammars take seconds on hostile text,
- * so a block is given up after `LIMIT_MS`, and each is followed by a longer rest, in which the window handles keys.
+ * Syntax highlighting for code blocks in the terminal. Blocks are highlighted in the background, one at a time, and a
+ * block is shown in a single colour until its result is ready.
+ *
+ * Some grammars take seconds on hostile text. So the work on a block is aborted after `LIMIT_MS`, and each block is
+ * followed by a longer pause, during which the window can handle key presses.
  */
 import { setTimeout } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
@@ -8,17 +11,17 @@ import { MAX_HIGHLIGHTED } from '../client/text/code';
 import type { CodePart } from '../client/text/syntax';
 
 const LIMIT_MS = 250;
-/** The rest after a block is this many times as long as the work on it. */
+/** The pause after highlighting a block is this many times as long as the highlighting took. */
 const REST_FACTOR = 4;
 const MAX_KNOWN_BLOCKS = 2000;
 
 export class Highlighter {
-  /** Changes whenever `partsOf` may have a new answer. */
+  /** Increases whenever `partsOf` may return a new result, so that cached renderings can be invalidated. */
   version = 0;
   private readonly known = new Map<string, readonly CodePart[] | undefined>();
   private isBusy = false;
 
-  /** @param onChange asks for a frame, which looks up the blocks that are still on the screen */
+  /** @param onChange requests a repaint, which calls `partsOf` again for the code blocks that are still visible */
   constructor(
     private readonly onChange: () => void,
     private readonly limitMs = LIMIT_MS,
@@ -37,7 +40,7 @@ export class Highlighter {
     const syntax = await import('../client/text/syntax').catch(() => undefined);
     const began = performance.now();
     try {
-      // A grammar is compiled at its first use, which must not count against the limit.
+      // Highlight an empty text first. That compiles the grammar, which must not count against the time limit.
       syntax?.codeParts('', language);
       const run = () => syntax?.codeParts(text, language);
       // Only the timeout of `node:vm` can interrupt a regular expression.

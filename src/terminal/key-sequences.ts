@@ -8,30 +8,32 @@ import type { Key } from './state/keys';
 const ESC = '\u001b';
 /** The bits of a sequence's modifier parameter, which is their sum plus one. */
 const [SHIFT, ALT, CTRL] = [1, 2, 4];
-/** kitty reports Caps Lock and Num Lock as modifiers. */
+/** The modifier bits of Caps Lock and Num Lock, which the kitty terminal reports along with a key. */
 const LOCKS = 64 | 128;
 const LINE_BREAK: Key = { name: 'return', meta: true };
 
 const CONTROL_KEYS = byCode({ return: '\r', enter: '\n', tab: '\t', backspace: '\b \u007f', escape: ESC });
-/** The keys whose sequences end with a letter, and those with a number before `~`. */
+/** The names of special keys, by the final letter of their escape sequence or by the number before its `~`. */
 const NAMED_KEYS = byCode({
   ...{ up: 'A', down: 'B', right: 'C', left: 'D' },
   ...{ home: 'H 1 7', end: 'F 4 8', delete: '3', pageup: '5', pagedown: '6' },
   ...{ f1: 'P 11 [A', f2: 'Q 12 [B', f3: 'R 13 [C', f4: 'S 14 [D', f5: '15 [E' },
   ...{ f6: '17', f7: '18', f8: '19', f9: '20', f12: '24', tab: 'Z' },
 });
-/** kitty numbers the keypad's keys from this code on. `KEYPAD` has the bytes of the equivalent main keys. */
+/**
+ * The kitty terminal numbers the keypad's keys from this code on. `KEYPAD` lists what the equivalent main keys send.
+ */
 const FIRST_KEYPAD_CODE = 57399;
 const KEYPAD = [...'0123456789./*-+\r=,', ...'D C A B 5~ 6~ H F 2~ 3~'.split(' ').map((end) => `${ESC}[${end}`)];
 
 /** A key with modifiers, from xterm's modifyOtherKeys or from kitty's keyboard protocol. */
 const XTERM_KEY = /^\u001b\[27;(?<modifiers>\d+);(?<code>\d{1,6})~$/;
 const KITTY_KEY = /^\u001b\[(?<code>\d{1,6})(?::(?<shifted>\d{0,6})(?::(?<latin>\d{1,6}))?)?(?:;(?<modifiers>\d+))?u$/;
-/** A key never has the parameters `1;1`, but a report of the cursor's position may. */
+/** Matches a key whose escape sequence ends with a letter. `1;1R` is excluded: it is a cursor position report. */
 const LETTER_KEY = /^\u001b[[O](?:1;(?!1R)(?<modifiers>\d+))?(?<code>\[?[A-Za-d])$/;
 const NUMBER_KEY = /^\u001b\[(?<code>\d+)(?:;(?<modifiers>\d+))?[~$^]$/;
 
-/** @param sequence one character or escape sequence @returns undefined if it is no key, such as a terminal's report */
+/** Decodes one character or escape sequence. Returns undefined if it is not a key, such as a terminal's report. */
 export function keyOf(sequence: string): Key | undefined {
   if (!sequence.startsWith(ESC) || sequence === ESC) return characterKey(sequence);
   // konsole sends this for Shift-Enter. It cannot be the keypad's Enter, because the keypad is in numeric mode.
@@ -63,7 +65,7 @@ function namedKey(sequence: string, { code = '', modifiers = '1' }: Record<strin
 /** Decodes a key from its code point as the key that a traditional terminal would report, except for Shift-Enter. */
 function extendedKey({ code, shifted, latin, modifiers = '1' }: Record<string, string>): Key | undefined {
   const bits = Number(modifiers) - 1;
-  // On a Cyrillic or Greek layout, Ctrl-C is the key that has the C on a Latin one.
+  // On a Cyrillic or Greek layout, use the Latin letter of the same physical key, so that shortcuts like Ctrl-C work.
   const point = Number(latin && Number(code) > 0xff ? latin : shifted || code);
   const text = KEYPAD[point - FIRST_KEYPAD_CODE] ?? String.fromCodePoint(point);
   // kitty's other special keys, such as Menu, have private-use code points.
@@ -74,7 +76,7 @@ function extendedKey({ code, shifted, latin, modifiers = '1' }: Record<string, s
   return modified(characterKey(control), bits & ~CTRL);
 }
 
-/** Adds modifiers to a key. @returns undefined with Super or Hyper, which no shortcut uses */
+/** Adds the modifiers in `bits` to a key. Returns undefined if Super or Hyper is held, which no shortcut uses. */
 function modified(key: Key | undefined, bits: number): Key | undefined {
   if (!key || bits & ~(SHIFT | ALT | CTRL | LOCKS)) return undefined;
   return { ...key, shift: !!(bits & SHIFT), meta: !!(bits & ALT), ctrl: key.ctrl || !!(bits & CTRL) };

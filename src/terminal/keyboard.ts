@@ -1,6 +1,9 @@
 /**
- * Reads the terminal, and splits its input into keys, mouse events, pastes and reports, wherever a read happens to end.
- * neo-blessed gets a dummy stream instead, because two decoders on one stream would take bytes from each other.
+ * Reads the terminal's input and splits it into keys, mouse events, pastes and reports (the terminal's answers to
+ * queries, such as its background colour). An escape sequence may be spread over several reads.
+ *
+ * The screen library, neo-blessed, is given a dummy input stream, because two decoders on one stream would take bytes
+ * from each other.
  */
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: escape sequences consist of control characters
 import { StringDecoder } from 'node:string_decoder';
@@ -14,7 +17,10 @@ const ESCAPE_MS = 50;
 const SEQUENCE_MS = 1000;
 /** The escape sequences that a terminal sends when it gains (true) or loses (false) the focus. */
 const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O': false };
-/** Matches the report of the background colour (OSC 11). It captures green's first digit if that is high, as green decides the brightness. */
+/**
+ * Matches the terminal's report of its background colour (OSC 11). The group matches only if the green component is at
+ * least half of its maximum. Green dominates brightness, so that means a light background.
+ */
 const BACKGROUND = /^\u001b\]11;rgba?:\w+\/([89a-f])?/i;
 /** A paste is truncated at this length, which is more than any message may have. */
 const MAX_PASTE = 1024 * 1024;
@@ -26,13 +32,16 @@ const [PASTE_START, PASTE_END] = ['\u001b[200~', '\u001b[201~'];
 const FIVE_LINES = /^\r*(?:[^\r]+\r+){5}/;
 const PAUSE_MS = 50;
 
-/** The parts of the input, each matched at its start. The input is decoded as Latin-1, one character per byte. */
+/**
+ * Matches the next unit at the start of the input: a key, a report or a character. Each byte is one character
+ * (Latin-1).
+ */
 const PART = anyOf(
   // A control string (OSC, DCS and the like), such as a report of the title or of a colour.
   /\u001b(?:\]\d|P[!>\d]|_G)[ -\u00ff]*(?:\u0007|\u001b\\)/,
   // A mouse report in the X10 encoding, and the Linux console's function keys.
   /\u001b\[(?:M[^\u001b]{3}|\[[A-E])/,
-  // rxvt's keys with Shift or Alt. Any other sequence after ESC follows a press of Esc.
+  // The sequences that rxvt sends for keys with Shift or Alt. In other cases, an ESC before a sequence is the Esc key.
   /\u001b\[\d\$|\u001b\u001b(?:[[O][A-D]|\[\d~)/,
   // Any other control sequence, including one that a control character cuts short.
   /\u001b(?:\[[ -?]*[@-~]?|O[0-?]*[@-~]?)/,
@@ -41,15 +50,18 @@ const PART = anyOf(
 );
 /** Input that is either a whole key (Esc, Alt-_) or the start of a sequence. */
 const AMBIGUOUS = /^\u001b[\u001b_]?$/;
-/** The beginnings of the sequences in `PART`. */
+/** Matches input that ends in the middle of an escape sequence of `PART`, so that the rest must be waited for. */
 const UNFINISHED = anyOf(
   /\u001b(?:[\]P]|(?:\]\d|P[!>\d]|_G)[ -\u00ff]*\u001b?)$/,
   /\u001b\[(?:M[^\u001b]{0,2}|\[)$/,
   /\u001b\u001b?(?:\[[ -?]*|O[0-?]*)$/,
 );
-/** The rest of a report whose ESC came so much earlier that it was taken for the Escape key. Nobody types this in one read. */
+/**
+ * Matches the rest of an escape sequence whose ESC byte arrived so much earlier that it was taken for the Escape key. A
+ * person cannot type these characters fast enough for them to arrive in one read.
+ */
 const LATE_REPORT = /^(?:\[(?:[<?>\d][\d;:]*\$?[A-Za-z~])|(?:\[[ABIO]|O[AB])(?:$|\u001b)|\]\d+;|P>\|)/;
-/** What a terminal that ignores the request for mouse reports sends for one notch of the wheel. */
+/** Matches three or more equal arrow keys in one read, which a terminal without mouse reports sends for the wheel. */
 const WHEEL_AS_ARROWS = /^(\u001b[[O][AB])\1{2,}/;
 /** Matches a mouse report with its button, column and row: in SGR encoding, or as three characters in the older X10 encoding. */
 const MOUSE = /^\u001b\[(?:<(\d+);(\d+);(\d+)([Mm])|M(.{3}))$/s;
@@ -137,7 +149,8 @@ export class Keyboard {
   };
 
   private readonly onSilence = () => {
-    // Two bytes are a key with Alt, but more are a sequence that was cut short.
+    // The wait has timed out. Up to two bytes are Esc or a key with Alt. More are a truncated sequence, which is
+    // dropped.
     if (this.unread.length > 2) this.unread = '';
     this.wasEscape = this.unread.endsWith('\u001b');
     while (this.unread !== '') this.readPart();
@@ -164,7 +177,7 @@ export class Keyboard {
     }
   }
 
-  /** @returns '' for the first bytes of a character whose rest comes with the next read */
+  /** Decodes bytes as UTF-8. Returns '' for an incomplete character, whose remaining bytes come with the next read. */
   private decode(part: string): string {
     return this.utf8.write(Buffer.from(part, 'latin1'));
   }
@@ -179,7 +192,7 @@ export class Keyboard {
     const { pressed } = this;
     if (wheel) this.handlers.onMouse({ type: wheel, ...at });
     else if (end === 'm' || what === RELEASED) {
-      // Still a click if the pointer moved by one column between press and release.
+      // A press and a release count as a click even if the pointer has moved by one column between them.
       const isClick = pressed?.row === at.row && Math.abs(pressed.column - at.column) <= 1;
       if (pressed) this.handlers.onMouse({ type: isClick ? 'click' : 'drag', ...pressed });
       this.pressed = undefined;

@@ -22,12 +22,15 @@ export function pathOf(typed: string): string {
   return existsSync(typed) ? typed : unescapePath(typed).replace(/^~(?=\/|$)/, homedir);
 }
 
-/** The argument of `/upload`. If all of it names a file, its spaces need no quotes. */
+/** Chooses the path and the caption of `/upload`. If the whole argument names a file, there is no caption. */
 export function pathAndCaption({ path, parts }: Omit<Extract<WindowCommand, { type: 'upload' }>, 'type'>) {
   return parts && !existsSync(pathOf(path)) ? parts : { path, caption: '' };
 }
 
-/** The names that complete a path, with a slash after each folder. Those that the input cannot show are left out. */
+/**
+ * Lists the entries of a folder that begin with `start`, for Tab completion. Folders get a trailing slash. Names with
+ * characters that the input line cannot display are left out.
+ */
 export async function listFiles(typedFolder: string, start: string): Promise<readonly string[]> {
   const folder = typedFolder.replace(/^~(?=\/)/, homedir) || './';
   const all = await readdir(folder).catch((cause) => {

@@ -47,8 +47,8 @@ export interface EditedDraft {
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const chord = chordOf(key);
-  // Without mouse reports, terminals send Up and Down for the wheel, and VTE adds Ctrl or Alt if that is held. So these keys
-  // only scroll, and have their usual effect after Ctrl-X.
+  // Without mouse reports, terminals send Up and Down for the wheel, and VTE terminals add Ctrl or Alt if that is held.
+  // So with the mouse off, these keys only scroll, and have their usual effect only after the prefix Ctrl-X.
   const mayBeWheel = state.chat.preferences.mouse === 'off' && (key.name === 'up' || key.name === 'down') && !key.shift;
   if (state.isPrefixed) {
     const ready = { ...state, isPrefixed: false };
@@ -73,14 +73,14 @@ function onPlainKey(state: WindowState, key: Key): WindowUpdated {
 function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   if (key.ctrl === true && key.name === 'c') return onCtrlC(before);
   const state = { ...before, quitWarned: false };
-  // The key works in every pane, and only for the call that is on the screen.
+  // Ctrl-O acknowledges the urgent message that the banner shows as paging the user. It works in every pane.
   const call = chordOf(key) === 'C-o' && currentCall(state.chat);
   if (call) return withChat(state, run(state.chat, post({ type: 'acknowledge', room: call.room, index: call.index })));
   const special =
     (state.overlay && onOverlayKey(state, state.overlay, key)) ??
     inFocus(state, (focused) => onEditorKey(focused, key) ?? onCompletionKey(focused, key));
   if (special) return special;
-  // Any other key accepts the candidate of a completion.
+  // Any other key closes the completion menu, which leaves the selected candidate in the draft.
   const accepted = { ...state, chat: { ...state.chat, menu: undefined } };
   const ready = withEditor(accepted, endAction(editorOf(state)));
   const handled = onEditModeKey(accepted, key) ?? onNoticeKey(ready, key);
@@ -107,7 +107,10 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
   };
 }
 
-/** During an edit, Esc cancels it. The keys that would start a command, or that need an empty draft, only edit the text. */
+/**
+ * Handles keys while the user is editing a posted message. Esc cancels the edit. Shortcuts that would start a command,
+ * or that act on an empty draft, go to the line editor instead.
+ */
 function onEditModeKey(state: WindowState, key: Key): WindowState | undefined {
   const edit = editOf(state);
   if (!edit) return undefined;
@@ -170,7 +173,7 @@ function onRoomKey(state: WindowState, key: Key): WindowUpdated | undefined {
 function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const { chat } = state;
   const chord = chordOf(key);
-  // In a draft, Alt-U makes a word upper case.
+  // If there is a draft, leave Alt-U to the line editor, where it makes a word upper case.
   if (chord === 'M-u' && chat.current.draft !== '') return undefined;
   const forMessage = MESSAGE_COMMANDS.find((one) => chord === `M-${one.key}`);
   if (forMessage) return withChat(state, beginCommand(chat, forMessage));
@@ -229,7 +232,10 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   return withChat(state, beginCommand(pick(chat, undefined), EDIT_COMMAND));
 }
 
-/** Enter: submits the draft and adds it to the input history. Without a draft, loads a gap or opens the selected thread. */
+/**
+ * Handles Enter: submits the draft and adds it to the input history. If the draft is empty, Enter fetches the messages
+ * that are missing at a gap in the timeline, or opens the thread of the selected message.
+ */
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
   const { draft, draftId, name, highlighted, root } = state.chat.current;
@@ -246,7 +252,9 @@ function onEnter(state: WindowState): WindowUpdated {
   return withChat(isRefused ? state : entered, { ...done, model: dropOldNotices(state.chat, done.model) });
 }
 
-/** Executes the draft. The caption of an upload gets the same error or question as a message would. */
+/**
+ * Submits the draft. The caption of an upload is checked like a message: it may be too long, or need a confirmation.
+ */
 function enterDraft(chat: ChatModel): Updated {
   const action = parseInput(chat.current.draft, chat.current.name, 'window');
   if (action.type !== 'window' || action.command.type !== 'upload') return enter(chat, action);
@@ -273,7 +281,7 @@ function showNextUnread(state: WindowState): WindowUpdated {
   if (!next)
     return inFocus(state, (focused) => (focused.chat.thread ? scroll(focused, -pageOf(state)) : noEffects(focused)));
   const shown = showRoom(closeThread(state.chat), next.key);
-  // The unread messages are off screen if the room is scrolled, or if it was shown already.
+  // Jump to the first unread message if it may be off screen: the room is scrolled back, or is the current room.
   return withChat(state, next.scrolled || next === state.chat.current ? goToFirstUnread(shown) : shown);
 }
 
@@ -298,7 +306,7 @@ export function onEditedDraft(before: WindowState, { room: name, text, problem }
   const state = problem === '' ? before : { ...before, chat: errorNotice(before.chat, problem) };
   if (text === undefined) return noEffects(state);
   const room = state.chat.thread?.name === name ? state.chat.thread : findRoom(state.chat, name);
-  // The room was closed while the editor was open.
+  // If the room was closed while the external editor was open, keep the text so that it is not lost.
   if (!room) return withChat(state, keepOrphanedDraft(state.chat, name, text));
   return noEffects(withEditor(state, replaceDraft(editorOf(state, room), text), room));
 }

@@ -18,10 +18,10 @@ interface BlessedUnicode {
   charWidth(text: string | number, at?: number): number;
 }
 
-/** A line of the screen. */
+/** One line of blessed's screen buffer: the attributes and the character of each cell. */
 type Cells = [attributes: number, character: string][] & { dirty?: boolean };
 
-/** Parts of blessed's screen that its types do not have. */
+/** Internal members of blessed's screen object that its type declarations leave out. */
 interface Internals {
   leave(): void;
   enter(): void;
@@ -34,15 +34,18 @@ interface Internals {
   readonly program: { _write(text: string): void };
 }
 
-/** The modes that the window needs: the sequence that sets each, and the one that restores it. */
+/**
+ * The terminal modes that the window needs. Each pair is the sequence that sets a mode and the one that restores it.
+ */
 const MODES = [
-  // Bracketed paste, reports of the focus, and a saved title.
+  // Turn on bracketed paste and focus reports, and save the terminal's title so that it can be restored.
   ['\u001b[?2004h\u001b[?1004h\u001b[22;2t', '\u001b[?2004l\u001b[?1004l\u001b[23;2t'],
-  // The keypad types characters. Blessed has just switched it to application mode.
+  // Put the keypad back in numeric mode, in which it types characters. Blessed switches it to application mode.
   ['\u001b>', ''],
-  // xterm sends Alt as ESC. The mode is saved and restored, because other terminals have it on already.
+  // Make xterm send Alt as an ESC prefix. The old mode is saved and restored, because other terminals have it on.
   ['\u001b[?1036s\u001b[?1036h', '\u001b[?1036r'],
-  // xterm's modifyOtherKeys and kitty's keyboard protocol tell Shift-Enter from Enter. Old terminals take the first for a style.
+  // Turn on xterm's modifyOtherKeys and kitty's keyboard protocol, which distinguish Shift-Enter from Enter. Old
+  // terminals mistake the first sequence for a text style, so a style reset follows it.
   ['\u001b[>4;1m\u001b[m\u001b[>5u', '\u001b[>4m\u001b[m\u001b[<u'],
 ];
 const MODES_ON = MODES.map(([on]) => on).join('');
@@ -58,7 +61,7 @@ const NO_CODES = '\u001b[m';
 const SUBSTITUTES = { [SGR.dim]: '\u001b[5m', [SGR.italic]: '\u001b[8m' };
 const BLINKING_CODE = /(?<=\u001b\[(?:[14];)*)5(?=(?:;\d+)*m)/g;
 const INVISIBLE_CODE = /(?<=\u001b\[(?:[12457];)*)8(?=(?:;\d+)*m)/g;
-/** The attributes of plain text. */
+/** Blessed's encoding of unstyled text: the default foreground and background colours, and no attributes. */
 const PLAIN = (0x1ff << 9) | 0x1ff;
 const CLEAR = '\u001b[m\u001b[H\u001b[2J';
 const CURSOR_MOVE_BYTES = 4;
@@ -72,7 +75,7 @@ const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
 const MAX_LINKS = 1000;
 /** The placeholder in the second cell of a wide character. Blessed outputs nothing for it. */
 const COVERED = '\u0003';
-/** Matches what makes a terminal join the parts of an emoji, or widen it. */
+/** Matches the code points that make a terminal join several emoji into one, or draw a symbol as a wide emoji. */
 const JOINING = /\p{Cf}|\ufe0f|\u20e3|(?<=.)\p{Emoji_Modifier}/gu;
 
 /** The fallback size if the terminal reports none or a single cell, as a serial line or a newly started container may. */
@@ -85,7 +88,7 @@ export interface PainterOptions {
   readonly unicode: boolean;
   /** Whether to send OSC 8 hyperlinks to the terminal. */
   readonly links: boolean;
-  /** See `multiplexerOf`. */
+  /** The terminal multiplexer, such as tmux or GNU screen, in which the window runs. See `multiplexerOf`. */
   readonly multiplexer?: 'screen' | 'other' | undefined;
 }
 
@@ -275,7 +278,10 @@ export class Painter {
     this.closeGaps();
   }
 
-  /** Draws the line after a pane's row. Right-to-left text must end in the pane's margin, or it would take in the next pane. */
+  /**
+   * Draws the vertical line that separates two panes. If the pane's row has right-to-left text, a direction mark is put
+   * before the line, or the terminal would reorder the next pane's text along with it.
+   */
   private fillBar(y: number, x: number, row = ''): void {
     const { unicode } = this.options;
     if (unicode && RIGHT_TO_LEFT.test(row)) this.fillRow(y, x - 1, 1, UNICODE_GLYPHS.directionStop);
@@ -327,7 +333,10 @@ export class Painter {
     return `${LINK_NUMBER}${known < 0 ? this.links.push(sequence) - 1 : known}${LINK_TEXT}`;
   }
 
-  /** Underlines a link. It keeps the colours of its text, if that has any, because its own may be unreadable on their background. */
+  /**
+   * Returns the attributes for a link, which is underlined. Text that already has colours keeps them, because the link
+   * colour may be unreadable on that background.
+   */
   private asLink(attributes: number): number {
     const isPlain = (attributes & PLAIN) === PLAIN;
     const coloured = isPlain ? this.attributesAfter(this.view?.linkStyle ?? '', PLAIN) : attributes;
@@ -335,7 +344,7 @@ export class Painter {
   }
 
   private attributesAfter(sgr: string, attributes: number): number {
-    // GNU screen shows italics reversed, which would look like a mention.
+    // Underline instead of using italics in GNU screen, which shows italics in reverse video, like a mention.
     if (sgr === SGR.italic && this.options.multiplexer === 'screen')
       return this.attributesAfter(SGR.underline, attributes);
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
@@ -376,8 +385,9 @@ export class Painter {
   }
 
   /**
-   * Draws a grapheme of uncertain width on blanks, and then places the cursor, so that the row is right whatever width the terminal gives
-   * it (ADR 88). A multiplexer or mosh redraws rows by its own widths, so there the parts are drawn unjoined.
+   * Returns the output for a grapheme whose width differs between terminals. It blanks the cells, draws the grapheme
+   * and then moves the cursor to an absolute column, so that the rest of the row stays aligned (ADR 88). A multiplexer
+   * or mosh redraws rows with its own widths, so there the parts of a composite emoji are drawn separately.
    */
   private pinned(symbol: string, x: number, cells: number): string {
     const { unicode, multiplexer } = this.options;
@@ -391,7 +401,10 @@ export class Painter {
     if (terminalName() !== 'linux') this.write(`\u001b]2;${title.replace(JOINING, '')}\u0007`);
   }
 
-  /** Blessed's own modes must arrive first: it sets the keypad, and kitty keeps the keyboard's mode for each screen. */
+  /**
+   * Sets the terminal modes in `MODES`. Blessed's pending output is flushed first, because it changes the keypad mode
+   * and switches to the alternate screen, and kitty keeps a separate keyboard mode for each screen.
+   */
   private setModes(): void {
     this.screen.program.flush();
     this.write(MODES_ON);
@@ -430,13 +443,16 @@ export function takesLinks({ TERM = '', COLORTERM = '', VTE_VERSION, TMUX, STY }
   return !/^(|dumb|xterm|linux|vt\d.*|(screen|dvtm|eterm)\b.*)$/.test(TERM);
 }
 
-/** The multiplexer in which the window runs, also at the other end of ssh. tmux imitates screen if `TERM` says so. */
+/**
+ * Detects the terminal multiplexer in which the window runs. `TERM` is checked too, because it is passed on by ssh.
+ * tmux counts as GNU screen if `TERM` says so, because it then imitates screen.
+ */
 export function multiplexerOf({ TERM = '', TMUX, STY, ZELLIJ }: NodeJS.ProcessEnv): PainterOptions['multiplexer'] {
   if (STY || TERM.startsWith('screen')) return 'screen';
   return TMUX || ZELLIJ || /^(tmux|dvtm)/.test(TERM) ? 'other' : undefined;
 }
 
-/** The first version of GNOME's terminal library with links that work: 0.50.1. */
+/** The first version of VTE, GNOME's terminal library, in which hyperlinks work: 0.50.1. */
 const FIRST_VTE = 5001;
 
 /** The sequence that puts a text on the clipboard of the terminal's machine (OSC 52). */
@@ -461,6 +477,6 @@ export function notificationSequence({ how, title, text }: Notification, environ
   const sequence = `\u001b]${description}${BELL}`;
   // tmux forwards sequences that it does not support only if they are wrapped in its passthrough sequence.
   const passed = TMUX ? `\u001bPtmux;${sequence.replaceAll('\u001b', '\u001b\u001b')}\u001b\\` : sequence;
-  // Most terminals drop desktop notifications without a sign, so the bell rings too.
+  // Ring the bell too, because most terminals silently ignore desktop notifications.
   return passed + BELL;
 }

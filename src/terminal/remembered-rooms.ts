@@ -23,7 +23,10 @@ export function toRemember(model: ChatModel): Remembered {
   return { nick: model.nick, rooms: joined.map(({ name, id, isPrivate }) => ({ name, rememberedId: id, isPrivate })) };
 }
 
-/** Opens the remembered rooms in a new model. If the user has chosen none and is not in the default room, shows the first. */
+/**
+ * Adds the rooms from the last run to a new model. If the user did not ask for a room and was not a member of the
+ * default room, the first remembered room is shown instead.
+ */
 export function withRemembered(model: ChatModel, { nick, rooms }: Remembered): ChatModel {
   let next = { ...model, nick };
   for (const room of rooms) next = changeRoom(next, room.name, (same) => ({ ...same, ...room }));
@@ -32,10 +35,13 @@ export function withRemembered(model: ChatModel, { nick, rooms }: Remembered): C
   return closeQuietly({ ...showRoom(next, rooms[0].name), previous: 0 }, current);
 }
 
-/** After the first welcome: closes the remembered rooms that the user is no longer in, unless they have begun to use one. */
+/**
+ * Closes the remembered rooms of which the user is no longer a member, once the server's first `welcome` has listed
+ * their rooms. A room that the user has already begun to use stays open, with a notice.
+ */
 export function withoutLostRooms(welcomed: ChatModel): ChatModel {
   const { current, previous, firstRoom } = welcomed;
-  // The room of `--room` is being joined.
+  // The room that `--room` names does not count as lost, because the client is about to join it.
   const isLost = (room: RoomModel) => room.rememberedId && !isJoined(room) && room !== findRoom(welcomed, firstRoom);
   return roomsOf(welcomed)
     .filter(isLost)
@@ -47,7 +53,7 @@ export function withoutLostRooms(welcomed: ChatModel): ChatModel {
     }, welcomed);
 }
 
-/** Closes a room, and keeps its draft among the saved ones. */
+/** Closes a room without a notice. Its draft is added to the saved drafts, so that it is not lost. */
 function closeQuietly(model: ChatModel, room: RoomModel): ChatModel {
   const drafts = room.draft === '' ? model.drafts : [...model.drafts, draftOf(room, room.draft)];
   return { ...closeRoom(model, room.name), drafts };

@@ -34,7 +34,9 @@ export interface View {
   readonly layout: Layout;
   readonly rooms: readonly string[];
   readonly title: string;
-  /** The row that describes a problem; empty if there is none, or if the window is too small. */
+  /**
+   * The banner below the title, which announces a problem. It has no rows if there is none or the window is too small.
+   */
   readonly banner: readonly string[];
   readonly conversation: readonly string[];
   /** The open thread, if it is beside the room. */
@@ -50,7 +52,10 @@ export interface View {
   readonly coloured: boolean;
   /** The style of a link, besides its underline. */
   readonly linkStyle: string;
-  /** Whether the terminal has reported its background, which mosh never does. Only then are emoji joined (ADR 88). */
+  /**
+   * Whether the terminal has reported its background colour. mosh never does, so this shows that the window is not
+   * running in mosh. Only then are composite emoji drawn joined (ADR 88).
+   */
   readonly hasReportedBackground: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
@@ -63,9 +68,9 @@ const MAX_ROOM_NUMBERS = 5;
 /** Max width of the room name in the terminal's title bar. */
 const MAX_TITLE_CELLS = 64;
 const MAX_MENU_ROWS = 8;
-/** The title of a narrower pane has no room for the number of members. */
+/** The minimum width of the message pane at which its title also shows the number of members. */
 const MIN_COUNTED_WIDTH = 40;
-/** The headings in the list of people, by rank. */
+/** The headings of the groups in the member list, indexed by the `rank` that `peopleRows` computes. */
 const ABSENCES = ['', 'paused', 'offline', 'off, paused'];
 
 export function view(state: WindowState, glyphs: Glyphs): View {
@@ -96,7 +101,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   };
 }
 
-/** The top edge of the panes, with the title of each, and at its end how many of the room's alerts fire. */
+/** Renders the top row of the window: the title of each pane, and the number of firing alerts in the current room. */
 function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyphs: Glyphs): string {
   const { current, thread, settings, profiles } = chat;
   const { rooms, people, conversation } = layout;
@@ -121,7 +126,7 @@ function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyp
     .join(SGR.dim + glyphs.junction + SGR.reset);
 }
 
-/** A rule of `width` cells with a title: its name in bold, and then its remarks. */
+/** Renders a pane's title as a horizontal line of `width` cells that begins with the name, in bold, and any remarks. */
 function edge([name = '', ...remarks]: readonly string[], width: number, { rule }: Glyphs): string {
   if (width < 3) return ' '.repeat(width);
   const title = truncate([name, ...remarks].join(' · '), width - 2);
@@ -146,7 +151,7 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): readonly string[] {
   return [printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks];
 }
 
-/** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
+/** Renders the room or thread, or the overlay that covers it. An open completion menu replaces the last rows. */
 function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
   const { overlay, chat } = state;
   const { preferences, current } = chat;
@@ -168,7 +173,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   return [...kept, ...Array.from({ length: above - kept.length }, () => ''), ...last];
 }
 
-/** The menu as rows, for the bottom of a pane. The chosen candidate is highlighted, and marks show where there are more. */
+/** Renders the completion menu. The selected candidate is highlighted, and marks show where the list continues. */
 function menuRows(menu: Menu, width: number, height: number, glyphs: Glyphs): readonly string[] {
   const { candidates, at } = menu;
   const max = Math.max(1, Math.min(MAX_MENU_ROWS, height - 1));
@@ -181,7 +186,7 @@ function menuRows(menu: Menu, width: number, height: number, glyphs: Glyphs): re
   });
 }
 
-/** The room's name, and how many rooms with mentions and due inbox items there are. */
+/** The title for the terminal's window: the room's name, after a count of rooms with mentions and due inbox items. */
 function windowTitleOf(chat: ChatModel): string {
   const withMentions = roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length + dueItems(chat).length;
   const where = truncate(printableLine(namedLabel(chat.profiles, chat.current.name)), MAX_TITLE_CELLS);
@@ -230,7 +235,7 @@ function peopleRows(
   { people: width, height }: Layout,
   theme: ThemeName,
 ): readonly string[] {
-  // People who can be reached come first, because the end may be cut off.
+  // List people who are online and not paused first, because the end of the list may not fit.
   const rank = ({ person, online }: MemberRow) => Number(paused.has(person)) + 2 * Number(!online);
   const sorted = room.people.toSorted((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
   const rows: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * The window's reducer: takes a state and an event, and returns a new state and effects. Pure. Session events go to the chat
- * model, and user input goes to `input/`. `view/` renders the resulting state as rows.
+ * The window's reducer: takes a state and an event, and returns a new state and effects. Pure. Session events go to the
+ * chat model, and user input goes to `on-key.ts` and `on-mouse.ts`. `screen.ts` renders the resulting state as rows.
  */
 
 import type { ClientEvent } from '../client/session/events';
@@ -91,7 +91,7 @@ export function update(before: WindowState, event: WindowEvent, time: number): W
     const after = afterChange(before.chat, chat, visibleIn(state), cause);
     const shown = withChat(state, after);
     if (!after.effects.some(({ type }) => type === 'reveal')) return shown;
-    // The room has opened at its first unread message, so other messages are visible now.
+    // The room has just scrolled to its first unread message, so tell the model again which messages are visible.
     return andThen(shown, (next) => withChat(next, afterChange(after.model, next.chat, visibleIn(next), cause)));
   });
   const updated = andThen(settled, (state) => withChat(state, updateLinked(state.chat, cause)));
@@ -102,7 +102,10 @@ export function update(before: WindowState, event: WindowEvent, time: number): W
 const INPUTS: ReadonlySet<WindowEvent['type']> = new Set(['key', 'mouse', 'paste', 'draft-edited']);
 const LISTS = ['inbox', 'pins', 'search'] as const;
 
-/** Tells the model which timelines the user is not reading, so that they stay unread. That includes a room beside its thread. */
+/**
+ * Tells the model whether the room and the thread are covered by something else, so that their new messages stay
+ * unread. A room also counts as covered while one of its threads is open beside it.
+ */
 function withCoverage({ chat, overlay, bareRoom }: WindowState): ChatModel {
   const isThreadCovered = overlay !== undefined || bareRoom !== undefined;
   const covered = isThreadCovered || chat.wantedThread !== undefined || chat.thread?.key === chat.current.key;
@@ -116,10 +119,10 @@ function withCoverage({ chat, overlay, bareRoom }: WindowState): ChatModel {
 export function needsTick(state: WindowState): boolean {
   const { chat } = state;
   if (isTimeoutRunning(state)) return true;
-  // The read markers of a thread are rate-limited, so the last one may be waiting.
+  // Updates of a thread's read marker are rate-limited, so a tick is needed to send one that was held back.
   if (chat.thread && (chat.thread.readThrough ?? 0) > chat.thread.marked.index) return true;
   if (chat.reach.some(({ changedAt }) => changedAt !== undefined)) return true;
-  // An alert says for how long it has been firing, and linked messages are fetched again.
+  // Ticks update how long an alert has been firing, and refresh the previews of linked messages.
   if (chat.openAlerts.length + chat.linked.length > 0) return true;
   return hasConnectionProblem(chat) || chat.list === 'inbox' || formatTyping(chat) !== '';
 }
@@ -185,7 +188,10 @@ function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   return undefined;
 }
 
-/** Removes deleted messages from the copy view (F3). The user's own also clear the input history, which has their text. */
+/**
+ * Removes a deleted message from the copy view (F3). If the message was the user's own, the room's input history is
+ * cleared too, because it still contains the text.
+ */
 function forgetDeleted(state: WindowState, after: ChatModel, event: ClientEvent): WindowState {
   const { chat, bareRoom } = state;
   const isEdit = event.type === 'room-event' && event.event === 'edit';

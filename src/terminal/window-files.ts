@@ -142,7 +142,10 @@ export function ownerOf(cluster: string, endpoint: string, key: Uint8Array): str
   return hash.digest('hex').slice(0, 16);
 }
 
-/** Takes over the outbox and the drafts. If a session cannot be resumed because its key is not among `devices`, its unsent texts become drafts. */
+/**
+ * Takes over the outbox and the drafts that an earlier window left. If the saved session cannot be resumed, because its
+ * device key is not among `devices`, its unsent messages are restored as drafts instead.
+ */
 export function openWindowFiles(
   folder: string,
   owner: string,
@@ -205,9 +208,9 @@ export function openWindowFile<Content>(
 }
 
 /**
- * The file with the user's name and rooms, which all their windows share. The servers have the same data, so a file that cannot be
- * read or written is no error.
- * @param isOwn whether this window may show the rooms of the user with this nick
+ * Opens the file that caches the user's name and rooms, which all their windows share. The servers have the same data,
+ * so errors in reading or writing it are ignored.
+ * @param isOwn whether the saved rooms belong to the user of this window
  */
 export function openRoomsFile(folder: string, owner: string, isOwn: (saved: Remembered) => boolean) {
   const file = path.join(folder, `${ROOMS_FILE.prefix}-${owner}.json`);
@@ -230,7 +233,7 @@ export function encodeFile<Content>({ schema }: FileFormat<Content>, content: Co
 /** Thrown for a file that a newer version of synod wrote. Such a file is left in place for that version. */
 class NewerFormatError extends Error {}
 
-/** @throws SchemaError if the file is damaged or outdated; NewerFormatError */
+/** Parses a saved file. Throws `SchemaError` if it is damaged or too old, and `NewerFormatError` if it is too new. */
 export function decodeFile<Content>({ schema, prefix }: FileFormat<Content>, text: string): Content {
   const file = attempt<{ readonly version?: unknown; readonly content?: unknown } | null>(() => JSON.parse(text));
   if (file === undefined) throw new SchemaError('the file is not JSON');

@@ -40,7 +40,7 @@ import { needsTick, openWindow, update, type WindowEvent, type WindowOpening } f
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { POLL_MS } from './widgets/cluster-pane';
 
-/** What the window needs of a session: a `Client`, or a fake one in a test. */
+/** The part of a client session that the window uses. It is a `Client`, or a fake in tests. */
 export interface WindowClient extends SessionOfView, Pick<Client, 'savedIn' | 'active' | 'dispose'> {
   readonly state: Pick<Client['state'], 'unconfirmedMessages'>;
   readonly transfers: Pick<Transfers, 'upload' | 'download'>;
@@ -58,11 +58,11 @@ export interface UserFiles {
 
 /** What `synod demo` adds to the window. */
 export interface Demo {
-  /** @returns undefined if the key is not one of the demo's. Rejects with a message for the user if its action is refused */
+  /** Runs the demo's action for a key, or returns undefined if it has none. A refused action rejects with a message. */
   onKey(chord: string): Promise<unknown> | undefined;
-  /** The window adds each of its outages to this list. */
+  /** The window appends each connection outage that its client experiences to this list, for the demo to report. */
   readonly outages: OutageEvent[];
-  /** Called every `POLL_MS`. */
+  /** Returns the demo's part of the cluster pane. The window calls this every `POLL_MS`. */
   panelFor(state: WindowState): DemoPanel;
 }
 
@@ -78,7 +78,7 @@ export interface WindowParts extends WindowOpening, UserFiles {
 
 export type WindowOptions = Omit<WindowParts, 'wallMs' | 'connect'> & Omit<ConnectOptions, 'onEvent' | 'ready'>;
 
-/** The least time between two draws, milliseconds. */
+/** The minimum time between two redraws of the window. */
 const DRAW_MS = 33;
 /** How long to wait at exit for pending posts to be confirmed. */
 const CLOSE_MS = 3000;
@@ -167,7 +167,9 @@ class ChatWindow {
     this.execute(first.effects);
   }
 
-  /** Saves the list of rooms after an event that may have changed it. A device that is signed out keeps none. */
+  /**
+   * Saves the list of rooms after an event that may have changed it. If the device was signed out, deletes the list.
+   */
   private saveRooms(event: ClientEvent): void {
     const isChange = event.type === 'sidebar-rows' || (event.type === 'room-event' && !event.target);
     if (isAccessRevoked(event)) this.parts.keepRooms?.(undefined);
@@ -175,7 +177,9 @@ class ChatWindow {
       this.parts.keepRooms?.(toRemember(this.state.chat));
   }
 
-  /** The demo's keys act only while the pane shows on which process. */
+  /**
+   * Handles a key. The demo's keys work only while the cluster pane is visible, as it shows which process they affect.
+   */
   private onKey(key: Key): void {
     const { cluster, overlay, bareRoom, isPrefixed } = this.state;
     const chord = chordOf(isPrefixed ? afterPrefix(key) : key);
@@ -192,7 +196,7 @@ class ChatWindow {
     const unlisten = this.listen();
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
-    // Until now the terminal has echoed its input, such as the focus report that VTE sends at once.
+    // Redraw everything, because until raw mode began, the terminal echoed input such as VTE's initial focus report.
     this.painter.forget();
     this.painter.askBackground();
     this.drawSoon();
@@ -437,14 +441,15 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
 }
 
 /**
- * The preferences, adapted to the environment; `/set` can override that. NO_COLOR turns colours off (no-color.org). GNU screen
- * gets no mouse, because it would hold back Esc until the next key (findings/screen-holds-escape.sh).
+ * Adapts the user's preferences to the terminal; `/set` can override the result. NO_COLOR turns colours off
+ * (no-color.org). In GNU screen the mouse is turned off, because with it screen holds back Esc until the next key
+ * (findings/screen-holds-escape.sh).
  */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
   const { NO_COLOR, STY, TMUX, TERM = '' } = process.env;
-  // ssh passes on only `TERM`, so there a tmux that imitates screen has to be treated like it.
+  // Over ssh only `TERM` is known, so a tmux that sets it to `screen` has to be treated as GNU screen.
   const isScreen = STY || (TERM.startsWith('screen') && !TMUX);
-  // These would round the 256 colours to 16, some of which are unreadable.
+  // These terminals would approximate the 256 colours with 16, which makes some text unreadable.
   const hasFewColours = TERM === 'linux' || (isScreen && !TERM.includes('256'));
   const theme = hasFewColours && preferences.theme === 'auto' ? '16' : preferences.theme;
   return { ...preferences, theme: NO_COLOR ? 'none' : theme, ...(isScreen && { mouse: 'off' }) };
@@ -460,7 +465,7 @@ export class Pauses {
 
   constructor(private readonly nowMs: () => number) {}
 
-  /** To be called after each event. @returns a promise if it is time for a pause: the next event has to wait for it */
+  /** Call this after each event. If it is time to yield, it returns a promise that the next event must wait for. */
   next(): Promise<void> | undefined {
     if (this.nowMs() - this.busySince < BUSY_MS) return undefined;
     return setImmediate().then(() => {

@@ -1,4 +1,7 @@
-/** Tells the user of `--plain` about the urgent messages that call them, also in rooms that it does not print. */
+/**
+ * Prints a notice in `--plain` mode for each urgent message that pages the user, and repeats it until the paging stops.
+ * This includes rooms whose ordinary messages are not printed.
+ */
 
 import { queryOf, type RowOf } from '../../chat/api/queries';
 import { URGENT_REPEAT_MS } from '../../chat/values/limits';
@@ -11,7 +14,7 @@ type Call = RowOf<'urgent-messages'>;
 
 interface Reader {
   write(text: string): void;
-  /** Whether the user's pause, or their level for this room, would hold back an ordinary notification. */
+  /** Whether an ordinary notification from this room would be suppressed, by a pause or because the room is muted. */
   isSilenced(room: string): boolean;
   ring(): void;
 }
@@ -25,18 +28,18 @@ export class Calls {
     client: Pick<Client, 'subscribe'>,
     private readonly reader: Reader,
   ) {
-    // The setting comes first, because it decides whether the calls ring.
+    // Subscribe to the user's setting first, because it decides whether an urgent message rings during a pause.
     client.subscribe(this, [queryOf('urgent-setting'), queryOf('urgent-messages')]);
   }
 
-  /** @returns whether the event is an answer to these subscriptions */
+  /** Handles an update of the two subscriptions above. Returns false for any other event, which the caller prints. */
   take(event: ClientEvent): boolean {
     if (event.type !== 'answer' || !event.isNews) return false;
     if (event.what === 'urgent-setting') this.allowsUrgent = event.rows[0]?.on ?? true;
     if (event.what !== 'urgent-messages') return event.what === 'urgent-setting';
     const before = this.waiting;
     this.waiting = event.rows.filter(({ state }) => state === 'waiting');
-    for (const call of without(before, this.waiting)) this.tell(call, 'no longer calls you');
+    for (const call of without(before, this.waiting)) this.tell(call, 'no longer pages you');
     if (without(this.waiting, before).length > 0) this.announce();
     return true;
   }
@@ -44,7 +47,7 @@ export class Calls {
   private announce(): void {
     clearTimeout(this.repeat);
     if (this.waiting.length === 0) return;
-    for (const call of this.waiting) this.tell(call, 'calls you: /inbox shows it, /ack acknowledges it');
+    for (const call of this.waiting) this.tell(call, 'pages you: /inbox shows it, /ack acknowledges it');
     if (this.allowsUrgent || this.waiting.some(({ room }) => !this.reader.isSilenced(room))) this.reader.ring();
     this.repeat = setTimeout(() => this.announce(), URGENT_REPEAT_MS).unref();
   }

@@ -1,4 +1,4 @@
-/** How `--plain` and `--json` read and print lines. */
+/** The line formats of the line-based client: how `--plain` and `--json` parse input lines and print events. */
 
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings/settings';
 import { MAX_WELCOME_CONVERSATIONS } from '../../chat/values/limits';
@@ -57,7 +57,11 @@ export const jsonFormat: LineFormat = {
 
 // ---- --plain: for pipes, simple terminals and screen readers ------------------------------------------------------
 
-/** @param now milliseconds since the epoch; no date heading is printed until a message from another day appears */
+/**
+ * Creates the human-readable format of `--plain`.
+ * @param now the current time in milliseconds since the epoch. The first date heading is printed when a message from
+ * another day appears.
+ */
 export function plainFormat(now: number): LineFormat {
   let settings: OwnSettings = DEFAULT_SETTINGS;
   let isOpen = false;
@@ -96,7 +100,7 @@ function linesOf(
 ): readonly string[] {
   switch (event.type) {
     case 'room-event':
-      // A reply follows each change of an alert.
+      // The edit of an alert's card is not printed, because each change of an alert also posts a reply, which is.
       if (event.room === '' || event.again || (event.event === 'edit' && event.alert)) return [];
       return isIgnored(ignored, event) ? [] : dated(event.time, logLine(event, ignored));
     case 'message': {

@@ -41,7 +41,7 @@ interface MaybeTerminal {
 
 export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready' | 'onlyJoined'> {
   readonly room: string;
-  /** More rooms to join. */
+  /** Rooms to join in addition to `room`. */
   readonly otherRooms?: readonly string[];
   /** If true, joins no room and prints all rooms that the account is in. For bots, which cannot join rooms themselves. */
   readonly readsAllRooms?: boolean;
@@ -54,11 +54,11 @@ export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready
   readonly complain: (line: string) => void;
   /** Notifies the user of a mention or a direct message. */
   readonly notify?: (() => void) | undefined;
-  /** Notifies the user of an urgent message that calls them. */
+  /** Notifies the user of an urgent message that pages them. */
   readonly ring?: (() => void) | undefined;
   /** Whether to keep running after the input has ended. */
   readonly stay: boolean;
-  /** How long to wait for confirmations after the end of the input, milliseconds. */
+  /** How long to wait, after the end of the input, for the servers to confirm the remaining posts. */
   readonly timeoutMs: number;
   /** How long to look for a server at the start, milliseconds. */
   readonly connectTimeoutMs: number;
@@ -81,7 +81,7 @@ interface PendingConfirmation {
   readonly hasWarned: boolean;
 }
 
-/** @returns the exit status */
+/** Runs the line-based client until its session ends, and returns the exit status for the process. */
 export function runHeadless(options: HeadlessOptions): Promise<number> {
   return new Headless(options).run();
 }
@@ -89,7 +89,10 @@ export function runHeadless(options: HeadlessOptions): Promise<number> {
 class Headless {
   private readonly client: Client;
   private readonly output: Output;
-  /** The room to which input is posted. After a refused /join it is the refused room: later lines were not meant for the previous one. */
+  /**
+   * The room to which input lines are posted. If a /join is refused, this is still the refused room, so that later
+   * lines fail instead of going to the previous room, for which they were not meant.
+   */
   private room: string;
   private readonly calls: Calls | undefined;
   private readonly errors = new ErrorCounts();
@@ -108,11 +111,12 @@ class Headless {
   private notifiedAtMs = Number.NEGATIVE_INFINITY;
   /** The timeout for outstanding confirmations after the input has ended. */
   private timeoutTimer: NodeJS.Timeout | undefined;
-  /** Whether there is no more input. */
+  /** Whether the input has ended, so that the client only waits for outstanding confirmations and answers. */
   private leaving = false;
   private closing = false;
-  /** When the user last entered a line, and the last direct messages that were printed while they were away. */
+  /** When the user last entered a line. Printed direct messages are marked as read only if that was recently. */
   private inputMs: number;
+  /** For each conversation, the index of the last printed direct message that has not been marked as read yet. */
   private readonly printed = new Map<string | number, number>();
   /** An exit status set by a signal, a timeout or an output error. It overrides the session's own status. */
   private forcedStatus: number | undefined;
@@ -127,7 +131,8 @@ class Headless {
     this.output = new Output(output, (error) => this.onOutputError(error));
     const onEvent = (event: ClientEvent) => this.onEvent(event);
     const ready = () => {
-      // The answer to the last query may cause no event, as when nobody whom a post mentions is absent.
+      // Check here too whether the client can exit, because the answer to the last query may produce no event. An
+      // example is the check for absent people after a mention, when it finds nobody.
       this.maybeClose();
       return this.output.drained;
     };
@@ -242,7 +247,10 @@ class Headless {
     return { ...command, confirmed };
   }
 
-  /** `/ack` without a number: acknowledges the oldest message that calls the user, or else the oldest unanswered one. */
+  /**
+   * Handles `/ack` without a number. It acknowledges the oldest urgent message that is still paging the user or, if
+   * there is none, the oldest one that nobody has acknowledged.
+   */
   private acknowledgeCall(origin: Origin): void {
     this.client.queryQuietly(queryOf('urgent-messages'), (answer) => {
       if (answer.type === 'error') return this.onError(errorEvent(answer.code, answer.message, origin));
@@ -266,7 +274,7 @@ class Headless {
     if (event.type === 'answer' && event.what === 'levels') {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
     }
-    // Only at a terminal: a script must not mark its user's direct messages as read.
+    // Mark direct messages as read only if the output is a terminal, because a script must not do that for its user.
     if (this.options.output.isTTY) this.showToReader(event);
     if (event.type === 'ended') return this.finishWith(event.status);
     // Each confirmed command restarts the timeout for the remaining ones.
@@ -367,7 +375,7 @@ class Headless {
   }
 
   private onUnconfirmed(): void {
-    // No confirmation is read while the output is full.
+    // While the output buffer is full, the client reads no confirmations. Restart the timeout once it has drained.
     if (this.output.drained) return void this.output.drained.then(() => this.timeoutTimer?.refresh());
     const open = this.formatOutstanding();
     if (this.closing || open === '') return this.finishWith(EXIT.ok);
@@ -390,7 +398,7 @@ class Headless {
     this.client.giveUp();
   }
 
-  /** Closes the session if the cluster answers soon, and gives up otherwise. */
+  /** Handles a signal: closes the session cleanly if the cluster answers within `CLOSE_MS`, and else abandons it. */
   private onSignal(signal: (typeof SIGNALS)[number]): void {
     this.forcedStatus = 128 + constants.signals[signal];
     this.leaving = true;
@@ -402,7 +410,7 @@ class Headless {
     });
   }
 
-  /** Whether the terminal is gone. That does not always send SIGHUP, but reading and writing fail. */
+  /** Whether the terminal has been closed. That does not always send SIGHUP, but it makes reads and writes fail. */
   private hasLostTerminal(): boolean {
     const { input, output } = this.options;
     return [input, output].some(({ isTTY, fd }) => isTTY === true && fd !== undefined && !isatty(fd));
@@ -435,7 +443,10 @@ class Headless {
     if (isNotifying && !isPaused(this.settings, machine.clock.wallMs())) this.throttled(notify);
   }
 
-  /** The pause also keeps an urgent message from ringing twice, as a mention and as a call. */
+  /**
+   * Calls `notify` unless the user was notified within `NOTIFY_PAUSE_MS`. This also keeps an urgent message from
+   * ringing twice, once as a mention and once as a page.
+   */
   private throttled(notify: () => void): void {
     const nowMs = this.options.machine.clock.monotonicMs();
     if (nowMs - this.notifiedAtMs < NOTIFY_PAUSE_MS) return;
@@ -454,7 +465,7 @@ class Headless {
   }
 }
 
-/** Counts errors, for the exit status and the last message. */
+/** Counts the errors of a run, to determine the exit status and the error message that is printed at exit. */
 class ErrorCounts {
   private refused = 0;
   private unconfirmed = 0;

@@ -69,7 +69,7 @@ export class Output {
   private failed = false;
   private readonly otherListeners: ((error: Error) => void)[];
 
-  /** @param onFailed called at the first error. Nothing is written afterwards */
+  /** @param onFailed is called at the stream's first error. Nothing is written to the stream after that. */
   constructor(
     private readonly stream: Writable,
     private readonly onFailed: (error: NodeJS.ErrnoException) => void,
@@ -90,7 +90,10 @@ export class Output {
     this.stream.once('drain', this.onDrain);
   }
 
-  /** Waits until the reader has all output, which an exit would discard. Then restores the stream's original error listeners. */
+  /**
+   * Waits until all buffered output has been written, because exiting would discard it. Then restores the stream's
+   * original error listeners.
+   */
   async end(isInterrupted: boolean): Promise<void> {
     if (!this.failed && this.stream.writableLength > 0) {
       const flushed = new Promise((resolve) => this.stream.write('', resolve));

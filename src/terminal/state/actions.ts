@@ -1,4 +1,4 @@
-/** The actions that the switcher offers, so that nobody has to know their keys or commands. Pure. */
+/** The actions that the quick switcher (Ctrl-K) lists, so that users need not know their keys or commands. Pure. */
 
 import { usualLevel } from '../../chat/values/notification-levels';
 import { type Action, post, sendQuery } from '../../client/commands/actions';
@@ -16,7 +16,7 @@ import { beginCommand, pick, run } from '../../ui/run-command';
 import { formatPauseEnd, isFavourite } from '../../ui/settings';
 import { closeThread, inThread } from '../../ui/thread';
 
-/** An entry of the switcher. */
+/** An entry in the list of the quick switcher (Ctrl-K). */
 export interface Choice {
   readonly label: string;
   /** Shown beside the label: a key, an unread count, or what will happen. */
@@ -26,7 +26,7 @@ export interface Choice {
   readonly forwards?: string;
 }
 
-/** What can be done with the selected message; nothing if none is selected. */
+/** Returns the actions that apply to the selected message, or an empty list if no message is selected. */
 export function messageActions({ thread, current, nick }: ChatModel): readonly Choice[] {
   const room = thread ?? current;
   if (room.highlighted === undefined) return [];

@@ -12,7 +12,7 @@ const SLICE_UNITS = 64;
 /** Text in which each UTF-16 unit is a grapheme: Latin letters, punctuation, and the symbols that the window draws. */
 const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
-/** Matches an Arabic or Persian letter with a non-joiner after it, which is a part of the spelling there. */
+/** Matches an Arabic or Persian letter followed by a zero-width non-joiner, which is kept because spelling needs it. */
 const UNJOINED = /^(?=\p{L})\p{sc=Arabic}.*\u200c$/u;
 /** Matches wide scripts that `stringWidth` does not know, such as Tangut and old kana. */
 const WIDE_SCRIPT = /^[\u{16fe0}-\u{18dff}\u{1aff0}-\u{1b2ff}]/u;
@@ -22,7 +22,7 @@ export const DISPUTED_WIDTH = /^[\u2630-\u2637\u268a-\u268f\u3248-\u324f\u4dc0-\
 /** Matches a character of a script that is written from right to left, such as Hebrew or Arabic. */
 export const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 
-/** Created lazily, because constructing them is slow. */
+/** The segmenter and the emoji pattern are created at their first use, because constructing them is slow. */
 let segmenter: Intl.Segmenter | undefined;
 let listedEmoji: RegExp | undefined;
 
@@ -63,9 +63,10 @@ export function printableLine(text: string): string {
 }
 
 /**
- * Rewrites text so that no terminal draws it wider than `cellsOf` says. A composite emoji that Unicode lists stays, and counts as
- * the sum of its parts (ADR 88). Any other becomes its first part or U+FFFD, so that nothing can hide in it. Invisible characters are removed.
- * A combining mark without a letter gets a dotted circle.
+ * Rewrites text so that no terminal draws it wider than `cellsOf` says. A composite emoji on Unicode's official list is
+ * kept, and its width is the sum of its parts (ADR 88). Any other composite is reduced to its first part or to U+FFFD,
+ * so that no text can be hidden in it. Invisible characters are removed, and a combining mark without a letter gets a
+ * dotted circle.
  */
 export function normalizeWidth(text: string): string {
   return ASCII.test(text) ? text : graphemes(composed(text)).map(normalizeGrapheme).join('');
@@ -100,9 +101,9 @@ function isListedEmoji(grapheme: string): boolean {
 export function cellsOfCharacter(character: string): number {
   const code = character.codePointAt(0) ?? 0;
   if (code < 0x300) return code < 0x20 || (code >= 0x7f && code < 0xa0) ? 0 : 1;
-  // Most rows have a box-drawing character, and `stringWidth` is slow.
+  // Fast path for box-drawing characters, which occur in most rows, because `stringWidth` is slow.
   if (code >= 0x2500 && code < 0x2580) return 1;
-  // Half of a flag, and the selector that turns a symbol into an emoji, which some terminals then widen.
+  // Count one cell for half of a flag, and one for the emoji variation selector, as some terminals widen its symbol.
   if (/^(?:\p{RI}|\ufe0f)/u.test(character)) return 1;
   // The vowels and final consonants of a Korean syllable are drawn into the cells of its first letter.
   if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
@@ -167,7 +168,7 @@ export function wrap(text: string, width: number, margin: string, isContinued = 
       cells += cellsOf(word);
       continue;
     }
-    // A grapheme that is wider than a row is broken as well.
+    // The word is longer than a row, so break it between graphemes, or inside a grapheme that is itself too wide.
     const fits = (grapheme: string) => cellsOf(grapheme) <= max - beforeCells;
     for (const part of graphemes(word).flatMap((grapheme) => (fits(grapheme) ? [grapheme] : [...grapheme]))) {
       if (cells + cellsOf(part) > max) endRow();

@@ -19,7 +19,10 @@ export function textOf({ before, after }: Draft): string {
   return before.join('') + after.join('');
 }
 
-/** @param cursor UTF-16 units before the cursor. If that is inside a grapheme, the cursor goes behind the grapheme */
+/**
+ * Creates a draft from a text. `cursor` is an offset in UTF-16 units; inside a grapheme, it moves to the grapheme's
+ * end.
+ */
 export function draftOf(text: string, cursor = text.length): Draft {
   return splitAt(graphemes(text), cursor);
 }
@@ -168,7 +171,7 @@ export function printedRow(text: readonly string[], { start, end }: TextRow): st
   return text.slice(start, end).map(printedGrapheme).join('');
 }
 
-/** A grapheme as the screen shows it: a dot if it would take no cell. */
+/** Returns a grapheme as the input line displays it. An invisible one is shown as a dot, so that it can be deleted. */
 function printedGrapheme(grapheme: string): string {
   const isPlain = grapheme.length === 1 && grapheme >= ' ' && grapheme <= '~';
   return isPlain ? grapheme : printableLine(grapheme) || '·';

@@ -27,7 +27,7 @@ export interface Editor extends Draft {
   /** The undo and redo stacks. The top of each is its last element. */
   readonly undos: readonly Step[];
   readonly redos: readonly Step[];
-  /** Lines entered before, the oldest first. */
+  /** The input history: the lines that the user has entered, oldest first. */
   readonly history: readonly string[];
   /** The index of the history entry being shown; `history.length` while the draft is shown. */
   readonly historyAt: number;
@@ -189,7 +189,9 @@ function changeDraft(editor: Editor, { before, after }: Draft, action: LastActio
   return { ...next, undos: isConsecutive ? editor.undos : withStep(editor.undos, editor), redos: [] };
 }
 
-/** Shows a line of the history, or the draft again. */
+/**
+ * Replaces the input with the history entry at index `at`. The index after the last entry restores the user's draft.
+ */
 function recallLine(editor: Editor, at: number): Editor {
   const { history, historyAt } = editor;
   if (at < 0 || at > history.length) return editor;
@@ -198,7 +200,9 @@ function recallLine(editor: Editor, at: number): Editor {
   return { ...changeDraft(editor, draftOf(text)), historyAt: at, unsent };
 }
 
-/** Cuts from the cursor to a position. Consecutive cuts form one text. */
+/**
+ * Cuts the text between the cursor and a position. Consecutive cuts are joined, so that Ctrl-Y pastes them together.
+ */
 function kill(editor: Editor, last: string, position: number): Edited {
   const { draft, text } = cutTo(editor, position);
   if (text === '') return { editor, cut: last };

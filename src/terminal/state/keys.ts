@@ -28,7 +28,10 @@ export function chordOf({ name, sequence = '', ctrl, meta }: Key): string {
   return bare === '' ? '' : `${ctrl ? 'C-' : ''}${meta ? 'M-' : ''}${bare}`;
 }
 
-/** What a key means after Ctrl-X, which stands in for keys that a terminal may lack: 1 to 9 are F1 to F9, 0 is F12, others get Alt. */
+/**
+ * Translates the key that follows the prefix Ctrl-X, which replaces keys that a terminal may lack. The digits 1 to 9
+ * become F1 to F9, 0 becomes F12, and any other key acts as if Alt were held.
+ */
 export function afterPrefix(key: Key): Key {
   const { sequence = '' } = key;
   if (/^\d$/.test(sequence)) return { name: sequence === '0' ? 'f12' : `f${sequence}` };

@@ -1,17 +1,20 @@
-/** Paths in commands. As in a shell, a path with spaces has quotes or backslashes, which terminals add to a dropped file. Pure. */
+/**
+ * Parses file paths in slash commands such as `/upload`. As in a shell, spaces are protected by quotes or backslashes,
+ * because that is what terminals insert when a file is dropped on them. Pure.
+ */
 
 import type { RoomModel } from '../../ui/room-model';
 
 const PATH_AND_CAPTION = /^('(?:'\\''|[^'])*'|"[^"]*"|(?:\\.|[^\\ \n])+)[ \n]+(.*)$/s;
 const UNFINISHED = /^(\/(?:upload|photo|chat-icon|save(?: +#\d+)?) +)('[^']*'?|"[^"]*"?|(?:\\.|[^\\ \n])*)$/i;
 
-/** Splits the argument of `/upload`. */
+/** Splits the argument of `/upload` into the path, which may be quoted, and the caption that follows it. */
 export function splitCaption(typed: string): { readonly path: string; readonly caption: string } {
   const [, path = typed, caption = ''] = PATH_AND_CAPTION.exec(`${typed} `) ?? [];
   return { path, caption: caption.trim() };
 }
 
-/** The path that ends at the cursor, as its folder and the start of a name. */
+/** For Tab completion: returns the path before the cursor, split into its folder and the beginning of a file name. */
 export function pathBeingTyped({ draft, cursor }: RoomModel) {
   const [, command, typed = ''] = UNFINISHED.exec(draft.slice(0, cursor)) ?? [];
   const path = typed === '~' ? '~/' : unescapePath(typed);

@@ -20,7 +20,7 @@ export interface Size {
 export interface WindowState {
   readonly chat: ChatModel;
   readonly size: Size;
-  /** The terminal's background, once it has reported that. */
+  /** Whether the terminal's background is dark or light; undefined until the terminal has reported its colour. */
   readonly background?: 'dark' | 'light';
   /** The highlighter of code blocks (highlighter.ts). */
   readonly code?: { readonly version: number; readonly partsOf: typeof codeParts };
@@ -28,9 +28,9 @@ export interface WindowState {
   readonly editors: ReadonlyMap<number, Editor>;
   /** The text that was cut last, in any room. Ctrl-Y inserts it. */
   readonly cut: string;
-  /** The unfinished edits, at most one for each room or thread. */
+  /** The posted messages that the user is currently editing, at most one for each room or thread. */
   readonly edits: readonly Edit[];
-  /** The edits that are not confirmed yet, with the IDs of their commands. */
+  /** The message edits that were sent but that the servers have not confirmed yet, with the IDs of their commands. */
   readonly sentEdits: readonly (Edit & { readonly id: string })[];
   /** The pane that covers the messages (help, inbox, search results or switcher), if one is open. */
   readonly overlay: Overlay | undefined;
@@ -40,7 +40,7 @@ export interface WindowState {
   readonly bareRoom: RoomModel | undefined;
   /** The first visible row of the notices, once the user has scrolled them. */
   readonly noticeTop?: number | undefined;
-  /** For how many ticks the user has seen the latest notice. */
+  /** For how many ticks (seconds) the latest notice has been visible to the user. */
   readonly noticeTicks: number;
   /** Undefined while the cluster pane (F2) is closed. */
   readonly cluster: ClusterPane | undefined;
@@ -54,28 +54,30 @@ export interface WindowState {
 export interface Edit {
   readonly key: RoomModel['key'];
   readonly root: RoomModel['root'];
-  /** Undefined once the message is deleted. */
+  /** The message that is being edited; undefined if it has been deleted in the meantime. */
   readonly message: MessageEvent | undefined;
   readonly editor: Editor;
 }
 
 export interface ClusterPane {
-  /** The recent reports, oldest first, and when each arrived. */
+  /** The recent reports of the cluster's status, oldest first, each with the time at which it arrived. */
   readonly reports: readonly (ClusterEvent & { readonly time: number })[];
-  /** Whether a query is in flight. */
+  /** Whether a request for the cluster's status is waiting for its answer. */
   readonly isRequested: boolean;
 }
 
 export type Fault = 'exited' | 'killed' | 'frozen' | 'wiped';
 
-/** What `synod demo` adds to the pane. Processes are named as in the pane: `server 1`, `balancer 2`. */
+/**
+ * The extra state of the cluster pane (F2) in `synod demo`. Processes have names such as `server 1` or `balancer 2`.
+ */
 export interface DemoPanel {
   /** The process on which the demo's keys act. */
   readonly selected: string;
-  /** The processes that do not run, and why. */
+  /** The demo's processes that are not running, with the reason for each. */
   readonly faults: ReadonlyMap<string, Fault>;
   readonly counter: string;
-  /** '' once the hints are dismissed. */
+  /** The hint that suggests what to try in the demo; '' once the user has dismissed the hints. */
   readonly hint: string;
 }
 
@@ -95,7 +97,7 @@ export type WindowEffect =
 
 export type WindowUpdated = Updated<WindowState, WindowEffect>;
 
-/** The timeline that has the keyboard: the open thread, or else the current room. */
+/** Returns the timeline that has the keyboard focus: the open thread, or else the current room. */
 export function focusOf({ current, thread }: ChatModel): RoomModel {
   return current.root ? current : (thread ?? current);
 }
@@ -104,7 +106,7 @@ export function editOf({ chat, edits }: WindowState, room = focusOf(chat)): Edit
   return edits.find(({ key, root }) => key === room.key && root === room.root);
 }
 
-/** Sets or ends the edit of a room or thread. */
+/** Records the message edit that is in progress in a room or thread. Without `edit`, it ends the edit there. */
 export function withEdit(
   state: WindowState,
   edit?: Omit<Edit, 'key' | 'root'>,
@@ -115,7 +117,7 @@ export function withEdit(
   return { ...state, edits, chat: { ...state.chat, menu: undefined } };
 }
 
-/** The editor that the input shows. */
+/** Returns the line editor shown in the input: that of the message being edited, or else that of the room's draft. */
 export function editorOf(state: WindowState, room = focusOf(state.chat)): Editor {
   return editOf(state, room)?.editor ?? draftEditorOf(state, room);
 }
@@ -143,7 +145,7 @@ export type HelpPage = 'basics' | 'all' | 'admins';
 /** `top` is the scroll position: the number of rows above the first visible one. */
 export type Overlay =
   | { readonly type: 'help'; readonly top: number; readonly page: HelpPage }
-  /** The inbox or the search results. `at`: the index of the selected item. */
+  /** A list overlay: the inbox, search results or pinned messages. `at` is the index of the selected item. */
   | { readonly type: 'inbox' | 'search' | 'pins'; readonly top: number; readonly at: number }
   | Switcher;
 
@@ -155,10 +157,10 @@ export interface Switcher {
   readonly typed: string;
   /** Rooms, and people as `@nick`. Their order is fixed on opening, so that a new message cannot move the selection. */
   readonly names: readonly string[];
-  /** Set if the switcher offers only the rows of this answer. */
+  /** Set if the switcher lists the result of a query, such as `/rooms`, instead of the usual rooms and actions. */
   readonly listing?: { readonly answer: AnswerEvent; readonly title: string; readonly choices: readonly Choice[] };
-  /** Set while the user chooses where to forward a message: its link. */
+  /** The link of the message that is being forwarded, while the user chooses a destination for it. */
   readonly forwarded?: string;
-  /** The text that the server's directories were last searched for, and how many of the answers are outstanding. */
+  /** The text for which the server was last asked to find rooms and people, and how many answers are outstanding. */
   readonly lookup: { readonly text?: string; readonly pending: number };
 }

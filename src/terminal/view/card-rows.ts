@@ -1,4 +1,7 @@
-/** Renders cards (ADR 83) and alerts (ADR 84). A sign or a word says all that a colour says. Pure. */
+/**
+ * Renders cards (the structured messages of bots and webhooks, ADR 83) and alerts (ADR 84) as terminal rows. Every
+ * colour is accompanied by a sign or a word, so that nothing is lost on a terminal without colours. Pure.
+ */
 
 import type { AlertStatus } from '../../chat/values/alerts';
 import type { Card, CardColor } from '../../chat/values/cards';
@@ -15,28 +18,33 @@ import { CODES, hyperlink } from './links';
 import { type Frame, messageRows, withStyles } from './message-rows';
 import { BADGES, type Glyphs, PALETTES, SGR } from './style';
 
-/** How many rows a folded message of cards has, and a folded alert without the state of its calls. */
+/**
+ * The maximum rows of a folded (collapsed) message with cards, and of a folded alert, not counting its paging status.
+ */
 const FOLDED_ROWS = { cards: 10, alert: 3 };
 const GAP = '   ';
 const NOTE_GAP = ` ${SGR.dim}·${SGR.reset} `;
-/** Ends the last row of a folded alert that has more. */
+/** The mark at the end of a folded alert's last row, which shows that more rows are hidden. */
 const MORE = ' …';
 
-/** A part of a card, as styled rows. Parts of one row may share it with their neighbours. */
+/** A part of a card, such as its title or a field, as styled rows. Single-row parts may be placed side by side. */
 type Part = readonly string[];
 
-/** What the parts of a message's cards are laid out with. `width` is that of the space beside the bar. */
+/** The context for laying out a message's cards. `width` is the space to the right of the card's coloured bar. */
 interface Sheet extends Pick<Frame, 'width' | 'glyphs' | 'profiles' | 'person' | 'code'> {
   readonly theme: ThemeName;
   readonly message: DisplayedMessage;
 }
 
-/** Each part is parsed by itself, which is too slow to repeat for each frame. */
+/** Caches the rendered rows of each card, because parsing the Markdown of all its parts is too slow for every frame. */
 const cache = new WeakMap<Card, Map<string, Part>>();
 /** Max cached renderings of one card. It is laid out differently for measuring and drawing, and in a thread. */
 const MAX_SHEETS = 4;
 
-/** Renders a message of cards as `messageRows` does a text. A bar in each card's colour takes the place of the continuation mark. */
+/**
+ * Renders a message that consists of cards. Each row begins with a bar in the card's colour, at the place where
+ * `messageRows` puts the continuation mark of a text.
+ */
 export function cardRows(message: DisplayedMessage, cards: readonly Card[], frame: Frame, theme: ThemeName): Part {
   const { margin, isUnfolded } = frame;
   const sheet = { ...frame, theme, message, width: frame.width - cellsOf(margin) };
@@ -51,7 +59,7 @@ export function cardRows(message: DisplayedMessage, cards: readonly Card[], fram
   return all.map(({ bar, text }) => bar + text);
 }
 
-/** The title after the card's sign. The sign of a card without a title is on a row of its own. */
+/** Renders a card's title after the sign that stands for its colour. Without a title, the row has only the sign. */
 function titleRows({ color, title = '', url }: Card, sheet: Sheet): Part {
   const sign = color && signOf(color, sheet.glyphs);
   const heading = plain(
@@ -62,7 +70,10 @@ function titleRows({ color, title = '', url }: Card, sheet: Sheet): Part {
   return packed([heading, linkPart(url, sheet)], sheet.width, ' ');
 }
 
-/** Renders an alert. Its state begins in the gutter, where no text can imitate it. `mark` is the one cell before that. */
+/**
+ * Renders an alert. Its state badge begins in the left margin, where the text of a message cannot imitate it. `mark` is
+ * the single cell to the left of the badge.
+ */
 export function alertRows(
   message: DisplayedMessage & { readonly index?: number },
   alert: AlertStatus,
@@ -79,7 +90,7 @@ export function alertRows(
   const state = truncate(`${signOf(color, glyphs) ?? glyphs.bullet} ${word}`, width - 1);
   const badge = isFiring ? styled(`${state} `, BADGES[color]) : styled(state, PALETTES[pane.theme][color]);
   const title = printableLine(card.title ?? (isFiring || isUnfolded ? '' : (card.text ?? '')));
-  // The one row of a resolved alert keeps room for how long it took.
+  // A resolved alert is folded to one row. Reserve space in it for the note that says how long the alert was firing.
   const reserved = isFiring || isUnfolded ? 0 : widthOf(NOTE_GAP + notes[0]);
   const shortTitle = truncate(title, width - widthOf(badge) - 1 - reserved);
   const head = shortTitle === '' ? badge : `${badge} ${styled(shortTitle, isFiring ? SGR.bold : '')}`;
@@ -105,7 +116,7 @@ export function alertRows(
   return [mark + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
 }
 
-/** The state of an urgent message stands out until somebody acknowledges it, or its alert is resolved. */
+/** The style for an urgent message's status: bold red until somebody acknowledges it or its alert is resolved. */
 export function urgencyStyle({ urgency }: DisplayedMessage): string {
   return urgency?.state === 'acknowledged' || urgency?.state === 'resolved' ? SGR.dim : SGR.bold + SGR.red;
 }
@@ -119,7 +130,7 @@ function listedParts({ listed = [], total }: AlertStatus, sheet: Sheet): readonl
   ];
 }
 
-/** Renders all of a card but its title. */
+/** Renders everything in a card except its title: the text, fields, buttons and footer. */
 function detailRows(card: Card, sheet: Sheet): Part {
   const { message, width, glyphs, theme, profiles } = sheet;
   const { text = '', fields = [], buttons = [], footer = '' } = card;
@@ -153,19 +164,19 @@ function markdown(text: string, sheet: Sheet, style = ''): Part {
   return rows.map((row) => styled(withStyles(row, theme, style), style));
 }
 
-/** Renders an untrusted text that is no Markdown. */
+/** Renders untrusted text literally, without interpreting Markdown. */
 function plain(text: string, { width }: Sheet, style: string): Part {
   return text === '' ? [] : wrap(printableLine(text), width, '').map((row) => styled(row, style));
 }
 
-/** As in a message's text, a link shows its host, and only that is clickable, because a label can say anything. */
+/** Renders a card's link as its host name. Only the host is clickable, because a label could disguise the target. */
 function linkPart(url: string | undefined, sheet: Sheet): Part {
   const host = url && isLinkTarget(url) && hostOf(url);
   if (!host || host.length + 2 > sheet.width) return markdown(url ?? '', sheet);
   return [styled(`(${hyperlink(host, url)})`, SGR.dim)];
 }
 
-/** Puts parts side by side where they fit. A part of several rows keeps them to itself. */
+/** Lays out parts side by side where they fit. A part with several rows never shares a row with another part. */
 function packed(parts: readonly Part[], width: number, gap = GAP): Part {
   const rows: string[] = [];
   let isOpen = false;

@@ -8,16 +8,18 @@ import { cellsOf, padTo, printableLine, truncate, wrap } from '../state/cells';
 import type { DemoPanel, WindowState } from '../state/state';
 import { ASCII_GLYPHS, type Glyphs, SGR } from './style';
 
-/** An older report is dimmed, and the heading gives its age. */
+/** A cluster report older than this is stale: its rows are dimmed, and the heading shows its age. */
 const FRESH_MS = 2000;
-/** The widths of a server's columns. Its rounds get what is left, up to `MAX_ROUNDS`. */
+/** The column widths of a server's row. The remaining width lists the server's latest rounds, up to `MAX_ROUNDS`. */
 const CELLS = { name: 11, role: 13, clients: 22, remark: 12 };
 const MAX_ROUNDS = 16;
 /** A hint takes at least this many rows, so that the conversation does not jump when the hint changes. */
 const HINT_ROWS = 2;
 const DEMO_KEYS = '  F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  Ctrl-X 5 = F5';
 
-/** The pane's words for a newcomer. The passing states come first, as a narrow window has no room for all. */
+/**
+ * The legend that explains the pane's terms in the demo. Temporary states come first, as a narrow window cuts it off.
+ */
 const MEANINGS = [
   'candidate: asks for votes to become leader',
   'recovering: lost its disk, may not vote yet',
@@ -80,7 +82,10 @@ function rule(text: string, width: number, glyphs: Glyphs): string {
   return heading + glyphs.rule.repeat(width - cellsOf(heading));
 }
 
-/** Shows a server that the demo has stopped as down, and a wiped one as empty. Reports only have what its peers last heard from it. */
+/**
+ * Shows a server that the demo has stopped as down, and a wiped one as empty. The report itself does not say so,
+ * because it contains only what the other servers last heard from that server.
+ */
 function withFault(server: ServerSummary, demo: DemoPanel | undefined): ServerSummary {
   const fault = demo?.faults.get(`server ${server.id}`);
   const emptied = fault === 'wiped' && { committed: 0, lag: server.committed + server.lag };
@@ -124,7 +129,9 @@ function roundsText({ committed, lag }: ServerSummary, width: number): string {
   return label + rounds.map((round) => String(round < committed ? round : '-').padStart(cells)).join('');
 }
 
-/** @param earlier the same server in the recent reports */
+/**
+ * A short remark on how a server is doing: behind, elected or caught up. `earlier` is its state in the recent reports.
+ */
 function remarkOn(server: ServerSummary, earlier: readonly ServerSummary[]): string {
   if (!isInStep(server)) return server.lag > 0 ? `${server.lag} behind` : '';
   if (server.state === 'leader' && earlier.some(({ state }) => state !== 'leader')) return 'elected';

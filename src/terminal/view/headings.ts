@@ -1,6 +1,8 @@
 /**
- * Renders the name and time of a run of messages: in a column beside the text if the pane is wide, and otherwise above it. Pure.
- * A message's text is always indented further than any heading, so that it cannot pass for one, even without colours.
+ * Renders message headings. A heading has the author's name and the time, and is shared by a run: consecutive messages
+ * from one author. It is in a column beside the text if the pane is wide, and otherwise above the text. Pure.
+ *
+ * A message's text is always indented further than any heading, so that it cannot imitate one, even without colours.
  */
 
 import type { ProfileLookup } from '../../client/session/profiles';
@@ -29,15 +31,18 @@ export interface HeadingFormat {
   readonly position: number;
 }
 
-/** The fewest cells that a row of text gets. The column of names and the side lists give way to keep them. */
+/** The minimum width of message text, in cells. The name column and the side lists are hidden if it would get less. */
 export const MIN_TEXT_WIDTH = 60;
-/** The cells before each row of text: a mark between two spaces. */
+/** The width of the gutter, the cells to the left of each row of text. It holds a one-cell mark between two spaces. */
 export const GUTTER_WIDTH = 3;
 const NAME_WIDTH = { min: 12, max: 18 };
 /** The minimum width of a log position, in cells. */
 const POSITION_WIDTH = 4;
 
-/** Whether `item` shares the heading of the one before it. An action needs its name as a subject, and a position is unique. */
+/**
+ * Whether `item` is shown under the heading of the previous item. A `/me` action never is, because the name is the
+ * subject of its sentence. Nor is any item while headings show log positions, which differ for every message.
+ */
 export function sharesHeading(before: Item, item: Item, { now, timestamps, profiles }: HeadingFormat): boolean {
   const isAction = (one: Item) => isPost(one) && one.action;
   return timestamps !== 'position' && !isAction(before) && !isAction(item) && continuesRun(before, item, now, profiles);
@@ -50,7 +55,7 @@ export function columnWidth(format: HeadingFormat): number {
   return names < NAME_WIDTH.min ? 0 : before + names;
 }
 
-/** A heading, and whether it takes a row of its own. Otherwise it is exactly as wide as the column. */
+/** Renders an item's heading. If `isAbove`, it needs a row of its own; otherwise it exactly fills the name column. */
 export function headingOf(item: Item, format: HeadingFormat): { readonly text: string; readonly isAbove: boolean } {
   const { width, profiles, theme, nicks } = format;
   const [column, time] = [columnWidth(format), timestampOf(item, format)];
@@ -76,7 +81,8 @@ export function headingOf(item: Item, format: HeadingFormat): { readonly text: s
 /** A person's display name if it fits into `width` cells, and otherwise their username, which may not fit either. */
 export function fittingName(profiles: HeadingFormat['profiles'], who: Author, width: number): string {
   const [name, profile] = [printableLine(nameOf(profiles, who)), profileOf(profiles, who)];
-  // A name that begins with a dash would look like an event. The username of somebody who is gone may now be another person's.
+  // Fall back to the username if the display name is too long, or begins with a dash and so looks like a room event.
+  // Never do so for somebody whose profile is gone, because their username may now belong to another person.
   return (cellsOf(name) <= width && !name.startsWith('-')) || profile === null
     ? name
     : printableLine(profile?.nick ?? shownNick(who));

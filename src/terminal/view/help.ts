@@ -44,7 +44,7 @@ const COMMON_TASKS: Sections = {
     ['/msg USERNAME', 'write a direct message'],
     ['Alt-E, Alt-X', 'edit, delete the selected message or your last one'],
     ['/open, /save', 'open the last link or file; download the file'],
-    ['/urgent, Ctrl-O', 'call those whom you mention; acknowledge a call'],
+    ['/urgent, Ctrl-O', 'page those whom you mention; acknowledge a page'],
     ['/mute, /pause 2h', 'mute this room; pause all notifications'],
     ['F2, F3', 'show the servers; show plain text, for copying'],
     ['/help COMMAND', 'explain a command; typing / suggests them'],
@@ -79,7 +79,7 @@ export const KEYS: Sections = {
       ],
     ),
     ['Enter', 'on an empty line: open the selected thread, or load a gap'],
-    ['Ctrl-O', 'acknowledge the urgent message that calls you; so does /ack'],
+    ['Ctrl-O', 'acknowledge the urgent message that pages you; same as /ack'],
     ['Alt-V', 'add those whom you mentioned, but who are not in the room'],
   ],
   'Keys: in a thread': [
@@ -123,7 +123,7 @@ export const helpRows = memoizeLast((page: HelpPage, width: number): readonly st
   return [...withHeadings(commandSections(), width), '', ...remark, '', ...withHeadings(KEYS, width)];
 });
 
-/** The commands that members may use. Those in none of `COMMAND_GROUPS` come last. */
+/** Groups the commands that non-admins may use into help sections. Commands in none of `COMMAND_GROUPS` come last. */
 function commandSections(): Sections {
   const grouped = Object.values(COMMAND_GROUPS).flat();
   const groups = { ...COMMAND_GROUPS, 'Settings and more': COMMANDS.filter((entry) => !grouped.includes(entry)) };

@@ -17,14 +17,16 @@ export interface InputView {
   readonly cursor: ScreenPosition;
 }
 
-/** The most visible rows of the draft. They never take more than a third of the window. */
+/** The maximum height of the draft in the input area. It is also limited to a third of the window. */
 const MAX_ROWS = 8;
-/** The window needs this many rows for each note that it shows. */
+/**
+ * One note about the draft is shown above the input for each this many rows, so that notes do not fill a small window.
+ */
 const ROWS_PER_NOTE = 6;
 /** The width of the prefix of each draft row, in cells. One more cell at the end of the row is reserved for the cursor. */
 const MARGIN = 2;
 
-/** From this width on, the row of a call says what its key does. */
+/** The minimum window width at which the row for an urgent message explains that Ctrl-O acknowledges it. */
 const WIDE_CALL_COLUMNS = 50;
 
 /** How many cells a row of the draft has. */
@@ -32,7 +34,7 @@ export function inputWidth({ columns }: Size): number {
   return Math.max(4, columns - MARGIN - 1);
 }
 
-/** The rows of the input. The row with the cursor is always visible. */
+/** Renders the input area. A long draft is scrolled so that the row with the cursor is visible. */
 export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const { size, overlay } = state;
   const editor = overlay?.type === 'switcher' ? editorWith(overlay.typed) : editorOf(state);
@@ -60,7 +62,7 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   };
 }
 
-/** Renders the row that stays while an urgent message calls the user. */
+/** Renders the highlighted row that stays above the input for as long as an urgent message is paging the user. */
 function callRows({ chat, size }: WindowState): readonly string[] {
   const call = currentCall(chat);
   if (!call) return [];

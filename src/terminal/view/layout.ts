@@ -37,14 +37,14 @@ const WIDE_WINDOW = 130;
 const WIDE_ROOM_LIST = 24;
 /** The width of the vertical line between two panes, in columns. */
 const SEPARATOR = 1;
-/** The rows that the cluster pane leaves to the conversation, unless the window is tiny. */
+/** The cluster pane is shortened to leave at least this many rows for the conversation, unless the window is tiny. */
 const MIN_ROWS = 4;
 /** One row for the title, one for the status line. */
 const FIXED_ROWS = 2;
 /** Placeholder styling for measuring messages. Their height in rows does not depend on colours or glyphs. */
 const UNSTYLED = { glyphs: ASCII_GLYPHS, theme: 'none', nicks: [], unreadThreads: [] } as const;
 
-/** @param inputRows how many rows the input has, if the caller knows it already */
+/** Computes the size of each pane. A caller that has already rendered the input passes its height as `inputRows`. */
 export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_GLYPHS).rows.length): Layout {
   const { columns, rows } = state.size;
   const { current, preferences } = state.chat;

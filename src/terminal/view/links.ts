@@ -22,7 +22,8 @@ export function markLabel(label: string, link: string): string {
 /**
  * Turns URLs into clickable terminal hyperlinks.
  * @param rows wrapped text whose URLs were delimited by `markLinks` or `markLabel`
- * @param fileUrl a personal link. The rows show it without its ticket, which is long and must not be seen on a shared screen
+ * @param fileUrl the user's personal link to the message's file. The text shows it without its access ticket, which is
+ * long and must not appear on a shared screen, but a click opens the full link.
  */
 export function withLinks(rows: readonly string[], fileUrl = ''): readonly string[] {
   const text = rows.join('\n');

@@ -25,20 +25,20 @@ export interface Frame {
   readonly glyphs: Glyphs;
   readonly isUnfolded: boolean;
   readonly profiles?: ProfileLookup | undefined;
-  /** The number of the user who reads the message. */
+  /** The number (the ID) of the user who is reading, so that mentions of that user can be highlighted. */
   readonly person: number;
   readonly code?: WindowState['code'];
 }
 
-/** A frame, with the message that is rendered in it. */
+/** The layout parameters together with the message that is being rendered. */
 type Filled = Frame & { readonly message: DisplayedMessage };
 
 /** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
 const PLAIN = 0x80;
 const [BOLD, ITALIC, CODE, STRIKE, DIM] = [1, 2, 4, 8, 16];
-/** `DIM` is never combined with another flag, so the numbers above it stand for mentions, and then for the hues of `SYNTAX`. */
+/** Extra style codes for mentions and for the colours of `SYNTAX`. They are free because `DIM` is never combined. */
 const [OWN_MENTION, MENTION, FIRST_HUE] = [DIM + 1, DIM + 2, DIM + 3];
-/** The hue of each kind of code, as in the web app's style sheet. */
+/** The colour for each of highlight.js's token classes. It matches the web app's style sheet. */
 const SYNTAX = [
   ['purple', /^hljs-(keyword|name|selector-tag|meta)\b/],
   ['green', /^hljs-(string|regexp|addition)\b/],
@@ -106,7 +106,10 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
   return [...carryStyles(withLinks(rows, file?.url), frame.glyphs), ...(file ? [fileRow(margin, file, width)] : [])];
 }
 
-/** A message's text without what the row of its file repeats: the name, or the link by which an IRC client has posted it. */
+/**
+ * Returns the caption of a message with a file. The file's name, and the file's link that an IRC client appended, are
+ * removed, because the row for the file already shows them.
+ */
 function captionOf({ text, file }: DisplayedMessage): string {
   const url = file?.url?.split('?')[0];
   if (url && ` ${text}`.endsWith(` ${url}`)) return text.slice(0, -url.length).trimEnd();
@@ -163,7 +166,10 @@ function linesOf(blocks: readonly Block[], frame: Filled): TextLine[] {
   return blocks.flatMap((block) => [...(block.isSpaced ? [{ text: '' }] : []), ...ownLines(block)]);
 }
 
-/** Renders a table in columns whose cells wrap. If its words are too wide for that, each cell gets a line after its column's name. */
+/**
+ * Renders a Markdown table in columns, wrapping the text in each cell. If the columns do not fit even then, each cell
+ * is put on its own line as `column name: value`.
+ */
 function tableRows({ rows, isRight }: Table, frame: Filled): readonly string[] {
   const { width, margin, glyphs } = frame;
   const texts = rows.map((row, at) => row.map((cell) => spansText(cell, frame, at === 0)));
@@ -187,7 +193,10 @@ function tableRows({ rows, isRight }: Table, frame: Filled): readonly string[] {
   return [...rowsOfCells(names), rule, ...body.flatMap(rowsOfCells)].map((row) => row.trimEnd());
 }
 
-/** Renders spans. Struck words keep their tildes, because screen and mosh drop strikethrough, and mosh cannot be detected. */
+/**
+ * Renders inline Markdown. Struck-through words keep their `~~`, because GNU screen and mosh drop that style, and mosh
+ * cannot be detected reliably.
+ */
 function spansText(spans: readonly Span[], frame: Filled, isBold = false): string {
   const texts = spans.map((span, at) => {
     const tildes = (beside: Span | undefined) => (span.strike && !beside?.strike ? styled('~~', DIM) : '');
@@ -197,7 +206,10 @@ function spansText(spans: readonly Span[], frame: Filled, isBold = false): strin
   return texts.join('');
 }
 
-/** Renders a span. A link's host follows its label, and only the host is clickable, because a label can say anything. */
+/**
+ * Renders one span of inline Markdown. A labelled link is followed by its host name, and only the host is clickable,
+ * because a label could disguise the target.
+ */
 function spanText(span: Span, next: Span | undefined, frame: Filled): string {
   const { bold, italic, strike, code, href, mention } = span;
   const text = mentionText(frame.profiles, span);
@@ -210,7 +222,9 @@ function spanText(span: Span, next: Span | undefined, frame: Filled): string {
   return `${drawn} (${host ? markLabel(host, href) : markLinks(printable(href))})`;
 }
 
-/** Whether a mention names the reader, or is the group or the `@channel` because of which the message notifies them. */
+/**
+ * Whether a mention is addressed to the reader: by name, or as the group or `@channel` through which they are notified.
+ */
 function isForReader({ mention, group }: Span, { person, message: { notifies, mentions } }: Filled): boolean {
   if (mention) return mention === person;
   return group ? notifies === 'mention' && !mentions?.some((one) => one.person === person) : notifies === 'everyone';

@@ -8,12 +8,12 @@ import { textRows } from './room-view';
 import { ASCII_GLYPHS, type Glyphs, SGR } from './style';
 
 const STYLES = { info: '', secret: '', error: SGR.red, alarm: SGR.loud };
-/** The layout is computed for each incoming message, and must not wrap a long answer each time. */
+/** Caches the wrapped rows of each notice, because the layout is recomputed for every incoming message. */
 const cache = new WeakMap<Notice, Map<string, readonly string[]>>();
 
 export const isProblem = ({ kind }: Notice) => kind === 'error' || kind === 'alarm';
 
-/** Whether a notice goes away by itself. */
+/** Whether a notice disappears automatically after a while, which only single-line informational notices do. */
 export const isBrief = ({ kind, text }: Notice) => kind === 'info' && !text.includes('\n');
 
 function rowsOf(notice: Notice, width: number, glyphs: Glyphs): readonly string[] {
@@ -23,7 +23,10 @@ function rowsOf(notice: Notice, width: number, glyphs: Glyphs): readonly string[
   return getOrInsert(known, width + glyphs.continued, render);
 }
 
-/** All rows, and which are visible: at first the start of the latest notice. Below an overlay, only problems are shown. */
+/**
+ * Returns the rows of all notices and the range that is visible. Until the user scrolls, that range begins with the
+ * latest notice. While an overlay is open, only errors and security notices are included.
+ */
 export function noticePage({ chat, size, overlay, noticeTop }: WindowState, glyphs = ASCII_GLYPHS) {
   const each = chat.notices.filter((one) => !overlay || isProblem(one)).map((one) => rowsOf(one, size.columns, glyphs));
   const rows = ([] as string[]).concat(...each);

@@ -66,7 +66,7 @@ export interface Pane extends Viewer, HeadingFormat {
 }
 
 const EVENT_MARK = '-- ';
-/** Marks a message that notifies the user, as in the list of rooms. */
+/** The sign beside a message that notifies the user. The room list uses the same sign. */
 const MENTION_MARK = '!';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
 const STYLES = /\u001b\[\d+m/g;
@@ -95,24 +95,27 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
 }
 
 /**
- * The first row of a full pane. If the heading of its run is off screen, repeats it.
- * @param cut how many rows of the item are above the pane
+ * Returns the top row of a full pane. If the heading with the author's name has scrolled off the screen, it is repeated
+ * in this row, so that the reader can always see who wrote the text.
+ * @param cut how many rows of the topmost item are hidden above the pane
  */
 function topRow(room: RoomModel, index: number, cut: number, row: string, pane: Pane): string {
   if (!isHeadingCut(room, index, cut, pane)) return row;
   const { text, isAbove } = headingOf(itemAt(room, index), pane);
   if (!isAbove) return besideHeading(text, row.slice(columnWidth(pane)), pane);
-  // The arrow says that the heading covers a row of the run, which has more rows below.
+  // The repeated heading replaces a row of text. An arrow before it shows that this text continues above.
   const covering = SGR.dim + pane.glyphs.moreAbove + SGR.reset + text.replace(' ', '');
   return isTopRowCovered(room, index, cut, pane) ? covering : row;
 }
 
-/** Whether the heading of an item's run is off screen if `cut` of its rows are above the pane. */
+/**
+ * Whether the heading that belongs to an item is off screen, given that `cut` of the item's rows are above the pane.
+ */
 function isHeadingCut(room: RoomModel, index: number, cut: number, pane: Pane): boolean {
   return isPost(itemAt(room, index)) && (cut > separators(room, index, pane).length || isContinued(room, index, pane));
 }
 
-/** Whether a repeated heading takes the place of the pane's top row. It spares the last row of a run. */
+/** Whether a repeated heading replaces the pane's top row. It does not if that is the last row under this heading. */
 function isTopRowCovered(room: RoomModel, index: number, cut: number, pane: Pane): boolean {
   if (!isHeadingCut(room, index, cut, pane) || !headingOf(itemAt(room, index), pane).isAbove) return false;
   const isFollowed = index + 1 < room.entries.length + room.echoes.length && isContinued(room, index + 1, pane);
@@ -122,7 +125,7 @@ function isTopRowCovered(room: RoomModel, index: number, cut: number, pane: Pane
 /** The lines of the copy view (F3): the notices, and above them as many messages as fit, as raw text for the terminal to wrap. */
 export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: WindowState): readonly string[] {
   const rowsFor = (text: string) => Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / size.columns));
-  // Secrets come last, where a long answer cannot push them off the screen.
+  // Put notices with secrets, such as tokens, last, so that a long notice cannot push them off the screen.
   const notices = chat.notices.toSorted((a, b) => Number(a.kind === 'secret') - Number(b.kind === 'secret'));
   const shown = notices.flatMap(({ text }) => sanitize(text).split('\n')).map((line) => SGR.bold + line + SGR.reset);
   let left = shown.reduce((rest, line) => rest - rowsFor(line), size.rows);
@@ -135,7 +138,10 @@ export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: Windo
   return shown;
 }
 
-/** Renders one entry of the copy view (F3). All but message text is bold, so that a text cannot imitate it. mosh would drop dim. */
+/**
+ * Renders one entry of the copy view (F3). Everything except the message's text is bold, so that a text cannot imitate
+ * a heading or an event. Bold is used instead of dim because mosh does not show dim text.
+ */
 function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
   if (entry.type === 'notice') return [SGR.bold + entry.text + SGR.reset];
   if (isHidden(entry, pane)) return [];
@@ -168,7 +174,8 @@ function belowRow(room: RoomModel, { below }: Scrolled, width: number): string {
   const { echoes, entries } = room;
   const drawn = [...entries.last(below)].filter((entry) => !isThreadOnly(entry)).length;
   const count = room.root ? 0 : drawn + missingBelow(room) + echoes.length;
-  // The count is 0 if all that is off screen is the rest of a partly visible message. A thread has none: it loads page by page.
+  // No number is shown if only the rest of a partly visible message is below. A thread never shows one, because its
+  // replies are loaded page by page.
   const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
   const text = ` ${amount}${hasUnread(room) ? `, ${formatUnread(room)} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(text, width)}${SGR.reset}`;
@@ -280,12 +287,15 @@ function heightOf(room: RoomModel, index: number, pane: Pane): number {
   return rowsOf(room, index, pane).length;
 }
 
-/** The timeline's entries, followed by the unconfirmed posts. */
+/** Returns an item of the room by index. The room's entries come first, and then the user's unconfirmed posts. */
 function itemAt({ entries, echoes }: RoomModel, index: number): Item {
   return (index < entries.length ? entries.at(index) : echoes[index - entries.length]) as Item;
 }
 
-/** Whether an item is drawn without a heading, because it continues the run above it. Any separator ends a run. */
+/**
+ * Whether an item is drawn without a heading, because it shares that of the previous message from the same author.
+ * After a separator, such as a date line, the heading is always repeated.
+ */
 function isContinued(room: RoomModel, index: number, pane: Pane): boolean {
   for (let at = index; at > 0 && separators(room, at, pane).length === 0; at -= 1) {
     const before = itemAt(room, at - 1);
@@ -361,7 +371,7 @@ function eventRows(entry: Exclude<Item, Post>, pane: Pane, hasColumn: boolean): 
   return textRows(` ${EVENT_MARK}`, `${text}  ${timestampOf(entry, pane)}`, pane, SGR.dim);
 }
 
-/** Renders a post and what belongs to it, without its heading. */
+/** Renders a post without its heading, but with its quotation, link previews, reactions and thread summary. */
 function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
   const { glyphs } = pane;
   if (!('type' in entry)) {
@@ -377,7 +387,7 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
       const post = postRows(entry, pane, {
         mark: isHighlighted ? glyphs.highlighted : mention,
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
-        // An alert is unfolded at first in its own thread.
+        // In its own thread an alert is expanded by default, so there the user's toggle has the opposite meaning.
         isUnfolded: room.unfolded.includes(entry.index) !== Boolean(entry.alert && room.root),
       });
       return [
@@ -400,10 +410,13 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
   }
 }
 
-/** Renders a linked message. Unless it is selected it has two rows, so that its arrival does not move the view. */
+/**
+ * Renders the preview of a message that another message links to. Unless selected, it always has two rows, even while
+ * it is loading, so that the view does not jump when the text arrives.
+ */
 function linkedRows(one: ReturnType<typeof linkedBy>[number], pane: Pane, isSelected: boolean): readonly string[] {
   const { profiles, now, chat, glyphs } = pane;
-  // The bar is in the gutter, so that a quotation in a text cannot imitate it.
+  // The preview's bar is drawn in the left margin, so that a block quotation in a message cannot imitate a preview.
   const [bar, width] = [SGR.dim + gutter(glyphs.quotation), pane.width - GUTTER_WIDTH];
   const cut = (text: string) => truncate(printableLine(text), width);
   if (typeof one === 'string') return [cut(NOTES[one]), ''].map((row) => bar + row + SGR.reset);
@@ -420,7 +433,7 @@ function threadRows(room: RoomModel, { index, thread, alert, author }: MessageEv
   const count = formatReplyCount(thread.count);
   if (room.root === index) return row(` -- ${count}${room.earlier === 'none' ? '' : ', not all loaded'} --`);
   const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
-  // Each change of an alert is a reply, which says no more than the card does.
+  // Omit the summary if only the alert's sender has replied. Those replies record changes that the card already shows.
   if (alert && thread.repliers.every((one) => one.author === author)) return [];
   const when = clockOrDateOf(thread.lastTime, pane.now);
   const names = withoutIgnored(pane.ignored, thread.repliers).map((one) => nameOf(pane.profiles, one));
@@ -438,7 +451,7 @@ function badgeRows(message: MessageEvent, pane: Pane, isSelected: boolean): read
   return footerRows(badges.map((badge) => (badge.isOwn ? `[${badge.label}]` : badge.label)).join('  '), pane);
 }
 
-/** Renders the state of an urgent message. That of an alert is a part of its card. */
+/** Renders the paging status below an urgent message. An alert gets none here, because its card includes the status. */
 function urgencyRows(message: DisplayedMessage, pane: Pane): readonly string[] {
   const text = urgencyText(pane.profiles, message, pane.now);
   return text === '' || message.alert ? [] : footerRows(text, pane, urgencyStyle(message));
@@ -464,11 +477,13 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   if (alert) return alertRows(message, alert, pane, { mark: mark || ' ', isUnfolded });
   const frame = { ...pane, margin: gutter(glyphs.continued), isUnfolded };
   const rows = cards && !cards.every(isTextOnly) ? cardRows(message, cards, frame, theme) : messageRows(message, frame);
-  // The indent is enough to set text apart from headings. The continuation mark remains only where `wrap` had to drop the indent.
+  // Remove the continuation mark from indented rows, because the indent already sets text apart from headings. The mark
+  // stays only in rows from which `wrap` had to drop the indent.
   const [top = '', ...others] = rows.map((row) =>
     row.startsWith(` ${glyphs.continued}`) ? `  ${row.slice(2)}`.trimEnd() : row,
   );
-  // The mark goes before the bar of a card or of code.
+  // Put the mark in the first row's left margin. If that row has the bar of a card or code block, put it before the
+  // bar.
   const marked = top === '' || top.startsWith('  ') ? ` ${mark}${top.slice(2)}` : mark + top.slice(1);
   return [mark === '' ? top : marked, ...others]
     .map((row) => withStyles(row, theme, rowStyle))

@@ -21,12 +21,14 @@ const HINT = 'F1 help';
 /** Windows with fewer rows have no banner. The status line shows its text instead. */
 export const BANNER_FROM_ROWS = 8;
 
-/** Whether there is a problem to show: the client is not online, or a missing-messages alarm has not been dismissed. */
+/**
+ * Whether there is a problem to show: the client is not online, or a warning about missing messages is not dismissed.
+ */
 export function hasConnectionProblem({ connection, alarm }: ChatModel): boolean {
   return connection.state !== 'online' || alarm !== undefined;
 }
 
-/** Whether the banner shows the missing-messages alarm. A connection problem takes precedence over it. */
+/** Whether the banner shows the warning about missing messages. A connection problem takes precedence over it. */
 export function isAlarmShown({ connection, alarm }: ChatModel): boolean {
   return connection.state === 'online' && alarm !== undefined;
 }
@@ -97,7 +99,7 @@ export function unconfirmedIn(chat: ChatModel): number {
   return echoes.filter(({ state }) => state !== 'committed').length;
 }
 
-/** The keys that are most useful at the moment, the best first. */
+/** The key hints for the status line that apply at the moment, the most useful first. */
 function hintsFor(chat: ChatModel, isEditing: boolean): readonly string[] {
   const { highlighted, draft, scrolled } = chat.current;
   if (chat.covered || chat.thread) return [];
@@ -110,7 +112,7 @@ function hintsFor(chat: ChatModel, isEditing: boolean): readonly string[] {
       chat.focused &&
       `${formatUnread(chat.current)} unread: Alt-N shows, Alt-End clears`,
     inboxCount(chat) > 0 && `F4 inbox | ${HINT}`,
-    // In a draft or an edit, Ctrl-K cuts text.
+    // Suggest Alt-K while there is a draft or an edit, because Ctrl-K then cuts text instead of opening the switcher.
     `${draft === '' && !isEditing ? 'Ctrl-K' : 'Alt-K'} go to | ${HINT}`,
   ].filter((hint) => hint !== false);
 }

@@ -1,4 +1,4 @@
-/** Colours and glyphs. */
+/** The colours, text styles (SGR escape sequences) and symbols with which the terminal window is drawn. */
 
 import type { CardColor } from '../../chat/values/cards';
 import { colourNumber } from '../../client/text/events';
@@ -14,7 +14,7 @@ export const SGR = {
   reverse: '\u001b[7m',
   strike: '\u001b[9m',
   red: '\u001b[31m',
-  /** White on red, for what must not be overlooked. */
+  /** Bold white on red, for warnings that the user must not overlook. */
   loud: '\u001b[1;37;41m',
 };
 
@@ -53,11 +53,11 @@ export const UNICODE_GLYPHS = {
   /** Where the line between two panes meets their titles. */
   junction: '┬',
   /**
-   * A blank that counts as a left-to-right letter. VTE reverses all that is between two right-to-left words of a row, so without it
-   * a message would be shown beside a name from the list of people.
+   * A blank character that counts as a left-to-right letter. VTE terminals reverse everything between two right-to-left
+   * words in a row. Without this character, a message could swap places with a name in the member list.
    */
   directionStop: '\u2800',
-  /** The left edge of a card, and the signs of the colours that have a meaning. */
+  /** The bar at the left edge of a card, and the signs that accompany a red, yellow or green card. */
   bar: '▌',
   red: '✗',
   yellow: '⚠',
@@ -116,10 +116,14 @@ export const ASCII_GLYPHS: Glyphs = {
   moreAround: ':',
 };
 
-/** A theme's escape sequences. Cards, code, links and mentions take theirs from the same few hues. */
+/** The escape sequences for a theme's colours. Cards, code, links and mentions all use the same few colours. */
 type Palette = Readonly<Record<CardColor | 'purple' | 'code', string> & { nicks: readonly string[] }>;
 
-/** @param hues numbers in the terminal's palette: red, yellow, green, blue, purple, the hue of code, and gray. Missing ones are plain */
+/**
+ * Builds a palette from the terminal's colour numbers.
+ * @param hues red, yellow, green, blue, purple, the colour of code, and gray, in this order. A missing colour is drawn
+ * as plain text.
+ */
 function palette(hues: readonly number[], nicks: readonly number[]): Palette {
   const sgr = (colour: number) => `\u001b[${colour < 8 ? 30 + colour : colour < 16 ? 82 + colour : `38;5;${colour}`}m`;
   const [red = '', yellow = '', green = '', blue = '', purple = '', code = '', gray = ''] = hues.map(sgr);
@@ -127,7 +131,7 @@ function palette(hues: readonly number[], nicks: readonly number[]): Palette {
 }
 
 export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
-  // Middle tones, for a terminal that does not report its background.
+  // Medium tones that are readable on both dark and light, for a terminal that does not report its background.
   auto: palette([167, 136, 29, 32, 134, 137, 244], [29, 30, 32, 64, 68, 98, 100, 132, 134, 136, 166, 167, 169]),
   dark: palette([203, 220, 114, 75, 176, 180, 247], [39, 43, 78, 110, 117, 141, 150, 173, 179, 183, 204, 208, 221]),
   light: palette([160, 94, 22, 26, 91, 23, 242], [19, 22, 23, 25, 27, 54, 57, 58, 61, 88, 92, 94, 124, 127, 161]),
@@ -137,7 +141,7 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
   none: palette([], []),
 };
 
-/** The theme in which to draw. */
+/** Chooses the colour theme from the user's preference and the terminal's background. */
 export function themeOf({ chat: { preferences }, background }: WindowState): ThemeName {
   if (preferences.theme === 'auto') return background ?? 'auto';
   return preferences.theme === '16' && background === 'light' ? '16-light' : preferences.theme;

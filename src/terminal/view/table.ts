@@ -13,7 +13,7 @@ export function columnWidths(rows: readonly (readonly string[])[], width: number
     const words = cells.flatMap((cell) => cell.split(/\s/));
     return { whole: widest(cells), least: Math.max(MIN_WRAPPED_CELLS, widest(words)) };
   });
-  // Lower a common limit until the table fits, so that the widest columns wrap first.
+  // Lower the maximum column width until the table fits, so that the widest columns wrap first.
   for (let limit = width; limit >= 0; limit -= 1) {
     const widths = columns.map(({ whole, least }) => Math.min(whole, Math.max(least, limit)));
     if (widths.reduce((sum, one) => sum + COLUMN_GAP.length + one) <= width) return widths;

@@ -7,7 +7,10 @@ import type { ClusterPane, WindowState, WindowUpdated } from '../state/state';
 /** The ID of the pane's query, which distinguishes its answer from that of `/cluster`. */
 export const CLUSTER_PANE_ID = 'cluster pane';
 export const POLL_MS = 250;
-/** An election takes less time than one poll, so the pane also says what has changed during this many reports. */
+/**
+ * How many past reports are kept. An election is over within one poll, so the pane compares with earlier reports to
+ * show what has recently changed.
+ */
 const KEPT_REPORTS = 32;
 
 export const EMPTY_PANE: ClusterPane = { reports: [], isRequested: false };

@@ -1,4 +1,7 @@
-/** Editing a posted message. The edit has its own editor, so the draft below it is untouched and never gets its text. Pure. */
+/**
+ * The mode for editing a posted message. The edit has its own line editor, so the room's draft is kept unchanged and is
+ * never mixed with the edited text. Pure.
+ */
 
 import { post } from '../../client/commands/actions';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
@@ -12,7 +15,7 @@ import { type Edit, type WindowState, type WindowUpdated, withEdit } from '../st
 import { withChat, withNotice } from './model-adapter';
 import { dropOldNotices } from './notices';
 
-/** The command that has the same effect as an edit; '' if there is nothing to change. */
+/** Returns the `/edit` command that would apply an edit in progress, or '' if the text is unchanged. */
 export function asCommand(edit: Edit | undefined): string {
   const text = edit && textOf(edit.editor);
   return text && edit.message && text !== edit.message.text ? `/edit #${edit.message.index} ${text}` : '';
@@ -32,14 +35,17 @@ export function submitEdit(state: WindowState, edit: Edit): WindowUpdated {
   return withChat(model.posts > state.chat.posts ? sent : state, { model: chat, effects });
 }
 
-/** Esc: ends the edit, together with any question or error about it. Ctrl-Y inserts its text. */
+/** Handles Esc: cancels the edit and removes any question or error about it. Ctrl-Y can insert the discarded text. */
 export function cancelEdit(state: WindowState, edit: Edit): WindowState {
   const chat = { ...dropOldNotices(state.chat, state.chat), confirmation: undefined };
   const cut = asCommand(edit) ? textOf(edit.editor) : state.cut;
   return withEdit({ ...state, chat, cut }, undefined);
 }
 
-/** Applies a session event. The edit of a deleted message stays open, or the user's next keys would send a new message. */
+/**
+ * Updates the edits in progress for a session event. If the message is deleted, its edit stays open, because otherwise
+ * the keys that the user types next would post a new message.
+ */
 export function updateEdits(state: WindowState, event: ClientEvent): WindowState {
   if (state.edits.length + state.sentEdits.length === 0) return state;
   const isNewLog = event.type === 'error' && isOtherLog(event.code);

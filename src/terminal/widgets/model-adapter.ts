@@ -72,7 +72,10 @@ export function revealUnfolded(before: ChatModel, state: WindowState): WindowSta
   return isCut ? reveal(state, name, highlighted) : state;
 }
 
-/** Closes the thread. If its first message is at the top of the room, scrolls so that a new summary does not push it out. */
+/**
+ * Closes the thread. If its first message is at the top of the room's pane, it is kept there, because a thread summary
+ * that was added below it could push it off the screen.
+ */
 export function leaveThread(before: WindowState): WindowState {
   const state = { ...before, chat: closeThread(before.chat) };
   const room = state.chat.current;
@@ -100,7 +103,7 @@ function showFound(state: WindowState): WindowState {
   return { ...state, foundAt: at, overlay: { type: 'search', at, top: Math.max(0, at - 1) } };
 }
 
-/** Makes a message of a room the first visible one. */
+/** Scrolls a room so that the message with this index is at the top of the pane. */
 function reveal(state: WindowState, name: string, index: number): WindowState {
   const chat = changeRoom(state.chat, name, (room) => ({
     ...room,
@@ -129,7 +132,7 @@ export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
   return withChat(state, { model: pick(model, index), effects });
 }
 
-/** Scrolls the room that is shown. @param rows positive: up */
+/** Scrolls the current room by a number of rows. A positive number scrolls up, towards older messages. */
 export function scroll(state: WindowState, rows: number): WindowUpdated {
   const { chat } = state;
   const pane = paneOf(state);
@@ -141,7 +144,8 @@ export function visibleIn(state: WindowState): VisibleMessages {
     const room = chat.current;
     const pane = paneOf({ ...state, chat });
     const last = lastVisible(room, scrolled, pane);
-    // Finding the first one renders the whole pane, which would happen for each message that arrives below it.
+    // Stop early if all visible messages are read. Finding the first visible one renders the whole pane, which is too
+    // slow to repeat for each incoming message.
     return last <= (room.readThrough ?? -1) ? undefined : [firstVisible(room, scrolled, pane), last];
   };
 }

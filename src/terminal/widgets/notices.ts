@@ -1,4 +1,4 @@
-/** When the notices above the input go away, and how long ones are scrolled. Pure. */
+/** Decides when the notices above the input line disappear, and handles the keys that scroll or dismiss them. Pure. */
 
 import type { ChatModel, Notice } from '../../ui/model';
 import { isLooking } from '../../ui/rooms';
@@ -7,21 +7,27 @@ import type { WindowState } from '../state/state';
 import { isBrief, noticePage } from '../view/notice-rows';
 import { isAlarmShown } from '../view/status';
 
-/** For how many ticks, of a second each, brief notices stay in front of the user. */
+/** For how many seconds a single-line notice stays. Only the time in which the user can see it counts. */
 const BRIEF_TICKS = 15;
 /** An error younger than this survives the next input, because somebody who is typing has not read it yet. */
 const UNREAD_MS = 2000;
 
-/** Removes the notices of `before`, after the user has entered a line or gone to another room. */
+/**
+ * Removes the notices that were already in `before`, once the user has entered a line or gone to another room. Secrets,
+ * security notices and very recent errors stay.
+ */
 export function dropOldNotices(before: ChatModel, chat: ChatModel): ChatModel {
   const stays = (one: Notice) =>
     one.kind === 'secret' || one.kind === 'alarm' || (one.kind === 'error' && chat.time - one.time < UNREAD_MS);
   return { ...chat, notices: chat.notices.filter((one) => stays(one) || !before.notices.includes(one)) };
 }
 
-/** The timeout runs only while the user sees the notices, and none of them asks for a confirmation. */
+/**
+ * Whether the timeout of brief notices is running. It pauses while the user cannot see them or a confirmation is open.
+ */
 export function isTimeoutRunning({ chat }: WindowState): boolean {
-  // A pane grows when a notice goes. If that happens just before PgUp, the rows that it gains are scrolled past unseen.
+  // Keep notices while the user is scrolled back. Removing one makes the pane taller, and a PgUp right after that would
+  // skip the added rows before the user has seen them.
   if (chat.current.scrolled || chat.thread?.scrolled) return false;
   return chat.notices.some(isBrief) && !chat.confirmation && isLooking({ ...chat, covered: !!chat.isThreadCovered });
 }
@@ -38,7 +44,7 @@ export function revealNewNotice(before: ChatModel, state: WindowState): WindowSt
   return last && !before.notices.includes(last) ? { ...state, noticeTop: undefined, noticeTicks: 0 } : state;
 }
 
-/** Esc dismisses the notices, and declines what they ask to confirm. PgUp and PgDn scroll them if they do not fit. */
+/** Handles keys for notices. Esc dismisses them and declines an open confirmation. PgUp and PgDn scroll long ones. */
 export function onNoticeKey(state: WindowState, key: Key): WindowState | undefined {
   const { chat } = state;
   if (chat.notices.length === 0) return undefined;
@@ -48,7 +54,10 @@ export function onNoticeKey(state: WindowState, key: Key): WindowState | undefin
   return by && rows.length > height ? { ...state, noticeTop: top + by, noticeTicks: 0 } : undefined;
 }
 
-/** A secret cannot be shown again, so it survives an Esc that may be meant for a later notice, a thread, a selection or the alarm. */
+/**
+ * Dismisses the notices. One that shows a secret cannot be shown again, so it stays if the Esc may have been meant for
+ * something else: a later notice, a thread, a selected message or the banner's warning.
+ */
 function dismissNotices(state: WindowState): WindowState | undefined {
   const { chat } = state;
   const hasOtherUse = chat.thread || chat.current.highlighted || isAlarmShown(chat);

@@ -82,13 +82,13 @@ export function openListed(before: WindowState, overlay: Overlay, at: number): W
   return item && withChat({ ...state, ...noted }, 'reason' in item ? openItem(chat, item) : goToMessage(chat, item));
 }
 
-/** Shows the inbox with its first new item selected, so that F4 and Enter visit one after the other. */
+/** Opens the inbox with its first new item selected, so that repeating F4 and Enter visits each new item in turn. */
 export function openInbox(state: WindowState): WindowState {
   const first = inboxItems(state.chat).findIndex(isNewItem);
   return scrollOverlay(state, { type: 'inbox', at: 0, top: 0 }, first).model;
 }
 
-/** Keeps the same message selected in a list when items above it have come or gone. */
+/** Keeps the same message selected in a list when items above it are added or removed. */
 export function keepSelection(before: WindowState, state: WindowState): WindowState {
   const { overlay } = state;
   if (!overlay || overlay !== before.overlay || !('at' in overlay) || overlay.type === 'switcher') return state;
@@ -100,7 +100,7 @@ export function keepSelection(before: WindowState, state: WindowState): WindowSt
   return { ...state, overlay: { ...overlay, at, top: Math.max(0, overlay.top + at - overlay.at) } };
 }
 
-/** Scrolls what has the keyboard: the copy view (F3), an overlay, the thread or the room. @param rows positive: up */
+/** Scrolls the focused view: the copy view (F3), an overlay, the thread or the room. Positive `rows` scroll up. */
 export function scrollFocused(state: WindowState, rows: number): WindowUpdated {
   if (state.overlay && !state.bareRoom) return scrollOverlay(state, state.overlay, -rows);
   const { model, effects } = inFocus(state, (focused) => scroll(focused, rows));
@@ -122,7 +122,10 @@ function scrollOverlay(state: WindowState, overlay: Overlay, by: number): Window
   return noEffects({ ...state, overlay: { ...overlay, top } });
 }
 
-/** Closes an overlay such as the help after a shortcut key, to reveal the key's effect. One that the key opened stays open. */
+/**
+ * Closes an overlay such as the help after a shortcut, so that the shortcut's effect is visible. An overlay that the
+ * shortcut itself opened stays open.
+ */
 export function uncover(before: WindowState, state: WindowState, { name = '', ctrl }: Key): WindowState {
   const isOld = state.overlay !== undefined && state.overlay === before.overlay;
   return isOld && !(ctrl && KEEPING_KEYS.has(name)) ? { ...state, overlay: undefined } : state;

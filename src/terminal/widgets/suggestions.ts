@@ -11,7 +11,10 @@ import { escapePath, pathBeingTyped } from '../state/paths';
 import { editOf, editorOf, type WindowState, type WindowUpdated, withEditor } from '../state/state';
 import { withChat } from './model-adapter';
 
-/** The open menu, or else the suggestions for the word just typed, with none selected. Pasted or recalled text has none. */
+/**
+ * Returns the completion menu to show: the open one, or else the suggestions for the word just typed, with none
+ * selected. Text that was pasted or recalled from the history gets no suggestions.
+ */
 export function menuOf(state: WindowState): Menu | undefined {
   const { type } = editorOf(state).lastAction;
   if (state.chat.menu || state.overlay || (type !== 'typing' && type !== 'erasing')) return state.chat.menu;
@@ -38,7 +41,7 @@ export function onCompletionKey(state: WindowState, key: Key): WindowUpdated | u
   return changeInput(state, noEffects(choose(chat, { ...menu, at, isEntered: true })));
 }
 
-/** Offers the files that were found for a path, unless the user has changed it meanwhile. */
+/** Opens the completion menu with the file names found for a path, unless the user has changed the path meanwhile. */
 export function onFilesListed(state: WindowState, listed: string, names: readonly string[]): WindowUpdated {
   const { draft, cursor } = state.chat.current;
   const path = pathBeingTyped(state.chat.current);
@@ -48,7 +51,9 @@ export function onFilesListed(state: WindowState, listed: string, names: readonl
   return withChat(state, openMenu(state.chat, { ...typed, candidates, at: 0 }));
 }
 
-/** The model with the input's text as its draft. During an edit, the input does not show the room's draft. */
+/**
+ * Returns the chat model with the text of the input line as its draft, so that completion also works during an edit.
+ */
 function withInput(state: WindowState): ChatModel {
   const editor = editOf(state)?.editor;
   return editor ? withDraft(state.chat, { text: textOf(editor), cursor: cursorIn(editor) }) : state.chat;

@@ -52,7 +52,10 @@ export function openSwitcher(state: WindowState): WindowUpdated {
   return show(state, { ...EMPTY, names });
 }
 
-/** Opens an answer as a list, or adds the profiles to a list of members. @returns undefined for other events */
+/**
+ * Shows the answer to a query such as `/rooms` or `/names` as a list in the switcher, or adds profiles to an open list
+ * of members. Returns undefined for any other event.
+ */
 export function onListing(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
   const { chat, overlay } = state;
   if (event.type === 'error' && event.id === PROFILES_ID) return noEffects(state);
@@ -63,7 +66,8 @@ export function onListing(state: WindowState, event: ClientEvent): WindowUpdated
     return show(state, { ...overlay, listing });
   }
   const choices = choicesIn(chat, event);
-  // A late answer becomes a notice instead, so that it does not take the keyboard from what the user does by now.
+  // If the user has started something else before the answer arrived, show it as a notice, which does not take the
+  // focus.
   if (choices.length === 0 || overlay || editOf(state) || focusOf(chat).draft !== '') return undefined;
   const title = (answerLines(event)[0] ?? '').replace(/^./, (first) => first.toUpperCase());
   const opened = show(state, { ...EMPTY, listing: { answer: event, title, choices } });
@@ -73,7 +77,10 @@ export function onListing(state: WindowState, event: ClientEvent): WindowUpdated
   return { ...opened, effects: [sendQuery({ type: 'query', what: 'profiles', args }, PROFILES_ID)] };
 }
 
-/** Stores the switcher, and looks up its text on the server, because one answer cannot list everybody in a large team. */
+/**
+ * Stores the switcher's state, and asks the server for rooms and people that match the typed text. They are not all
+ * fetched in advance, because one answer cannot list everybody in a large team.
+ */
 function show(state: WindowState, switcher: Switcher): WindowUpdated {
   const { typed, lookup } = switcher;
   const text = typed.trim().replace(/^[#@]/, '');
@@ -85,7 +92,7 @@ function show(state: WindowState, switcher: Switcher): WindowUpdated {
   };
 }
 
-/** Adds the rooms or people that the server has found. @returns undefined unless the event ends a query of the switcher */
+/** Adds the rooms or people that the server found to the switcher. Returns undefined for any unrelated event. */
 export function onLookup(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
   if ((event.type !== 'answer' && event.type !== 'error') || event.id !== QUERY_ID) return undefined;
   const { overlay } = state;
@@ -113,7 +120,7 @@ export function onSwitcherKey(state: WindowState, switcher: Switcher, key: Key):
 }
 
 export function setTyped(state: WindowState, switcher: Switcher, typed: string): WindowUpdated {
-  // A list is often followed by a command about one of its rows.
+  // A slash closes the list and starts a command in the draft, because users often act on a row that they just read.
   if (switcher.listing && typed.startsWith('/'))
     return noEffects(withEditor({ ...state, overlay: undefined }, paste(editorOf(state), typed)));
   return typed.length > MAX_NAME_UNITS ? noEffects(state) : show(state, { ...switcher, typed, at: 0, top: 0 });
@@ -134,12 +141,13 @@ export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly C
       ...place,
       act: (now) => andThen(place.act(now), (there) => insertLink(there, forwarded)),
     }));
-  // Scattered letters do not match an action: a mistyped name must not run one.
+  // Actions match only by the beginning of a word, not fuzzily, so that a mistyped room name does not run an action.
   const isNamed = ({ label }: Choice) => fold(` ${label}`).includes(fold(` ${typed}`));
   const all = [...places, ...messageActions(chat).filter(isNamed), ...generalActions(chat).filter(isNamed)];
   const found = fuzzyFilter(all, typed, ({ label }) => label);
   const search: Choice = { label: `Search for "${typed}"`, note: '', act: (now) => startSearch(now, typed) };
-  // Without a server the list may lack the room that the user means. If Enter only searched, their next line would stay here.
+  // While offline, the list may lack the room that the user typed, so offer it anyway. If Enter started a search
+  // instead, the user's next message would go to the current room by mistake.
   const isUnlisted = chat.connection.state !== 'online' && /^[#@]?[^\s#@]+$/.test(typed) && found.length === 0;
   const named = isUnlisted ? [placeChoice(chat, typed.replace(/^#/, ''), '')] : [];
   return typed === '' ? found : [...found, ...named, search];
@@ -181,7 +189,7 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
   if (answer.what === 'alert-cards' && requestedRoom(chat, answer.args.room) === chat.current)
     return answer.rows.map(({ index, title, severity, since, firing, stale, calling }) => ({
       label: `${severity.padEnd('critical'.length)} ${formatDuration(chat.time - since).padStart('119 min'.length)}`,
-      note: noteOf(title, firing > 1 && counted(firing, 'alert'), calling && 'calling', stale && 'stale'),
+      note: noteOf(title, firing > 1 && counted(firing, 'alert'), calling && 'paging', stale && 'stale'),
       act: (now) => goToPlace(closeThread(now), `#${index}`),
     }));
   if (answer.what !== 'devices') return [];
@@ -189,9 +197,9 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
   const devices = answer.rows.map(({ id, suspended }, at) => {
     const details = [
       lines[at],
-      !answer.args.removed && suspended && `/devices resume ${id} lets it back in`,
+      !answer.args.removed && suspended && `/devices resume ${id} lets it sign in again`,
       !answer.args.removed && `/devices remove ${id} signs it out`,
-      `/devices stolen ${id} ends all that was made with it`,
+      `/devices stolen ${id} revokes everything that was created with it`,
     ];
     const act = (now: ChatModel) => noEffects(notice(now, details.filter(Boolean).join('\n')));
     return { label: lines[at] ?? '', note: '', act };
