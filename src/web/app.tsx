@@ -45,7 +45,10 @@ const PasskeyOffer = lazy(async () => (await import('./sign-in/offer')).PasskeyO
 
 /** A connection problem gets a banner only after it has lasted this long. */
 const BANNER_DELAY_MS = 3000;
-/** The same for the banner about saved messages, which would otherwise flash at each start. */
+/**
+ * The delay before the banner that says saved messages are being shown. Without it, the banner would flash at each
+ * start.
+ */
 const SAVED_DELAY_MS = 1000;
 /** The `keyCode` of a key event that an input method (IME) has consumed. */
 const COMPOSING = 229;
@@ -65,7 +68,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
     if (!chat.model.connecting || chat.model.current.entries.length > 0) preload();
   });
 
-  // The first room usually has the whole team. Its members give the presence dots, and avatar colours that are the same in every room.
+  // Take the presence dots and avatar colours from the members of the first room, which usually has the whole team.
+  // That way a person has the same colour in every room.
   const team = roomsOf(chat.model)[0] ?? chat.model.current;
   const icon = chatIcon(chat.model);
   useEffect(() => document.querySelector('[rel=icon]')?.setAttribute('href', icon), [icon]);
@@ -81,7 +85,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   }
   const { name } = model.current;
   const waiting = inboxCount(model);
-  // The count comes first, because a tab shows only the start of its title.
+  // Put the inbox count first in the title, because a browser tab shows only the start of it.
   const marks = `${waiting > 0 ? `(${waiting}) ` : ''}${currentCall(model) ? 'Urgent – ' : ''}`;
   const title = `${marks}${namedLabel(model.profiles, name) || 'No room'} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
@@ -221,7 +225,7 @@ function Outsiders({ chat }: { chat: Chat }) {
   );
 }
 
-/** The banner shown after a kick. The room's messages stay visible until the user closes the room. */
+/** The banner shown after the user was removed from the room. Its messages stay visible until the user closes it. */
 function Kicked({ chat }: { chat: Chat }) {
   const { name, lostName, isKicked } = chat.model.current;
   if (!isKicked) return null;

@@ -23,7 +23,10 @@ const JoinTeam = lazy(async () => (await import('./sign-in/join-team')).JoinTeam
 const wasHere = [GREETING, 'greeting'].some((name) => load(name) !== undefined);
 
 let redraw: () => void = () => gateway.isBlocked && render(<Waiting text={NO_WEBSOCKETS} />, document.body);
-/** It exists before the chat starts, because the page of an invitation must give way to a proxy's login page too. */
+/**
+ * Created before the chat starts, so that a cached invitation page is also reloaded if the network serves something
+ * else, such as a proxy's login page.
+ */
 const gateway = new GatewayCheck(() => redraw());
 
 async function start(getKey = deviceKey): Promise<void> {
@@ -53,7 +56,10 @@ async function start(getKey = deviceKey): Promise<void> {
   }
 }
 
-/** A browser that was here before may have a revoked key, and data of another person. */
+/**
+ * Returns the device key with which to accept an invitation link. If this browser has used the chat before, the key is
+ * checked first, because it may be revoked and the storage may hold another person's data.
+ */
 async function keyForLink() {
   const signer = await deviceKey();
   return isKeyNew && !wasHere ? signer : (await import('./sign-in/attempt')).keyForSignIn();

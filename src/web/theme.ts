@@ -1,6 +1,6 @@
 /**
- * Applies the theme that was chosen in this browser. It is a script of its own that blocks rendering, so that the page never
- * shows the other theme first; the content security policy allows no inline script.
+ * Applies the light or dark theme that the user chose in this browser. This script blocks rendering, so that the page
+ * never flashes the other theme. It is a separate file because the content security policy allows no inline script.
  */
 
 import { attempt } from '../lib/attempt';
@@ -12,6 +12,6 @@ applyTheme();
 function applyTheme(): void {
   const root = document.documentElement;
   root.style.colorScheme = attempt(() => /light|dark/.exec(localStorage.theme)?.[0]) ?? '';
-  // The script comes after the style sheet, so that is loaded by now.
+  // The background colour can be read here, because the page loads this script after the style sheet.
   document.querySelector('[name=theme-color]')?.setAttribute('content', getComputedStyle(root).backgroundColor);
 }

@@ -25,7 +25,7 @@ function rowsOf(notice: Notice, width: number, glyphs: Glyphs): readonly string[
 
 /**
  * Returns the rows of all notices and the range that is visible. Until the user scrolls, that range begins with the
- * latest notice. While an overlay is open, only errors and security notices are included.
+ * latest notice. While an overlay is open, only errors and warnings are included.
  */
 export function noticePage({ chat, size, overlay, noticeTop }: WindowState, glyphs = ASCII_GLYPHS) {
   const each = chat.notices.filter((one) => !overlay || isProblem(one)).map((one) => rowsOf(one, size.columns, glyphs));

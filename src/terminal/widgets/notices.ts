@@ -14,7 +14,7 @@ const UNREAD_MS = 2000;
 
 /**
  * Removes the notices that were already in `before`, once the user has entered a line or gone to another room. Secrets,
- * security notices and very recent errors stay.
+ * warnings about lost messages and very recent errors stay.
  */
 export function dropOldNotices(before: ChatModel, chat: ChatModel): ChatModel {
   const stays = (one: Notice) =>

@@ -1,4 +1,7 @@
-/** The files that wait in a message input until the user sends them. Only their names and captions outlive the tab. */
+/**
+ * The files that the user has attached to a message input, until their upload is complete. If the tab closes first, the
+ * contents are lost; only the file names and captions are saved (see unsent.ts).
+ */
 
 import type { ClientEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
@@ -11,14 +14,14 @@ import type { PreparedFile } from './files';
 import type { Unsent } from './unsent';
 
 export interface AttachedFile {
-  /** The ID of its upload. */
+  /** The ID by which the client's events refer to this file's upload. */
   readonly id: string;
-  /** The key of the draft that it belongs to. */
+  /** The key of the draft to which the file is attached. */
   readonly draft: string;
   readonly file: File;
   /** The room or thread that it was attached in. */
   readonly place: RoomModel;
-  /** Undefined while the file is being read. */
+  /** The file with its preview and dimensions, ready for upload; undefined while that is being prepared. */
   prepared?: PreparedFile;
   keepsLocation?: boolean;
   /** Set during the upload: the caption as it was typed; '' for none. */
@@ -95,7 +98,9 @@ export class Attachments {
     }
   }
 
-  /** Forgets a file once it is posted. A refused or cancelled one returns to its input. */
+  /**
+   * Removes a file from the list once it is posted. If its upload is refused or cancelled, it goes back to its input.
+   */
   onEvent(event: ClientEvent): void {
     const attached = this.files.find(({ id }) => 'id' in event && id === event.id);
     if (!attached) return;

@@ -1,4 +1,6 @@
-/** The chat's name and icon. The gateway serves them with the web app, and the model has later changes. */
+/**
+ * The chat's name and icon. The initial ones come with the page from the gateway; later changes come from the model.
+ */
 import type { ChatModel } from '../../ui/model';
 
 const SERVED_NAME = document.title;
@@ -7,7 +9,7 @@ export function chatName(model?: ChatModel): string {
   return (model?.branding?.name ?? SERVED_NAME) || 'Synod';
 }
 
-/** The ID makes the browser and the gateway load a changed icon. */
+/** The URL of the chat's icon. It includes the icon's ID, so that caches do not serve the old icon after a change. */
 export function chatIcon({ branding }: ChatModel): string {
   return branding ? `icon.svg?id=${branding.icon}` : 'icon.svg';
 }

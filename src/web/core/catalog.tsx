@@ -32,7 +32,10 @@ export const DIALOGS = {
 } as const;
 
 export type DialogName = keyof typeof DIALOGS;
-/** Identifies a dialog: one of `DIALOGS`, the card or the account of the person with this number, a group, or a bot's alerts. */
+/**
+ * Identifies a dialog. It is a name in `DIALOGS`, or an object for the dialog about one person (their profile or their
+ * account), one group, or one bot's alert settings.
+ */
 export type Dialog =
   | DialogName
   | { readonly person: number; readonly isAccount?: true }
@@ -45,7 +48,7 @@ export function titleOf(dialog: Dialog): string {
   return 'group' in dialog ? 'Group' : dialog.isAccount ? 'Manage account' : 'Person';
 }
 
-/** The parts of the admin page. */
+/** The dialogs that belong to the admin page, and are offered only to admins. */
 export const ADMIN_PAGES = ['accounts', 'join-links', 'servers', 'audit', 'branding'] as const;
 
 /** Whether the user is a guest. */
@@ -59,7 +62,7 @@ export function moderates({ model: { profiles, person, current } }: Chat): boole
   return profiles?.of(person)?.admin || current.people.some((one) => one.moderator && one.person === person);
 }
 
-/** Whether to offer a dialog. The servers would refuse some people everything in it. */
+/** Whether to offer a dialog to the user. It is hidden from those for whom the servers would refuse all its actions. */
 export function isOffered(chat: Chat, dialog: Dialog): boolean {
   const { profiles, person, current } = chat.model;
   const { admin = false, mayInvite = false } = profiles?.of(person) ?? {};

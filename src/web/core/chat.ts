@@ -83,13 +83,16 @@ export class Chat {
   announcements: readonly (readonly [number, string])[] = [];
   /** Set when the user tried to open a room that does not exist. Holds similar room names to offer. */
   missingRoom: AnswerEvent<'similar'> | undefined;
-  /** The indexes of the room's first and last visible message, and the entries that were drawn when they were measured. */
+  /**
+   * The indexes of the room's first and last visible message. `entries` is the message list for which they were
+   * measured, so that an outdated measurement can be recognized.
+   */
   visible: { readonly entries: unknown; readonly range: readonly [number, number] } | undefined;
-  /** The same as `visible`, for the open thread. */
+  /** The first and last visible reply of the open thread, in the same form as `visible`. */
   visibleReplies: Chat['visible'];
   /** The message to which its room's list must scroll when it is next drawn. */
   toReveal: { readonly room: string; readonly index: number } | undefined;
-  /** Set once the code for linked messages has loaded. */
+  /** Updates the previews of linked messages. It is undefined until the lazily loaded code for previews has arrived. */
   updateLinked: typeof updateLinked | undefined;
   /** Schedules a render. Call it after changing state that is outside the model. */
   readonly redraw = () => this.options.onChange();
@@ -176,7 +179,7 @@ export class Chat {
     return pane === 'thread' ? threadAsCurrent(this.model) : this.model;
   }
 
-  /** Applies a change to the room or to the open thread. What is meant for a thread that has just closed never goes to the room. */
+  /** Applies a change to the room or to the open thread. If the thread has just closed, its change is dropped. */
   actIn(pane: Pane, change: (model: ChatModel) => Updated): void {
     if (pane === 'room') this.act(change);
     else if (this.model.thread) this.act((model) => inThread(model, change));
@@ -206,7 +209,7 @@ export class Chat {
   private showNotices(notices: readonly Notice[], cause: ClientEvent | undefined): void {
     const isAbsence = cause?.type === 'answer' && cause.what === 'absent';
     if (notices.length === 0) return;
-    // Buttons and switches show a changed setting themselves.
+    // Show no notice for a setting changed with a button or switch, because that control already shows the new value.
     if (cause?.type === 'answer' && cause.what === 'own-settings' && cause.isNews && !this.drafts.hasTypedCommand)
       return;
     const lines = notices.flatMap((one) => one.text.split('\n'));
@@ -273,7 +276,7 @@ export class Chat {
     };
     const isDenied =
       key === 'notify' && text === 'desktop' && (await window.Notification?.requestPermission()) !== 'granted';
-    // Read them only now, because another tab may have changed one while the browser asked.
+    // Read the preferences only now, because another tab may have changed them during the permission prompt.
     const { preferences } = this.model;
     if (/^(joins (on|off)|notify (desktop|off))$/.test(`${key} ${text}`)) result = { ...preferences, [key]: text };
     if (text === '-' && Object.hasOwn(DEFAULTS, key))
@@ -326,7 +329,8 @@ export class Chat {
       // An update without a change advances the model's time, which ends typing indicators and pauses.
       if (!this.ending) this.act((model) => model);
       this.saveDrafts();
-      // Only the tab in use takes over. Otherwise a tab that is being reloaded would lose its pending posts to a hidden one.
+      // Take over the unsent posts of closed tabs, but only in the focused tab. Otherwise a hidden tab would take the
+      // posts of a tab that is only being reloaded.
       if (!this.ending && this.model.focused && this.model.connection.state === 'online')
         void takeOutboxes(this.options.signer, false).then((all) => all.map((one) => this.takeOver(one)));
     }, 1000);
@@ -347,7 +351,7 @@ export class Chat {
     this.attach(pane, [...data.files]);
   }
 
-  /** WebKitGTK leaves a picture out of the `paste` event, but lets its handler read the clipboard. */
+  /** Pastes a picture by reading the clipboard directly, because WebKitGTK leaves pictures out of the `paste` event. */
   private async pastePicture(pane: Pane): Promise<void> {
     const item = (await navigator.clipboard.read()).find(({ types }) => types.includes('image/png'));
     if (item) this.attach(pane, [new File([await item.getType('image/png')], 'image.png', { type: 'image/png' })]);
@@ -365,12 +369,15 @@ export class Chat {
     this.act((model) => goToPlace(model, link));
   }
 
-  /** The storage key of the room that this tab shows after a reload. It differs for the next person who signs in. */
+  /**
+   * The storage key for the room that this tab shows after a reload. It includes the device's key, so that the next
+   * person who signs in does not start in this user's room.
+   */
   private get roomOfTab(): string {
     return `tab room ${keyText(this.options.signer.key)}`;
   }
 
-  /** Saves the drafts, what else is unsent, and the current room. */
+  /** Saves the drafts, the lists of unsent files and failed posts, and the name of the current room in the browser. */
   saveDrafts(): void {
     const { name } = this.model.current;
     if (this.ending) return;
@@ -440,7 +447,7 @@ export class Chat {
     for (const outbox of this.options.outboxes) if (outbox !== this.outbox) this.takeOver(outbox);
   }
 
-  /** Takes over from a closed tab. A temporary client sends the posts of its outbox. */
+  /** Takes over the unsent posts that a closed tab left in its outbox, and sends them with a temporary client. */
   private takeOver(outbox: TabOutbox): void {
     restoreUnsent(this, outbox);
     if (!outbox.saved) return;
@@ -452,7 +459,7 @@ export class Chat {
     client.close();
   }
 
-  /** The chat's URL, if this page is at another origin. */
+  /** The chat's configured URL if this page was loaded from a different origin; otherwise undefined. */
   get movedTo(): string | undefined {
     const url = this.options.socket.greeting?.url;
     return url && new URL(url).origin !== location.origin ? url : undefined;
@@ -532,7 +539,8 @@ function savedPreferences(): Preferences {
 }
 
 function keepProbing(client: Client): void {
-  // The device may have slept or changed networks.
+  // Probe the connection at once when the user returns to the tab, because the device may have slept or changed
+  // networks.
   for (const type of ['focus', 'visibilitychange']) addEventListener(type, () => client.probe());
   const probe = () => {
     client.probe();

@@ -10,7 +10,10 @@ export function sha256(bytes: Uint8Array): string {
   return hexOf(hash(bytes));
 }
 
-/** After a failure, the token is made with the hash of its secret instead. */
+/**
+ * Derives the public key for a new API token. If that fails, returns undefined, and the token is registered by the hash
+ * of its secret instead.
+ */
 export function publicKeyOfToken(secret: string): Promise<string | undefined> {
   return import('./token-key').then(({ derivePublicKey }) => derivePublicKey(secret)).catch(() => undefined);
 }

@@ -54,7 +54,7 @@ export class Drafts {
     });
   }
 
-  /** @returns false if the storage is full or disabled */
+  /** Saves the drafts in the browser's storage. Returns false if the storage is full or disabled. */
   save(): boolean {
     const drafts = this.reconcile();
     const isSaved = JSON.stringify(drafts) === JSON.stringify(this.stored) || save(DRAFTS, drafts) === '';
@@ -62,7 +62,10 @@ export class Drafts {
     return isSaved;
   }
 
-  /** Takes over what other tabs have stored. It bypasses `act`, which would report that the user is typing here. */
+  /**
+   * Merges the drafts that other tabs have stored into this tab's model. It changes the model without `act`, which
+   * would tell other people that the user is typing.
+   */
   private reconcile(): readonly RoomDraft[] {
     const base = this.stored;
     this.stored = load(DRAFTS) ?? base;
@@ -91,7 +94,10 @@ export class Drafts {
     return thread && messageAt(thread, index) ? 'thread' : 'room';
   }
 
-  /** Identifies the room or thread that an input writes to, even after it was renamed or closed. By `id`, it is valid in all tabs. */
+  /**
+   * Returns a key for the room or thread that an input writes to, which stays the same if the room is renamed or
+   * closed. A key made from `draftId` is valid only in this tab, and one made from `id` in all tabs.
+   */
   keyOf(pane: Pane, by: 'draftId' | 'id' = 'draftId'): string {
     const { current, thread } = this.chat.model;
     return `${current[by]} ${pane === 'thread' ? thread?.root : ''}`;
@@ -164,13 +170,16 @@ export class Drafts {
     const reply = { ...replyFieldsOf(current), ...(draft.about && { target: draft.about }) };
     chat.attachments.send(key, { room: current.name, text, ...reply }, text && replyDraft(draft.text, draft.about));
     this.write(pane, { text: '', cursor: 0, about: undefined });
-    // Counting the files as a post keeps the messages that this scrolls past unread.
+    // Count the files as a post, so that the messages that are skipped by scrolling to the end stay unread.
     chat.actIn(pane, (model) => noEffects(changeCurrent({ ...model, posts: model.posts + 1 }, scrollToEnd)));
     chat.saveDrafts();
     if (reply.inRoom) chat.act((model) => setInRoom(model, false));
   }
 
-  /** A file cannot be urgent, and a call must not wait for an upload. So the text goes first, as a message of its own. */
+  /**
+   * Sends an urgent text as a message of its own, followed by the attached files. A file cannot be urgent, and paging
+   * must not wait for an upload.
+   */
   private sendUrgentWithFiles(pane: Pane): void {
     const { chat } = this;
     const [{ text, about }, { current }] = [this.read(pane), chat.modelOf(pane)];
@@ -179,7 +188,7 @@ export class Drafts {
     const reply = { ...replyFieldsOf(current), ...(about && { target: about }) };
     chat.actIn(pane, enter);
     this.save();
-    // The text stays in the input if it is rejected, or if the user has to confirm it.
+    // Send the files only if the text was sent. It stays in the input if it was rejected or needs a confirmation.
     if (this.read(pane).text === '')
       chat.attachments.send(this.keyOf(pane), { room: current.name, text: '', ...reply }, '');
   }
@@ -191,7 +200,9 @@ export class Drafts {
     this.sent = undefined;
   }
 
-  /** Checks an edit or a caption as the model checks a message. @returns false after showing an error or a question */
+  /**
+   * Applies the checks for a new message to an edit or a caption. Returns false after showing an error or a question.
+   */
   private maySend(action: Action, text: string): boolean {
     const { model, toasts } = this.chat;
     const problem = tooLong(action, model.maxTextBytes);

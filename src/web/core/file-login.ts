@@ -1,4 +1,6 @@
-/** The browser's login for downloads. It is a cookie, because `<img>` and `<video>` can send no other header. */
+/**
+ * Authenticates the browser's file downloads. The credential is a cookie, as `<img>` and `<video>` cannot set headers.
+ */
 
 import type { DeviceKey } from '../../client/session/identity';
 import { TICKET_COOKIE, ticketBytes, ticketForAllFiles } from '../../protocol/wire/ticket';
@@ -6,7 +8,9 @@ import { saveHosts } from './saved-hosts';
 
 const YEAR_S = 365 * 86_400;
 
-/** The cookie is valid exactly while the key is somebody's device, so it can be set before signing in. */
+/**
+ * Sets the download cookie. It works only while this key is a registered device, so it can be set before signing in.
+ */
 export async function setFileCookie(signer: DeviceKey): Promise<void> {
   const ticket = await ticketOf(signer);
   const { pathname, port, protocol } = new URL('files/', location.href);
@@ -15,7 +19,10 @@ export async function setFileCookie(signer: DeviceKey): Promise<void> {
   document.cookie = `${TICKET_COOKIE}${port}=${ticket}; path=${pathname}; max-age=${YEAR_S}; samesite=lax${secure}`;
 }
 
-/** Lets the service worker fetch files from these hosts. Without storage there is none, and files come from the own host. */
+/**
+ * Saves the gateways' URLs and the download ticket, so that the service worker can fetch files from any host. Errors
+ * are ignored: without storage there is no service worker, and files come from the host that served the page.
+ */
 export async function saveFileLogin(signer: DeviceKey, gateways: readonly string[]): Promise<void> {
   await saveHosts({ gateways, ticket: await ticketOf(signer) }).catch(() => {});
 }

@@ -17,7 +17,7 @@ const BLOCK_BYTES = 1024 * 1024;
 
 export interface PreparedFile {
   readonly original: Omit<FileToSend, 'room'>;
-  /** Set for a photo that has location data: its content without it. */
+  /** The content of a photo with its location data removed; undefined if the file has no such data. */
   readonly withoutLocation: Pick<FileToSend, 'bytes' | 'read'> | undefined;
 }
 
@@ -30,8 +30,9 @@ export async function prepare(file: File): Promise<PreparedFile> {
 }
 
 /**
- * Reads a file in large blocks, because each read of a browser is a round trip to another of its processes.
- * @param read must accept a range that ends beyond the file @returns a function that keeps the last block for the next chunks
+ * Wraps a read function so that it reads large blocks and serves small reads from the last block. In a browser, each
+ * read of a file is a round trip to another process.
+ * @param read must accept a range that ends beyond the end of the file
  */
 export function inBlocks(read: FileToSend['read']): FileToSend['read'] {
   let from = 0;

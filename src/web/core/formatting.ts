@@ -18,7 +18,7 @@ export function toggleEmphasis(draft: string, start: number, end: number, mark: 
     const text = mark + draft.slice(from, to);
     return { from, to: to + mark.length, text, cursor: text.length };
   }
-  // Emphasis cannot start inside a word, so whole words are taken, with the marks that they have.
+  // Extend the range to whole words, including their existing marks, because emphasis cannot start inside a word.
   const isInWord = (at: number) => /[\w\p{sc=Latin}*@#]/u.test(draft[at] ?? '');
   while (isInWord(from - 1) && (start === end || isInWord(from))) from -= 1;
   while (isInWord(to) && (start === end || isInWord(to - 1))) to += 1;
@@ -35,7 +35,11 @@ export function toggleEmphasis(draft: string, start: number, end: number, mark: 
 /** A piece of rich text, with its address if it is a link. */
 export type Part = readonly [text: string, address?: string];
 
-/** Adds the addresses of links to the plain form of a rich text. @param parts all of the rich text, because a label may recur */
+/**
+ * Inserts the links of pasted rich text into its plain-text form, as Markdown links.
+ * @param parts all parts of the rich text in order, not only its links, because a link's label may also occur as
+ * ordinary text
+ */
 export function withAddresses(plain: string, parts: readonly Part[]): string {
   const searched = plain.replace(/\s/g, ' ');
   let result = '';

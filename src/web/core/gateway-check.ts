@@ -28,7 +28,7 @@ export class GatewayCheck {
     navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'outdated' && this.reload());
   }
 
-  /** Replaces a page that came from the cache with that of the network, as soon as that loses nothing. */
+  /** Reloads an outdated page that came from the cache. It waits until the user is idle and nothing would be lost. */
   private reload(): void {
     const isBusy = this.isTyping || document.querySelector('dialog, .search, input:focus');
     this.isTyping = false;
@@ -55,7 +55,7 @@ export class GatewayCheck {
     this.probeTimer = timer;
   }
 
-  /** Call when a WebSocket failed before it opened. @param isOpen whether one to another gateway is open */
+  /** Call this when a WebSocket failed before it opened. `isOpen` says whether a socket to another gateway is open. */
   async onFailed(isOpen: () => boolean): Promise<void> {
     this.failures = (await this.probe()) && !isOpen() ? this.failures + 1 : 0;
     this.onChange();
@@ -63,7 +63,8 @@ export class GatewayCheck {
 
   /** Fetches the version and updates `isOutdated`. @returns whether the gateway responded */
   private async probe(): Promise<boolean> {
-    // Chromium holds a cacheable request for 20 s while an earlier one for the same URL is unanswered.
+    // Bypass the cache, because Chromium delays a cacheable request by 20 s while an earlier one for its URL is
+    // pending.
     const version = await fetch('version', { cache: 'no-store', signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })
       .then((answer) => answer.text())
       .catch(() => '');

@@ -1,30 +1,38 @@
 /**
- * Moves the focus on whenever its element is removed, hidden or disabled. The browser would leave it on `<body>`, from where a
- * keyboard or screen reader starts at the top of the page again.
+ * Moves the keyboard focus to a nearby element when the focused one is removed, hidden or disabled. The browser would
+ * move it to `<body>`, so that users of a keyboard or screen reader would have to start at the top of the page again.
  */
 
 import { isTouch } from './screen';
 
 type Place = Element | null | undefined;
 
-/** Where the focus goes if nothing near its last place is left: the first of these that can take it. */
+/**
+ * The fallback targets for the focus if no element near its last position is left. The first that accepts it is used.
+ */
 const LAST_RESORTS = ['dialog', '.room textarea, .replies-only', '.room .messages', '.panel h2', 'main'];
 const TAB_STOPS = ':is(a[href], button, input, select, textarea, [tabindex]):not([tabindex="-1"])';
 
 let last: Element | undefined;
-/** The places around the last focus in a dialog, and around the last one outside, which is usually the dialog's opener. */
+/**
+ * The candidates for the focus: the neighbours of the last focused element in a dialog, and of the last one outside a
+ * dialog, which is usually the button that opened it.
+ */
 const places: Record<'dialog' | 'page', readonly Place[]> = { dialog: [], page: [] };
 
 export function watchFocus(): void {
   noteFocus();
   addEventListener('focusin', noteFocus);
-  // Hiding an element changes no children, but the browser then takes the focus from it.
+  // Also check after `focusout`, because hiding an element takes the focus from it without triggering the observer.
   addEventListener('focusout', () => setTimeout(rescue));
   const changes = { childList: true, subtree: true, attributeFilter: ['disabled'] };
   new MutationObserver(rescue).observe(document.body, changes);
 }
 
-/** Notes the focused element's successors, the best first. That cannot wait, because a removed element has no neighbours. */
+/**
+ * Records where the focus should go if the focused element disappears, best candidate first. This must be done in
+ * advance, because a removed element has no neighbours.
+ */
 function noteFocus(): void {
   last = document.activeElement as Element;
   const near: Place[] = [last.closest('.message'), last.closest('.messages')];
@@ -37,12 +45,15 @@ function noteFocus(): void {
 
 function rescue(): void {
   if (!last || !document.activeElement?.matches('body, :disabled')) return;
-  // An element that could still have the focus has lost it on purpose, as by a click on the background.
+  // If the element is still visible and enabled, the user took the focus from it, such as by clicking the background.
   if (last.getClientRects().length > 0 && !last.matches(':disabled')) last = undefined;
   else [...places.dialog, ...places.page, ...LAST_RESORTS.map((one) => document.querySelector(one))].some(focusWithin);
 }
 
-/** Focuses an element or its first tab stop, but on a touch screen nothing that opens the keyboard. @returns whether it did */
+/**
+ * Focuses an element or its first tab stop, and returns whether that worked. On a touch screen it skips text fields,
+ * which would open the keyboard.
+ */
 function focusWithin(place: Place): boolean {
   return [place, ...(place?.querySelectorAll(TAB_STOPS) ?? [])].some((one) => {
     if (!one || one.matches(isTouch() ? ':disabled, input, textarea' : ':disabled')) return false;

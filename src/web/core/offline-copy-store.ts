@@ -13,7 +13,7 @@ import { load, save } from './storage';
 /** The storage key. Increment its number when `OfflineCopy` changes, because a new version may find data saved by an old one. */
 const NAME = 'last seen 3';
 const SAVE_AFTER_MS = 5000;
-/** How often expired messages are looked for. */
+/** How often the offline copy is checked for messages whose retention period has ended. */
 const SWEEP_MS = 60_000;
 const CHAT_RETENTION = queryOf('chat-retention');
 /** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
@@ -21,7 +21,7 @@ const CHANGES = ['welcome', 'message', 'history', 'sidebar-rows'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
 
 export class OfflineCopyStore {
-  /** The screen has the copy's messages from before this time (milliseconds since 1970); 0 if it has none. */
+  /** The offline copy's messages from before this time (milliseconds since 1970) are on the screen; 0 if none are. */
   private shownBeforeMs = 0;
   private saving: ReturnType<typeof setTimeout> | undefined;
   /** The retention of rooms, by their key: 0 for no limit, and undefined until the answer has arrived. */
@@ -39,7 +39,10 @@ export class OfflineCopyStore {
     this.chat.act((model) => withOfflineCopy(model, seen));
   }
 
-  /** Applies retention to the copy, in storage and on the screen, without the servers. @returns what is left */
+  /**
+   * Removes expired messages from the offline copy, in storage and on the screen, and returns the rest of the copy.
+   * This works without a connection to the servers.
+   */
   private dropExpired(): OfflineCopy | undefined {
     const seen = load<OfflineCopy>(NAME);
     const isOver = (entry: RoomEntry) => isExpired(entry, systemClock.wallMs());
@@ -51,7 +54,7 @@ export class OfflineCopyStore {
     return { ...seen, rooms };
   }
 
-  /** @param isAgain whether to ask even if the room's retention was requested before */
+  /** Asks the servers how long a room keeps its messages. Each room is asked for once, unless `isAgain` is set. */
   private async fetchRetention(name: string, isAgain: boolean): Promise<void> {
     const { model, requests } = this.chat;
     const room = findRoom(model, name);
@@ -71,24 +74,30 @@ export class OfflineCopyStore {
     return roomMs === undefined ? 0 : Math.min(roomMs || Number.POSITIVE_INFINITY, chatMs || Number.POSITIVE_INFINITY);
   };
 
-  /** Call this after each event. The copy stays while the history is on its way, or the room would be empty for a moment. */
+  /**
+   * Removes the offline copy from the screen, unless the real history is still loading, because the room would then be
+   * empty for a moment. Call this after each event.
+   */
   hideUnlessLoading(): void {
     const { connecting, current } = this.chat.model;
     if (!connecting && current.earlier !== 'requested') this.hide();
   }
 
-  /** Call this before the event is passed to the model. */
+  /**
+   * Hides, updates or deletes the offline copy as an event requires. Call this before the event is passed to the model.
+   */
   onEvent(event: ClientEvent): void {
     const purpose = 'purpose' in event && (event.purpose as Purpose);
     const isHistory = purpose && purpose.type === 'earlier' && purpose.key === this.chat.model.current.key;
     const isErasing = event.type === 'room-event' && ERASING.includes(event.event);
     if (isHistory || isErasing) this.hide();
-    // A resumed session replays messages that the copy may have too.
+    // A resumed session replays messages that may also be in the copy. Hide the copy from there on, to avoid
+    // duplicates.
     if (event.type === 'message') this.hide(event.time);
     if (isAccessRevoked(event)) return this.forget();
     if (event.type === 'welcome') this.chat.client.subscribe(this, [CHAT_RETENTION]);
     if (event.type === 'answer' && event.what === 'chat-retention') this.saveSoon();
-    // A page that was requested by its room's ID does not name the room, but its messages do.
+    // Take the room's name from a message, because a history page that was requested by room ID does not include it.
     if (event.type === 'history' && event.messages[0]) void this.fetchRetention(event.messages[0].room, true);
     if (event.type === 'message' || (event.type === 'room-event' && event.event === 'retain'))
       void this.fetchRetention(event.room, event.type !== 'message');
@@ -107,7 +116,7 @@ export class OfflineCopyStore {
     this.saving = setTimeout(() => this.save(), ms);
   }
 
-  /** Takes the copy off the screen. @param fromMs older messages stay */
+  /** Removes the offline copy's messages from the screen, except those older than `fromMs`. */
   private hide(fromMs = 0): void {
     if (fromMs >= this.shownBeforeMs) return;
     this.shownBeforeMs = fromMs;
@@ -115,7 +124,8 @@ export class OfflineCopyStore {
   }
 
   private removeFromScreen(isDropped: (entry: RoomEntry) => boolean): void {
-    // `act` would take a view that has lost its rows for one that the user has scrolled to the end, and mark the room as read.
+    // Change the model without `act`, which would mistake the shortened list for a scroll to the end and mark it as
+    // read.
     this.chat.model = withoutOfflineCopy(this.chat.model, isDropped);
     this.chat.redraw();
   }

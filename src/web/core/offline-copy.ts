@@ -31,7 +31,7 @@ export interface OfflineCopy {
   readonly people?: readonly Profile[];
 }
 
-/** @param keptMs how long a room's messages may be kept; infinite for no limit */
+/** Builds the offline copy from the model. `keptMs` gives each room's retention period, or infinity for no limit. */
 export function offlineCopyOf(model: ChatModel, keptMs: (room: RoomModel) => number): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
   const loaded = joined.filter(({ entries }) => entries.length > 0).length;
@@ -93,11 +93,11 @@ export function withOfflineCopy(model: ChatModel, { nick, rooms, people = [] }: 
   return inOrder(filled, [...new Set([...listed, ...roomsOf(filled)])]);
 }
 
-/** @param isDropped selects the messages of the copy to remove */
+/** Removes the offline copy's messages for which `isDropped` is true from the model. */
 export function withoutOfflineCopy(model: ChatModel, isDropped: (entry: RoomEntry) => boolean): ChatModel {
   const change = (entry?: RoomEntry) => (entry?.type === 'past' && isDropped(entry) ? undefined : entry);
   return changeRooms(model, (room) => {
-    // A view that loses its place starts anew, as in a room that has just been opened.
+    // If the message that the room was scrolled to is removed, reset the scroll position, as for a newly opened room.
     const scrolled = change(room.entries.at(viewEnd(room) - 1)) && room.scrolled;
     return mapEntries({ ...room, scrolled }, change);
   });

@@ -23,7 +23,7 @@ const SUBSCRIBE_MS = 15_000;
 const POLL_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
-/** How long the speaker is kept for a call. Some take a second or two to wake up. */
+/** How long the audio output stays open for the beeps of a page. Some speakers take a second or two to wake up. */
 const RING_MS = 5000;
 const ONLY_OPEN = 'notifications work only while this tab is open';
 
@@ -62,13 +62,13 @@ export function start(chat: Chat): void {
   }, POLL_MS);
 }
 
-/** Acknowledges the urgent messages whose notification's button the user has pressed. */
+/** Sends the acknowledgements that the service worker saved when the user pressed the button of a notification. */
 function acknowledgeSaved(chat: Chat): void {
   const send = async (message: Pick<Note, 'room' | 'index'>) => {
     const outcome = await chat.requests.post({ type: 'acknowledge', ...message });
     if (outcome.type === 'error') chat.act((model) => errorNotice(model, `not acknowledged: ${outcome.message}`));
   };
-  // A browser that refuses caches has no service worker either.
+  // Ignore errors: a browser that blocks the Cache API has no service worker either, so nothing was saved.
   sendAcknowledgements(chat.model.time, send).catch(() => {});
 }
 
@@ -137,7 +137,10 @@ export async function showNote(note: Note): Promise<void> {
   (await navigator.serviceWorker.ready).active?.postMessage(note);
 }
 
-/** Beeps three times, because a notification may be off or silent. A browser allows that once the user has touched the page. */
+/**
+ * Beeps three times for an urgent message, because system notifications may be off or silent. Browsers allow sound only
+ * after the user has interacted with the page.
+ */
 export function ring(): void {
   const audio = new AudioContext();
   for (const atSeconds of [0, 0.4, 0.8]) {

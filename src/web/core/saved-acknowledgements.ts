@@ -1,6 +1,7 @@
 /**
- * The urgent messages that the user has acknowledged in a notification. Only a tab can reach the servers, so the service worker
- * leaves them here. They are not passed in the URL, because any site or mail can make a browser open a URL.
+ * Passes acknowledgements of urgent messages from the service worker to a tab. The user can acknowledge with a button
+ * in a notification, but only a tab can reach the servers, so the worker saves the acknowledgement in a cache. It is
+ * not passed in the URL, because any site or mail can make a browser open a URL.
  */
 
 import { URGENT_REPEAT_MS } from '../../chat/values/limits';
@@ -10,13 +11,16 @@ export const ACKNOWLEDGEMENTS_CACHE = 'acknowledgements';
 
 type Message = Pick<Note, 'room' | 'index'>;
 
-/** @param now milliseconds since the epoch */
+/** Saves an acknowledgement for the next tab to send. `now` is the current time in milliseconds since the epoch. */
 export async function saveAcknowledgement({ tag, room, index }: Note, now: number): Promise<void> {
   const cache = await caches.open(ACKNOWLEDGEMENTS_CACHE);
   await cache.put(tag, new Response(JSON.stringify({ room, index, time: now })));
 }
 
-/** Sends and deletes them. An old one is dropped: its message has called again since, and somebody else may have signed in. */
+/**
+ * Sends the saved acknowledgements and deletes them. An old one is dropped unsent, because its message has paged the
+ * user again since then, and somebody else may have signed in.
+ */
 export async function sendAcknowledgements(now: number, send: (message: Message) => Promise<void>): Promise<void> {
   if (!(await caches.has(ACKNOWLEDGEMENTS_CACHE))) return;
   const cache = await caches.open(ACKNOWLEDGEMENTS_CACHE);

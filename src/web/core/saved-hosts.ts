@@ -1,11 +1,14 @@
-/** What the web app tells its service worker about the other hosts. It is in a cache, because a worker has no `localStorage`. */
+/**
+ * The list of the cluster's hosts that the web app shares with its service worker. It is stored with the Cache API,
+ * because a worker has no `localStorage`.
+ */
 
 export const HOSTS_CACHE = 'hosts';
 
 export interface Hosts {
   /** The public URLs of the hosts' own gateways. */
   readonly gateways: readonly string[];
-  /** The browser's login for downloads. */
+  /** The signed ticket that authenticates this browser's file downloads. */
   readonly ticket: string;
 }
 

@@ -13,7 +13,9 @@ const [MEDIUM_REM, WIDE_REM] = [46, 68];
 /** A viewport that shrinks by more than this has an on-screen keyboard; the browser's toolbars take less. CSS pixels. */
 const KEYBOARD_PX = 120;
 
-/** The events that show that somebody uses the page. `scroll` is none of them, because the web app scrolls by itself too. */
+/**
+ * The events that show that the user is active. `scroll` is not included, because the web app also scrolls by itself.
+ */
 export const INPUTS = ['keydown', 'input', 'pointerdown', 'pointermove', 'wheel', 'focus'];
 
 const root = document.documentElement;

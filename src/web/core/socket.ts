@@ -12,10 +12,16 @@ import { GATEWAYS, GREETING, load, save } from './storage';
 
 const OWN_URL = new URL('.', location.href).href;
 
-/** How long the hosts that the page's policy allows may take to answer, before the page is reloaded to get a newer policy. */
+/**
+ * If the page's content security policy blocks a new host, the page is reloaded to get a newer policy, unless an
+ * allowed host answers within this time.
+ */
 const RELOAD_AFTER_MS = 1000;
 
-/** A gateway sends something every 15 s, and closes a socket that is silent for 35 s. */
+/**
+ * A socket that receives nothing for this long is dead. A gateway sends every 15 s, and closes silent sockets after 35
+ * s.
+ */
 const DEAD_AFTER_MS = 40_000;
 
 const machine: Machine = {
@@ -28,7 +34,10 @@ const machine: Machine = {
 export class GatewaySockets implements ClientTransport {
   /** The URL fragment from which invitation links are built. */
   baseLink = '#';
-  /** The latest greeting at the web app's own URL. Another host may have left the cluster since. */
+  /**
+   * The latest greeting from the gateway at this page's URL. Other hosts' greetings are not kept, because such a host
+   * may have left the cluster.
+   */
   greeting: Greeting | undefined;
   private balancerKey = '';
   private heardMs = 0;
@@ -57,7 +66,7 @@ export class GatewaySockets implements ClientTransport {
     };
     this.early = this.dial(OWN_URL, 'hello');
     this.reloadForNewHosts();
-    // The device has changed networks, so its sockets are dead or need not wait for their next attempt.
+    // Reconnect at once after a network change, because open sockets are dead and closed ones need not wait to retry.
     addEventListener('online', () => {
       for (const dealer of [...this.dealers]) if (this.dealers.has(dealer)) dealer.connect();
     });
@@ -67,7 +76,9 @@ export class GatewaySockets implements ClientTransport {
     return this.balancerKey;
   }
 
-  /** @param url for the first call, the web app's own */
+  /**
+   * Connects to a gateway. The first call takes over the socket that is already open, so its `url` must be this page's.
+   */
   connectDealer(url: string, onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
     const onHeard: OnFrames = (frames) => {
       this.heardMs = performance.now();
@@ -77,7 +88,8 @@ export class GatewaySockets implements ClientTransport {
     this.early = undefined;
     return {
       send: (frames) => dealer.send(frames),
-      // The page's own origin can use the key anyway, and may be an alias that the servers do not know, so it gets no signed URL.
+      // Do not include the gateway's URL in the signed login if it served this page. That origin can use the key
+      // anyway, and its URL may be an alias that the servers do not know.
       gateway: () => (dealer.url === OWN_URL ? undefined : dealer.gateway()),
       isOldGateway: () => dealer.isOldGateway(),
       close: () => {
@@ -93,8 +105,9 @@ export class GatewaySockets implements ClientTransport {
   }
 
   /**
-   * A page's content security policy lists the hosts that there were when it was loaded. If only a newer host is left, the service
-   * worker can load the page again with the present list. Drafts and unsent messages are in storage.
+   * Reloads the page if only hosts that were added after it loaded are reachable. The page's content security policy
+   * blocks those, and the service worker can fetch the page again with the current list of hosts. Drafts and unsent
+   * messages survive, because they are in storage.
    */
   private reloadForNewHosts(): void {
     const knownAtLoad = (load<string[]>(GATEWAYS) ?? []).map((url) => new URL(url).host);

@@ -77,7 +77,7 @@ function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
   });
 }
 
-/** A value whose name starts with `tab` belongs to this tab alone. */
+/** Chooses the storage for a name. Names that start with `tab ` are private to this tab; all others are shared. */
 function storageOf(name: string): Storage {
   return name.startsWith('tab ') ? sessionStorage : localStorage;
 }
@@ -98,7 +98,7 @@ export function save(name: string, value: unknown): string {
   }
 }
 
-/** `unsentKey`: where the tab keeps what else it has not sent (unsent.ts). */
+/** A tab's outbox. `unsentKey` is the storage key for its unsent files and failed posts (see unsent.ts). */
 export type TabOutbox = Outbox & { readonly unsentKey: string };
 
 /** Locks and returns the outboxes (stores of unconfirmed posts) that closed tabs left behind, followed by a new one if it is needed. */
@@ -116,7 +116,8 @@ export async function takeOutboxes({ key }: DeviceKey, needsNew: boolean): Promi
     save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
   });
   const outboxes = files.filter((_, at) => isTaken[at]).map(outboxIn);
-  // A tab that was still open with a replaced key may have saved posts of another person.
+  // Skip outboxes of another device key. A tab that stayed open after the key was replaced may have saved the posts of
+  // a different person.
   return outboxes.filter(({ saved }) => !saved || saved.device === keyText(key));
 }
 

@@ -1,6 +1,7 @@
 /**
- * What a tab has not sent and its outbox lacks: files, their captions, and failed posts. The tab keeps a list of these beside the
- * outbox. The tab that takes over the outbox returns the texts to their inputs, and reports the files.
+ * Saves what a tab has not sent and what is not in its outbox (the store of unconfirmed commands): attached files,
+ * their captions, and failed posts. If the tab closes, the tab that takes over its outbox puts the texts back into
+ * their inputs, and tells the user which files were not sent.
  */
 
 import { roomLabel } from '../../chat/values/names';
@@ -18,7 +19,10 @@ export interface Unsent {
   readonly fileId?: string;
 }
 
-/** What each tab has saved last. Only changes are saved, so that what a sign-out in another tab has deleted stays deleted. */
+/**
+ * The list that this tab last saved for each outbox. It is written again only if it changes, so that data which a
+ * sign-out in another tab has deleted is not restored.
+ */
 const lastSaved = new WeakMap<TabOutbox, string>();
 
 export function saveUnsent({ model, attachments }: Chat, outbox: TabOutbox): void {
@@ -34,7 +38,8 @@ export function saveUnsent({ model, attachments }: Chat, outbox: TabOutbox): voi
 }
 
 export function restoreUnsent(chat: Chat, { unsentKey, saved }: TabOutbox): void {
-  // The outbox sends the message of a file that was uploaded in full. Its caption must not be posted a second time.
+  // Skip files that were uploaded completely. The outbox posts their message, so their caption must not be restored
+  // too.
   const lost = (load<Unsent[]>(unsentKey) ?? []).filter(
     ({ fileId }) => !saved?.commands.some((command) => command.type === 'share' && command.file === fileId),
   );
@@ -44,7 +49,7 @@ export function restoreUnsent(chat: Chat, { unsentKey, saved }: TabOutbox): void
   chat.drafts.save();
   const lines = lost.map(({ draft: { name, thread, text, isUrgent }, fileName }) => {
     const where = `${thread ? 'a thread in ' : ''}${roomLabel(name)}`;
-    // The outcome of a failed post may be unknown.
+    // Say "may not have been sent" for a message, because a post can fail without its outcome being known.
     const what = fileName ? `${fileName} was not` : `${isUrgent ? 'An urgent' : 'A'} message may not have been`;
     return `${what} sent to ${where} before its tab closed.${text && ' Your text is back in that input.'}`;
   });

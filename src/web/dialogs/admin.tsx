@@ -24,7 +24,7 @@ export function Admin() {
         <DialogLink to="accounts" detail="Remove somebody, change a role, or help with signing in" />
         <DialogLink to="invite" detail="A colleague, or a customer as a guest of one room" />
         <DialogLink to="join-links" detail="Invite the whole team with one link" />
-        <DialogLink to="groups" detail="Names such as @oncall, which urgent messages can call" />
+        <DialogLink to="groups" detail="Names such as @oncall, which urgent messages can page" />
       </Group>
       <Group title="Permissions">
         <Select

@@ -1,4 +1,7 @@
-/** The dialog that sets whom the alerts of a bot or webhook call (ADR 84), and which heartbeat a webhook expects (ADR 85). */
+/**
+ * The dialog that sets which group a bot's or webhook's alerts page (ADR 84), and how often a webhook expects a
+ * heartbeat request (ADR 85).
+ */
 
 import type { RowOf } from '../../chat/api/queries';
 import type { Severity } from '../../chat/values/alerts';
@@ -16,7 +19,9 @@ const THRESHOLDS: Readonly<Record<Severity, string>> = {
   warning: 'Warning or worse',
   info: 'All',
 };
-/** The longer intervals leave an hourly, daily, weekly or monthly job some time to run. */
+/**
+ * The heartbeat intervals on offer. The longer ones add some slack to an hour, day, week or month, for the job to run.
+ */
 const INTERVAL_MINUTES = [2, 5, 15, 30, 70, 6 * 60, 25 * 60, 8 * 24 * 60, 32 * 24 * 60];
 
 interface Props {
@@ -28,7 +33,7 @@ interface Props {
 export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings'> & { isWebhook: boolean }) {
   const args = { nick: person };
   const { rows: [settings] = [], refusal } = useRows('alert-settings', args);
-  // During an upgrade a subscription stays unanswered, and only a query says why.
+  // Also send a one-off query. During an upgrade the subscription gets no answer, and only a query returns the reason.
   const answer = useAnswer(useDialogContext().chat, { type: 'query', what: 'alert-settings', args });
   if (!settings)
     return <Placeholder refusal={answer?.type === 'error' ? formatRefusalMessage(answer.message) : refusal} />;
@@ -47,9 +52,9 @@ function Calls({ person, settings: { group = '', severity } }: Props) {
   const set = (name: string, from: Severity) =>
     requests.post({ type: 'set-alert-group', nick: person, group: name || undefined, severity: from });
   return (
-    <Group title="Urgent alerts" hint="Such an alert calls the group until it is acknowledged or resolved.">
+    <Group title="Urgent alerts" hint="Such an alert pages the group until it is acknowledged or resolved.">
       <Select
-        title="Group to call"
+        title="Group to page"
         detail={groups?.length === 0 ? 'An admin can create one under Groups and on-call' : ''}
         value={group && `@${group}`}
         options={Object.fromEntries([['', 'None'], ...(groups ?? [])])}

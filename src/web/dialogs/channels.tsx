@@ -1,4 +1,7 @@
-/** The parts of dialogs about the channels of notifications: the user's mailbox and test, and the admins' view of failing ones. */
+/**
+ * Dialog sections about notification channels: the user's e-mail address, the button that sends a test notification,
+ * and the admins' list of failing channels.
+ */
 
 import type { Delivery } from '../../chat/values/mail';
 import { sentence } from '../core/notice-text';
@@ -6,12 +9,16 @@ import { Button, Field, Form, Switch } from './controls';
 import { Entry, Group, Tile } from './layout';
 import { useDialogContext, useRows } from './queries';
 
-/** @returns undefined while it is loading, and if the servers are too old */
+/** The user's notification channels; undefined while they are loading, or if the servers are too old to have them. */
 export function useChannels() {
   return useRows('notification-channels', {}).rows?.[0];
 }
 
-/** @param accepted what to say if it was accepted @param isUnfinished whether the user has a step left even then */
+/**
+ * Shows the delivery status of one mail or notification.
+ * @param accepted the text to show once it has been sent
+ * @param isUnfinished whether the user still has something to do after that, such as entering a code
+ */
 export function DeliveryEntry({
   to,
   status,

@@ -15,10 +15,10 @@ import { useDialogContext, useNames, useRows } from './queries';
 
 const AUDIT_MESSAGES = 50;
 
-/** The state of the servers is not replicated, so it cannot be subscribed to. */
+/** How often the servers' status is polled. It is not replicated state, so it cannot be subscribed to. */
 const POLL_MS = 3000;
 
-/** The servers, the open health notices, and an entry that sums them up. The entry is missing until all is known. */
+/** Fetches the servers' status and the open health notices, and builds a summary of them once both have arrived. */
 export function useHealth() {
   const { chat } = useDialogContext();
   const cluster = useAnswer(chat, { type: 'cluster' }, POLL_MS);
@@ -55,7 +55,7 @@ export function Servers() {
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
         ))}
         {notices.some((text) => text.startsWith(INCIDENT_PREFIX)) && (
-          <Entry title="Incidents stay here until an admin acknowledges them">
+          <Entry title="Disk events stay here until an admin acknowledges them">
             <Button label="Acknowledge" action={() => requests.post({ type: 'acknowledge-incidents' })} />
           </Entry>
         )}

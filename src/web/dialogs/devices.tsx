@@ -73,7 +73,7 @@ export function Devices() {
                 <Button
                   label="No longer used"
                   of={device.name}
-                  confirmText="It will stop working immediately. Whatever was made with it keeps working."
+                  confirmText="It will stop working immediately. Devices and tokens that it added keep working."
                   action={() => remove(String(device.id))}
                 />
                 <ReportStolen {...device} />
@@ -108,7 +108,7 @@ export function Devices() {
       </Group>
       <Additions key={devices.rows?.length} />
       {removed.length > 0 && (
-        <Group title="Removed devices" hint="If one of these was stolen, you can still end what was made with it.">
+        <Group title="Removed devices" hint="If one of these was stolen, you can still revoke what it added.">
           {removed.map((device) => (
             <Entry key={device.id} title={device.name} detail={formatDevice(device, model.time)}>
               <ReportStolen {...device} />

@@ -11,7 +11,7 @@ export function ExportEntry({ who, nick }: { who: number; nick: string }) {
   const save = async (): Promise<Outcome> => {
     const granted = await requests.post({ type: 'export-person', who });
     if (granted.type === 'error') return granted;
-    // Problems are toasts, because the dialog may have been closed by then.
+    // Report problems as toasts, because the export is slow and the dialog may have been closed in the meantime.
     const warn = (why: string) => toasts.add(`The export may be incomplete: ${why}.`, true);
     try {
       const zip = await downloadZip(exportEntries(client.transfers, granted.position, warn)).blob();

@@ -4,7 +4,7 @@ import { dateOf, endOfDay } from '../../client/text/dates';
 import { Field, SaveForm, Select } from './controls';
 import { useDialogContext, useRows } from './queries';
 
-/** A form's field `until`. Browsers submit it as a valid day, or empty. */
+/** The form field `until`, for the last day of a guest's access. Browsers submit either a valid date or nothing. */
 export function LastDayField({ until }: { until?: number }) {
   const range = { min: dateOf(useDialogContext().chat.model.time), max: '9998-12-31' };
   return (

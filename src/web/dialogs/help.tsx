@@ -19,7 +19,7 @@ const KEYS: readonly HelpRow[] = [
   ['Tab', 'Complete a username'],
   ['Shift Tab', 'Move the focus to the messages'],
   ['↑, ↓, Enter', 'In the messages: select one, and open its menu'],
-  [ACKNOWLEDGE_KEY, 'Acknowledge the urgent message that is calling you'],
+  [ACKNOWLEDGE_KEY, 'Acknowledge the urgent message that is paging you'],
   ['PgUp, PgDn', 'Scroll'],
   ['Esc', 'Close, cancel, or go back to the input. Otherwise, mark the room as read'],
 ];

@@ -38,7 +38,7 @@ export function Invite() {
     return invited;
   };
   const inviteByName = async (name: string, room: string, email: string, until?: number): Promise<Outcome> => {
-    const advice = channels?.hasMail ? 'That has a field of its own' : 'You send them the link yourself';
+    const advice = channels?.hasMail ? 'The address goes in its own field' : 'You send them the link yourself';
     if (/.@/.test(name)) return errorEvent('bad-nick', `Enter their name, not an e-mail address. ${advice}`);
     const who = usernameOf(name);
     const invited = await invite(who, room, until);
@@ -117,12 +117,14 @@ export function Invite() {
   );
 }
 
-/** Several words are a full name, from which the username is derived. */
+/**
+ * Derives a username from what the inviter typed. Input with spaces is taken for a full name, and is made lower case.
+ */
 function usernameOf(name: string): string {
   return name.includes(' ') ? normalizeName(name.replace(/[,'’]/g, '')).toLowerCase() : normalizeName(name);
 }
 
-/** Says what a link would give, before it is made. */
+/** Tells the user what access an invitation link would grant, before they create it. */
 export function LinkEffect(args: ArgsOf<'invitation-effect'>) {
   const answer = useSubscription(useDialogContext().chat, { what: 'invitation-effect', args });
   return (

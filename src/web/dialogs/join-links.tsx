@@ -1,4 +1,4 @@
-/** The dialog in which admins create and revoke join links, and see who came by them. */
+/** The dialog in which admins create and revoke join links (reusable invitations), and see who joined through each. */
 
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { JOIN_LINKS } from '../../chat/values/limits';
@@ -83,10 +83,14 @@ export function JoinLinks() {
   );
 }
 
-/** For an admin who is about to remove somebody: the join links that end too. @param keeps receives the choice to keep them */
+/**
+ * Warns an admin who is about to remove somebody that the open join links will be revoked too.
+ * @param keeps receives the admin's choice to keep those links open
+ */
 export function KnownLinks({ keeps }: { keeps?: { current: boolean } }) {
   const rows = useRows('join-links', {}).rows?.filter(({ status }) => status === 'open') ?? [];
-  // A deferred effect could run after a quick Enter, which would then repeat the choice of the last removal.
+  // Reset the checkbox's value in a layout effect. An ordinary effect could run after a quick Enter, which would then
+  // use the choice from the previous removal.
   useLayoutEffect(() => void (keeps && Object.assign(keeps, { current: false })), []);
   if (rows.length === 0) return null;
   return (
@@ -112,7 +116,7 @@ function Revoke({ number }: { number: number }) {
       label="Revoke"
       of={`Link ${number}`}
       look="danger"
-      confirmText="The link will stop working. Those who came by it stay."
+      confirmText="The link will stop working. People who have already joined with it stay."
       action={() => requests.post({ type: 'revoke-join-link', number })}
     />
   );

@@ -28,7 +28,7 @@ export function Group({ title, hint, children }: RenderableProps<{ title?: strin
 
 interface SummaryProps {
   readonly icon?: IconName;
-  /** Shown if there is no `icon`. A person's avatar is the default. */
+  /** The picture to show if there is no `icon`. It defaults to the avatar of `person`. */
   readonly picture?: ComponentChildren;
   readonly title: string;
   /** The number of the person whose nick is `title`. Their name and job title are shown with it. */

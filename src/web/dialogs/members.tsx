@@ -12,7 +12,7 @@ import { Directory, personSummary } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
-/** All members of the current room. The model may have only some. */
+/** Subscribes to the complete member list of the current room, because the model may hold only a part of it. */
 function useMembers() {
   const { model } = useDialogContext().chat;
   return useRows('names', { room: idOrName(model, model.current.name) });
@@ -83,7 +83,8 @@ export function AddPeople() {
   const { chat } = useDialogContext();
   const { rows: people } = useMembers();
   const { rows: [settings] = [], refusal } = useSettings();
-  // Those who are added stay listed. Otherwise the next row would move under the pointer, and a double click would add them too.
+  // Keep people in the list after they have been added. Otherwise the next row would move under the pointer, and a
+  // double click would add that person too.
   const inside = useMemo(() => new Set(people?.map(({ person }) => person)), [people === undefined]);
   if (!settings || !people) return <Placeholder refusal={refusal} />;
   if (!mayAddMembers(settings))

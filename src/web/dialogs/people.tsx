@@ -98,7 +98,7 @@ export function Accounts() {
   );
 }
 
-/** For admins: the accounts that wait for confirmation. */
+/** For admins: lists the account requests and the suspended accounts that an admin must confirm or decline. */
 export function Waiting() {
   const { chat, me } = useDialogContext();
   const { rows = [] } = useRows('waiting-accounts', me?.admin ? {} : undefined);
@@ -116,7 +116,7 @@ export function Waiting() {
           detail={
             status === 'requested'
               ? `Asks for this account with the number ${id}, on ${device}`
-              : 'Was let in or promoted from a lost or stolen device'
+              : 'Was invited or promoted from a lost or stolen device'
           }
         >
           <Button label="Decline" of={name} action={() => answer([id], false)} />
@@ -125,7 +125,7 @@ export function Waiting() {
       ))}
       {ids.length > 1 && (
         <Entry title="All suspended accounts">
-          <Button label="Confirm all" confirmText="One of them may be the thief's." action={() => answer(ids, true)} />
+          <Button label="Confirm all" confirmText="A thief may control one of them." action={() => answer(ids, true)} />
         </Entry>
       )}
     </Group>

@@ -126,7 +126,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   );
 }
 
-/** What a new link means in each state of an account. */
+/** The texts of the button that creates a new sign-in link for a person, for each state of their account. */
 const NEW_LINK = {
   invited: { label: 'New link', title: 'Send the invitation again', detail: 'Their earlier link stops working' },
   active: { label: 'Recover', title: 'Recover the account', detail: 'Signs them out, and gives you a link for them' },
@@ -153,7 +153,7 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
-  // A button takes its action before the prompt in which these change.
+  // These are refs, because the user sets them in the confirmation prompt, after the button has captured its action.
   const keepsLinks = useRef(false);
   const theftBegan = useRef<number | undefined>(undefined);
   const beforeRemoval = (keeps?: typeof keepsLinks) => [

@@ -1,4 +1,4 @@
-/** Chooses the user's photo, and the chat's name and icon. */
+/** The dialog controls for choosing the user's photo, and the chat's name and icon. */
 
 import { errorEvent } from '../../client/session/events';
 import { chatIcon, chatName } from '../core/branding';
@@ -7,7 +7,9 @@ import { Button, Field, type Outcome, SaveForm } from './controls';
 import { Entry, Group } from './layout';
 import { useDialogContext } from './queries';
 
-/** The length of a side in pixels, and the media type. An installed app needs an icon of this size. */
+/**
+ * The side length in pixels and the media type of each kind of picture. An installed web app needs a 512-pixel icon.
+ */
 const FORMATS = { photo: [256, 'image/jpeg'], 'chat-icon': [512, 'image/png'] } as const;
 type PictureUse = keyof typeof FORMATS;
 
@@ -58,16 +60,16 @@ async function choosePicture(chat: Chat, use: PictureUse): Promise<Outcome> {
   return chat.requests.upload({ room: '', use, name: file.name, bytes: content.length, read });
 }
 
-/** Draws the largest square of a picture anew, which also drops its location and all other metadata. */
+/** Crops a picture to its largest square and scales it. Re-encoding also removes its location and other metadata. */
 async function cropped(file: File, use: PictureUse): Promise<Uint8Array> {
   const [picture, [pixels, type]] = [await createImageBitmap(file), FORMATS[use]];
   const side = Math.min(picture.width, picture.height);
   const canvas = new OffscreenCanvas(pixels, pixels);
   const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D;
   Object.assign(context, { imageSmoothingQuality: 'high', fillStyle: '#fff' });
-  // JPEG would turn transparent pixels black.
+  // Paint a white background first, because JPEG would turn transparent pixels black.
   if (use === 'photo') context.fillRect(0, 0, pixels, pixels);
-  // The face in a portrait is usually above the middle.
+  // Crop a photo nearer to the top, because the face in a portrait is usually above the middle.
   const top = (picture.height - side) / (use === 'photo' ? 4 : 2);
   context.drawImage(picture, (picture.width - side) / 2, top, side, side, 0, 0, pixels, pixels);
   return new Uint8Array(await (await canvas.convertToBlob({ type, quality: 0.85 })).arrayBuffer());

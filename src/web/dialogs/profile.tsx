@@ -57,7 +57,7 @@ export function Status() {
   const set = async (value: (name: string) => string): Promise<Outcome> => {
     const [day, time] = [value('day'), value('time')];
     const chosen = time ? Date.parse(`${day || dateOf(model.time)}T${time}`) : endOfDay(day);
-    // The fields have no seconds, so an unchanged end is not read back from them.
+    // Keep the stored end time if the user did not change it, because the form's fields would drop its seconds.
     const until = day === endDay && time === endTime ? end : chosen;
     const minutes = value('pause') ? Math.floor(((until ?? Number.POSITIVE_INFINITY) - model.time) / 60_000) : 0;
     if (minutes > MAX_PAUSE_MINUTES)

@@ -21,7 +21,7 @@ export interface DialogContext {
 export const DialogContext = createContext(undefined as unknown as DialogContext);
 export const useDialogContext = () => useContext(DialogContext);
 
-/** Returns a function that names a person for a sentence. */
+/** Returns a function that gives a person's sanitized display name, for use in the dialogs' texts. */
 export function useNames(): (who: Named) => string {
   const { profiles } = useDialogContext().chat.model;
   return (who) => sanitizeLine(nameOf(profiles, who));

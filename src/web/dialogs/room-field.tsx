@@ -1,4 +1,4 @@
-/** The field that chooses the room which a new person, bot or webhook is let into. */
+/** The form field for choosing the room to which a new person, bot or webhook is added. */
 
 import { isConversation } from '../../chat/values/names';
 import { sanitizeLine } from '../../client/text/sanitize';
@@ -16,7 +16,7 @@ export function RoomField({ label, required, forGuest }: { label: string; requir
       (!isPrivate || me?.admin || me?.moderatorOf.includes(name)),
   );
   const preselected = rooms.find((room) => room === chat.model.current && !room.isPrivate && !forGuest);
-  // The first option is the default. The key discards the selection if that room becomes private.
+  // Put the preselected room first, which makes it the default. The `key` below resets it if the room becomes private.
   rooms.sort((a, b) => Number(b === preselected) - Number(a === preselected) || a.name.localeCompare(b.name));
   return (
     <label class="field">

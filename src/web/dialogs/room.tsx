@@ -127,7 +127,7 @@ function Retention({ name, retentionMs, mayDeleteHistory }: Settings) {
   return <RetentionForm room={name} hint={hint} ageMs={retentionMs === chatMs ? 0 : retentionMs} />;
 }
 
-/** Sets the retention of a room, or without one that of the whole chat. */
+/** The form that sets how long a room keeps messages. Without `room`, it sets the retention of the whole chat. */
 export function RetentionForm({ room, hint, ageMs }: { room?: string; hint: string; ageMs: number }) {
   const { requests } = useDialogContext().chat;
   const retain = (value: (name: string) => string, confirmed: boolean) => {

@@ -11,7 +11,7 @@ import { useDialogContext, useRows } from './queries';
 
 const SHOWN_ONCE = 'Copy it now: it will not be shown again.';
 
-/** @returns the heading, the label of the secret, and advice on using it */
+/** Returns the texts that accompany a new secret: the dialog's heading, the field's label, and advice on using it. */
 function textsFor({ what, nick }: InvitedEvent, person: string): readonly [string, string, string] {
   const week = `Anyone who opens this link is signed in as ${person}, so send it only to them. It works once and expires in a week.`;
   switch (what) {

@@ -1,4 +1,4 @@
-/** The parts of dialogs about single sign-on. */
+/** The dialog sections for single sign-on, which link an account to a person's identity at the identity provider. */
 
 import type { RowOf } from '../../chat/api/queries';
 import { deviceKey } from '../core/storage';
@@ -15,7 +15,7 @@ function formatStatus({ status, until }: RowOf<'sign-on'>, now: number): string 
   );
 }
 
-/** Links the user's account, or renews the link. */
+/** The entry with which the user links their account to the identity provider, or signs in there again to renew it. */
 export function OwnSignOn() {
   const { requests, model } = useDialogContext().chat;
   const provider = useProvider()?.name;
@@ -37,7 +37,7 @@ export function OwnSignOn() {
   );
 }
 
-/** For admins: a person's link and e-mail address. */
+/** For admins: shows whether a person's account is linked to the identity provider, and edits its e-mail address. */
 export function SignOnOf({ name, person: who }: RowOf<'account'>) {
   const { requests, model } = useDialogContext().chat;
   const [row] = useRows('sign-on', { nick: who }).rows ?? [];

@@ -1,4 +1,7 @@
-/** The button for a lost or stolen credential. It first lists what was made with that, and lets the user keep some of it. */
+/**
+ * The button that reports a credential as lost or stolen. That revokes it together with the devices, tokens and
+ * accounts that were added with it, so the prompt lists these first and lets the user keep some.
+ */
 
 import { useRef, useState } from 'preact/hooks';
 import { queryOf, type RowOf } from '../../chat/api/queries';
@@ -20,7 +23,8 @@ interface Selection {
 export function ReportStolen({ id, name }: RowOf<'devices'>) {
   const { requests } = useDialogContext().chat;
   const [selection, select] = useState<Selection>({ device: String(id), since: 0, keep: [] });
-  // The button takes its action before the prompt in which the selection changes.
+  // Read the selection through a ref, because the user changes it in the prompt, after the button has captured its
+  // action.
   const latest = useRef(selection);
   latest.current = selection;
   return (
@@ -28,7 +32,7 @@ export function ReportStolen({ id, name }: RowOf<'devices'>) {
       label="Lost or stolen"
       of={name}
       look="danger"
-      confirmText="It will stop working, and so will all that was made with it. Clear whatever you made yourself, to keep it. Bots and webhooks can be renewed."
+      confirmText="It will stop working, and so will all that was made with it. To keep something that you made yourself, untick it. Bots and webhooks can be renewed."
       details={<MadeWith {...{ selection, select }} />}
       action={() => requests.post({ type: 'remove-device', stolen: true, ...latest.current })}
     />
@@ -45,7 +49,11 @@ function MissingSince({ set }: { set(since?: number): void }) {
   );
 }
 
-/** Lists the other accounts that a recovery suspends. @param chosen receives the time that the admin enters */
+/**
+ * Lists the accounts that recovering a person's account will suspend, because a thief may have invited or promoted
+ * them.
+ * @param chosen receives the time, entered by the admin, since which the account may have been in the wrong hands
+ */
 export function Suspects({ nick, chosen }: { nick: number; chosen: { current: number | undefined } }) {
   const [since, setSince] = useState<number>();
   const answer = useAnswer(useDialogContext().chat, queryOf('recovery-effect', { nick, since }));

@@ -1,4 +1,7 @@
-/** The dialog that approves a terminal. The code is never taken from a link, so that one click cannot give an account away. */
+/**
+ * The dialog that signs in a terminal client by the code that it shows. The user must type the code: if it could come
+ * from a link, one click on an attacker's link would give them access to the account.
+ */
 
 import { useState } from 'preact/hooks';
 import { Button, Field, Form } from './controls';

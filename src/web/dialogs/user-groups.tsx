@@ -17,7 +17,7 @@ import { useDialogContext, useNames, useRows } from './queries';
 type UserGroup = RowOf<'groups'>;
 type Role = 'members' | 'managers';
 
-/** Why a message would not notify a member now. */
+/** The text for each reason why a message would not notify a member of the group right now. */
 const OBSTACLES: Readonly<Record<RowOf<'unreachable'>['why'], string>> = {
   'not-joined': 'Has not joined the chat yet',
   outside: 'Is not in this room',
@@ -35,7 +35,7 @@ export function UserGroups() {
   const named = useNames();
   const create = async (value: (name: string) => string): Promise<Outcome> => {
     const group = normalizeName(value('group'));
-    // Without `change`, this would empty a group that exists already.
+    // Add no members instead of setting an empty list, which would empty the group if it already exists.
     const outcome = await chat.requests.post({ type: 'set-group', group, nicks: [], change: 'add' });
     if (outcome.type === 'ack') chat.show({ group });
     return outcome;
@@ -51,7 +51,7 @@ export function UserGroups() {
       first={form}
       filter="Find a group"
       empty={me?.admin ? '' : 'There are no groups yet. An admin can create one.'}
-      hint="A mention of a group, such as @oncall, notifies its members. An urgent message calls them until somebody acknowledges it."
+      hint="A mention of a group, such as @oncall, notifies its members. An urgent message pages them until somebody acknowledges it."
     >
       {({ id, name, members }) => (
         <DialogLink
@@ -122,7 +122,9 @@ export function UserGroupCard({ which }: { which: number | string }) {
   );
 }
 
-/** The members, each with what keeps a message in the current room from reaching them. */
+/**
+ * Lists a group's members, and says for each why a message in the current room would not reach them, if it would not.
+ */
 function Members({ group }: { group: UserGroup }) {
   const { model } = useDialogContext().chat;
   const args = { room: idOrName(model, model.current.name), nicks: [group.name] };
@@ -145,7 +147,7 @@ interface PeopleProps {
 
 const TEXTS = {
   members: { title: 'Members', empty: 'Nobody is in this group yet.' },
-  managers: { title: 'Managers', hint: 'Besides admins, they can change the members. A rota’s bot can be one.' },
+  managers: { title: 'Managers', hint: 'Besides admins, they can change the members. A scheduling bot can be one.' },
 };
 
 function People({ group, as: role, mayChange, problemOf }: PeopleProps) {
@@ -215,7 +217,7 @@ function Fallback({ group, others }: { group: UserGroup; others: readonly UserGr
           to={{ group: name }}
           icon="people"
           title={`@${name}`}
-          detail={`Is called too after ${afterMinutes} min`}
+          detail={`Is paged too after ${afterMinutes} min`}
         />
       </Group>
     );
@@ -225,7 +227,7 @@ function Fallback({ group, others }: { group: UserGroup; others: readonly UserGr
     <Group title={title} hint="An urgent message is repeated every five minutes, for an hour.">
       <Select
         title="Fallback group"
-        detail={others.length > 0 ? 'Is called too' : 'Create a second group to choose it here'}
+        detail={others.length > 0 ? 'Is paged too' : 'Create a second group to choose it here'}
         value={name && `@${name}`}
         options={Object.fromEntries([['', 'None'], ...groups])}
         set={(next) => set(next, afterMinutes)}

@@ -1,4 +1,6 @@
-/** Signs this browser in through a short session of its own, so that the signed-out page stays on screen and can show a refusal. */
+/**
+ * Signs this browser in with a separate, short session, so that the sign-in page stays on screen and can show an error.
+ */
 
 import { ChatSession } from '../../client/session/chat-session';
 import { Client, type ConnectOptions } from '../../client/session/client';
@@ -12,8 +14,8 @@ import { deviceKey, GATEWAYS, GREETING, load, PENDING_SIGN_INS } from '../core/s
 type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'fullName' | 'passkey' | 'signer'>>;
 
 /**
- * The key with which to sign in. If the browser has lost its access, what its last user left is deleted, and a revoked key is
- * replaced. The key is kept until now, because a restore may undo its revocation.
+ * Returns the device key with which to sign in. If the browser has lost its access, the previous user's data is deleted
+ * and a revoked key is replaced. That is not done earlier, because restoring a backup may undo the revocation.
  */
 export async function keyForSignIn(): Promise<DeviceKey> {
   // The lock keeps a second tab from replacing the key with which the first has just signed in.
@@ -33,7 +35,9 @@ export function forgetUser(): void {
     if (![GREETING, GATEWAYS, PENDING_SIGN_INS].includes(name)) localStorage.removeItem(name);
 }
 
-/** Signs in, and loads the chat. @returns only if the servers refuse */
+/**
+ * Signs in and reloads the page to open the chat. The promise resolves only if the servers refuse, with their error.
+ */
 export async function signIn(credential: Credential): Promise<ErrorEvent> {
   const refusal = await openOnce(credential.signer ?? (await keyForSignIn()), credential);
   if (refusal) return refusal;

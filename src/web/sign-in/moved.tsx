@@ -1,4 +1,7 @@
-/** The banner at an address other than the chat's URL, such as its former one. A browser's key works only at the origin that made it. */
+/**
+ * The banner that is shown if the web app was opened at another address than the chat's URL, such as a former one. A
+ * browser's key works only at the origin that created it, so the banner offers to sign in at the new address.
+ */
 
 import { useState } from 'preact/hooks';
 import { linkOf } from '../../client/session/invitations';
@@ -14,7 +17,7 @@ export function Moved({ chat, url }: { chat: Chat; url: string }) {
     const outcome = await chat.requests.invite({ type: 'invite' });
     if (outcome.type === 'error') chat.toasts.add(sentence(outcome.message), true);
     else {
-      // Otherwise both addresses would show each notification.
+      // Turn off notifications at this address, or the user would get each of them twice, once from each address.
       await chat.prefer('notify', 'off', true);
       await turnOffPush(chat);
       location.assign(linkOf(url, { join: outcome.code, nick: chat.model.nick }));

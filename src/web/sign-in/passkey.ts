@@ -1,4 +1,4 @@
-/** Creates and uses passkeys. The servers verify them (lib/webauthn.ts). */
+/** The browser's side of creating a passkey and signing in with one (WebAuthn). The servers do the verification. */
 
 import { sha256 } from '#crypto';
 import { type AckEvent, type ErrorEvent, errorEvent } from '../../client/session/events';
@@ -13,7 +13,7 @@ import { keyForSignIn, signIn } from './attempt';
 const ALGORITHMS = [-7, -8, -257];
 const PROMPT_MS = 5 * 60_000;
 
-/** Browsers refuse passkeys at an IP address. */
+/** Whether passkeys can be used here. Browsers refuse them if the page's host is an IP address. */
 export function hasPasskeys(): boolean {
   return 'PublicKeyCredential' in window && !/^[\d.]+$|:/.test(location.hostname);
 }
@@ -21,7 +21,7 @@ export function hasPasskeys(): boolean {
 export async function createPasskey({ requests, model }: Chat): Promise<AckEvent | ErrorEvent> {
   const { nick, person } = model;
   const encoder = new TextEncoder();
-  // With the same user ID, a new passkey replaces a revoked one in the password manager.
+  // Derive a stable user ID, so that a new passkey replaces a revoked one in the password manager.
   const id = encoder.encode(sha256(encoder.encode(`${location.host} ${person} ${nick}`)));
   const publicKey: PublicKeyCredentialCreationOptions = {
     rp: { name: location.host },
@@ -47,7 +47,7 @@ export async function createPasskey({ requests, model }: Chat): Promise<AckEvent
   });
 }
 
-/** @returns only if it fails */
+/** Signs in with a passkey and reloads the page. The promise resolves only on failure, with the error. */
 export async function signInWithPasskey(): Promise<ErrorEvent> {
   const [signer, time] = await Promise.all([keyForSignIn(), gatewayTime()]);
   const challenge = passkeyChallenge(signer.key, time) as BufferSource;
@@ -67,7 +67,9 @@ export async function signInWithPasskey(): Promise<ErrorEvent> {
   return signIn({ signer, passkey });
 }
 
-/** The challenge has the gateway's time, so that a wrong clock on this device locks nobody out. */
+/**
+ * Fetches the gateway's time for the passkey challenge, so that a wrong clock on this device cannot prevent signing in.
+ */
 async function gatewayTime(): Promise<number> {
   const response = await fetch('version', { cache: 'no-store' }).catch(() => undefined);
   return Date.parse(response?.headers.get('date') ?? '') || systemClock.wallMs();

@@ -1,4 +1,4 @@
-/** The browser's half of single sign-on. gateway/sign-in/service.ts has the other. */
+/** The browser's side of single sign-on with OpenID Connect. The gateway's side is in gateway/sign-in/service.ts. */
 
 import { useEffect, useState } from 'preact/hooks';
 import { type ErrorEvent, errorEvent } from '../../client/session/events';
@@ -8,7 +8,9 @@ import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
 import { deviceName } from '../core/socket';
 import { deviceKey, load, PENDING_SIGN_INS, save } from '../core/storage';
 
-/** Several tabs may be signing in at once. */
+/**
+ * How many unfinished sign-ins are remembered. There can be more than one, as several tabs may be signing in at once.
+ */
 const MAX_PENDING = 8;
 
 interface Pending {
@@ -29,11 +31,16 @@ export function useProvider() {
   return provider;
 }
 
-/** Leaves for the provider. @param consent links the account (`vouch` in chat/features/accounts/identities.ts) @returns why it failed */
+/**
+ * Sends the browser to the identity provider, or returns the error that prevents it.
+ * @param consent a code that links the identity to the user's existing account (see `vouch` in
+ * chat/features/accounts/identities.ts)
+ */
 export async function startSignIn(signer: DeviceKey, consent = ''): Promise<ErrorEvent | undefined> {
   const started = await post<{ url: string; state: string; origin: string }>('start', { key: keyText(signer.key) });
   if ('message' in started) return started;
-  // The provider returns to the chat's public address, and a browser has another key for each address.
+  // Refuse at any other origin: the provider redirects to the chat's public URL, where this browser has a different
+  // key.
   if (started.origin !== location.origin) return failure(`you can use single sign-on only at ${started.origin}`);
   const hash = location.hash.startsWith('#join=') ? '' : location.hash;
   const others = load<Pending[]>(PENDING_SIGN_INS) ?? [];
@@ -41,12 +48,13 @@ export async function startSignIn(signer: DeviceKey, consent = ''): Promise<Erro
   location.assign(started.url);
 }
 
-/** Completes the sign-in whose answer is in the address. @returns why it failed */
+/** Completes a sign-in with the provider's answer, which is in the URL's fragment. Returns an error if that fails. */
 export async function finishSignIn(): Promise<ErrorEvent | undefined> {
   const [answer, all] = [location.hash.replace('#sign-in=', ''), load<Pending[]>(PENDING_SIGN_INS) ?? []];
   const pending = all.find(({ state }) => state === new URLSearchParams(answer).get('state'));
   history.replaceState(null, '', location.pathname + (pending?.hash ?? ''));
-  // Anybody who knows this browser's public key can start a sign-in for it, and send the answer here as a link.
+  // Accept only a sign-in that this browser started. Anybody who knows its public key could start one for it, and send
+  // the user the answer as a link.
   if (!pending) return failure('this sign-in was already used, or was not started in this browser');
   save(PENDING_SIGN_INS, all.length > 1 ? all.filter((one) => one !== pending) : undefined);
   const signature = keyText(await (await deviceKey()).sign(signedAnswer(answer)));

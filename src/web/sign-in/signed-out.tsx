@@ -11,7 +11,7 @@ import { hasPasskeys, signInWithPasskey } from './passkey';
 import { finishSignIn, startSignIn, useProvider } from './provider';
 
 const SIGNED_OUT = 'You are not signed in.';
-/** The texts for refusals that the servers word for terminals, by error code. */
+/** The web app's own texts for some error codes, whose messages from the servers are written for terminal users. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'not-invited': SIGNED_OUT,
   'bad-code': 'This link or code is wrong, has expired, was revoked, or has already been used.',
@@ -21,7 +21,10 @@ function formatRefusal({ code, message }: ErrorEvent): string {
   return REFUSALS[code] ?? sentence(message);
 }
 
-/** @param unsent the user's unposted text, so that they can copy it */
+/**
+ * The sign-in page. `unsent` is text that the user had not posted when the session ended, shown so that they can copy
+ * it.
+ */
 export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: string }) {
   const [refusal, setRefusal] = useState<ErrorEvent>();
   const [isBusy, setBusy] = useState(false);
@@ -109,7 +112,10 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
   );
 }
 
-/** Signing out needs the present account's session, so the button loads the chat with that dialog open. */
+/**
+ * The page for an invitation that is opened while somebody else is signed in. Signing out needs that account's session,
+ * so the button loads the chat with the sign-out dialog open.
+ */
 export function OtherAccount() {
   const signOut = () => {
     save(NEXT_LINK, location.hash);

@@ -27,7 +27,7 @@ const COLOURS = [
 /** The nicks that should get distinct colours. A comma-separated string, so that an unchanged list causes no re-render. */
 export const Nicks = createContext('');
 
-/** The model's profiles. As a context, a change reaches rows that are otherwise not rendered again. */
+/** People's profiles. They are passed as a context, so that a change also updates message rows that are memoized. */
 export const Profiles = createContext<ProfileLookup | undefined>(undefined);
 
 /** The numbers of the people whose notifications are paused now. */
@@ -39,7 +39,7 @@ interface PersonProps {
 }
 
 interface AvatarProps extends PersonProps {
-  /** Whether the person is online, shown as a green dot. A pause takes the dot's place. */
+  /** Whether the person is online, shown as a green dot. If their notifications are paused, a moon replaces the dot. */
   readonly isOnline?: boolean | undefined;
   readonly size?: 'small';
 }

@@ -23,7 +23,7 @@ interface Props {
   readonly pane: Pane;
 }
 
-/** The button that a message's content calls for: expand or collapse a long text, or accept an invitation to a room. */
+/** The button below a message that expands or collapses a long text, or accepts an invitation to a room. */
 export function MessageButton({ chat, message, pane, isUnfolded }: Props & { isUnfolded: boolean }) {
   const { index, invitation } = message;
   const rest = folded(message.text)?.rest;

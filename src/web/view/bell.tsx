@@ -1,4 +1,4 @@
-/** The room's bell with its menu, and the banner that offers notifications. */
+/** The bell button that sets a room's notification level, and the banner that offers to turn on notifications. */
 
 import type { Level } from '../../chat/values/notification-levels';
 import type { ChatModel } from '../../ui/model';
@@ -69,7 +69,10 @@ export function bellChoices(chat: Chat): readonly Choice[] {
   ];
 }
 
-/** Shown until the user answers it, or turns notifications on elsewhere. Afterwards only the bell says that they are off. */
+/**
+ * The banner that offers to turn on notifications. It is shown until the user answers it or turns them on elsewhere.
+ * After that, only the bell icon shows that they are off.
+ */
 export function NotificationOffer({ chat }: { chat: Chat }) {
   if (chat.model.connecting || load(OFFERED)) return null;
   if (canNotify(chat.model)) save(OFFERED, true);

@@ -27,9 +27,9 @@ export { LinkedMessages } from './linked-messages';
 addStyles(styles);
 
 const SIGNS: { readonly [Color in CardColor]?: IconName } = { red: 'close', yellow: 'alert', green: 'check' };
-/** How much a folded message shows. `lines` and `units` are those of each text. */
+/** How much of a collapsed message is shown: cards, fields per card, and lines and UTF-16 units per text. */
 const SHOWN = { cards: 3, fields: 4, lines: 4, units: 400 };
-/** A longer value of a field gets the whole width of its card. In UTF-16 units. */
+/** A field whose value is longer than this, in UTF-16 units, takes the whole width of its card. */
 const SHORT_FIELD_UNITS = 40;
 
 interface Props {
@@ -73,7 +73,7 @@ export function CardsView(props: Props) {
 function abridged(card: Card): Card {
   const cut = (text: string) => {
     const lines = text.split('\n', SHOWN.lines).join('\n');
-    // A link that is cut in the middle would lead elsewhere.
+    // Cut at a word boundary, because a URL that is cut in the middle would lead somewhere else.
     return lines.length > SHOWN.units ? lines.slice(0, SHOWN.units).replace(/\S*$/, '') : lines;
   };
   const fields = card.fields?.slice(0, SHOWN.fields).map((field) => ({ ...field, value: cut(field.value) }));
