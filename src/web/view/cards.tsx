@@ -153,7 +153,7 @@ export function State({ color, word }: { color: CardColor; word: string }) {
 export function ResolveButton({ chat, index, title = '' }: { chat: Chat; index: number; title: string | undefined }) {
   const { name: room, preview } = chat.model.current;
   if (preview) return null;
-  // Another alert moves into this place, and the second half of a double click must not resolve it.
+  // Ignore the second click of a double click, because another alert may have moved under the pointer by then.
   const resolve = ({ detail }: MouseEvent) => detail < 2 && chat.post({ type: 'resolve-alert', room, index });
   return (
     <button type="button" class="resolve" aria-label={`Resolve: ${sanitizeLine(title)}`} onClick={resolve}>
@@ -167,7 +167,7 @@ function Title({ title, url }: Pick<Card, 'title' | 'url'>) {
   return <p class="card-title">{url ? <Link label={title} url={url} /> : <bdi>{sanitizeLine(title ?? '')}</bdi>}</p>;
 }
 
-/** A label can claim anything, so the link also shows the host to which it leads. */
+/** A link in a card. It also shows the host to which it leads, because its label could disguise the target. */
 function Link({ label = '', url }: { label: string | undefined; url: string }) {
   return (
     <a href={url} title={url} target="_blank" rel="noopener noreferrer">
@@ -176,7 +176,7 @@ function Link({ label = '', url }: { label: string | undefined; url: string }) {
   );
 }
 
-/** All below the title. @param props.children more for the row of the link buttons */
+/** Renders everything in a card below its title. `children` are added to the row of link buttons. */
 function Body({
   message,
   card,

@@ -33,7 +33,7 @@ const MAX_MEASURED_UNITS = 8192;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
-/** Loaded after the first render, to keep it out of the initial bundle. */
+/** The module for Markdown shortcuts. It is loaded after the first render, to keep it out of the initial bundle. */
 let formatting: typeof import('../core/formatting') | undefined;
 
 export class Composer extends Component<{ chat: Chat; pane: Pane }> {
@@ -126,7 +126,10 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
     input.value = '';
   };
 
-  /** `execCommand` is deprecated, but nothing else keeps the browser's undo history. */
+  /**
+   * Replaces a range of the text. It uses the deprecated `execCommand`, as nothing else keeps the browser's undo
+   * history.
+   */
   private replace({ from, to, text, cursor }: Replacement): void {
     this.input.setSelectionRange(from, to);
     document.execCommand('insertText', false, text);
@@ -298,7 +301,10 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   }
 }
 
-/** A room's input. Whoever may not start messages there gets an explanation instead, except while editing or replying. */
+/**
+ * A room's message input. A user who may only reply there sees an explanation instead, except while editing or
+ * replying.
+ */
 export function RoomComposer({ chat }: { chat: Chat }) {
   if (!chat.drafts.isBlocked('room')) return <Composer chat={chat} pane="room" />;
   return (
@@ -311,10 +317,12 @@ export function RoomComposer({ chat }: { chat: Chat }) {
 function urgentEffect(room: string, hasFiles: boolean): string {
   const whom = isConversation(room) ? 'them' : 'the people and groups that you @mention';
   const files = hasFiles ? ' Files follow as ordinary messages.' : '';
-  return `Calls ${whom} every 5 minutes, even in quiet hours, until somebody acknowledges.${files}`;
+  return `Pages ${whom} every 5 minutes, even in quiet hours, until somebody acknowledges.${files}`;
 }
 
-/** What the user should know before sending `text`, and the button that confirms a mention of the whole room. */
+/**
+ * Shows the notes that the user should see before sending, and the button that confirms a mention of the whole room.
+ */
 function Notes({ model, text, effect }: { model: ChatModel; text: string; effect: string | undefined }) {
   const { current, confirmation: prompt, unnotified } = model;
   const notes = [...inputNotes(model), ...(unnotified?.room === current.key ? unnotified.lines : [])];

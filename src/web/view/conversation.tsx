@@ -51,7 +51,10 @@ function keyOf(entry: RoomEntry): number | string {
 
 export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   private readonly list = createRef<HTMLElement>();
-  /** Watches the list and its content. If the position has changed since the last render, the next one restores it instead. */
+  /**
+   * Restores the scroll position when the list or its content is resized. If the model's scroll position has changed
+   * since the last render, that is left to the next render.
+   */
   private readonly resizing = new ResizeObserver(
     () => this.model.current.scrolled === this.room.scrolled && this.restoreScroll(),
   );
@@ -99,7 +102,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
 
   override componentDidUpdate(): void {
     this.restoreScroll();
-    // Rows can change their height without a render, as when a picture of unknown size loads.
+    // Observe the size of the rows, because it can change without a render, as when a picture of unknown size loads.
     const all = [this.element, ...this.element.children];
     for (const one of this.observed) if (!one.isConnected) this.resizing.unobserve(one);
     for (const one of all) if (!this.observed.includes(one)) this.resizing.observe(one);
@@ -180,14 +183,17 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     // Setting `scrollTop` interrupts a swipe. Skip small corrections, or a slow swipe would keep snapping back to the bottom.
     if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
     this.placedTop = element.scrollTop;
-    // A resize before the next render must keep the revealed row in place.
+    // Anchor the view at the row that was jumped to, so that a resize before the next render keeps it in place.
     if (found) this.anchor = [found, found.offsetTop - element.scrollTop];
-    // The view can reach the end without a scroll event, as when it grows or a row goes. It must then follow new messages again.
+    // Report the position if the list has reached its end without a scroll event, as when the pane grows or a row is
+    // removed, so that it follows new messages again.
     if (found || (scrolled && this.isAtEnd && this.props.chat.toReveal?.room !== this.room.name)) this.report();
     else if ((hasUnread(this.room) || this.room.root) && this.measure()) this.props.chat.act(noEffects);
   }
 
-  /** The row to scroll to, once: the target of a jump, or the first unread message. */
+  /**
+   * Returns the row to scroll to, which is the target of a jump or the first unread message, and clears that request.
+   */
   private takeRowToReveal(): HTMLElement | undefined {
     const { chat, pane } = this.props;
     const { name, readThrough, highlighted, divider } = this.room;
@@ -202,7 +208,10 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     return index ? this.rows.find((row) => indexOf(row) >= index) : undefined;
   }
 
-  /** Records which messages are visible. One whose end is below the view does not count. @returns whether that changed */
+  /**
+   * Records which messages are visible, and returns whether that changed. A message cut off at the bottom does not
+   * count.
+   */
   private measure(): boolean {
     const { chat, pane } = this.props;
     const field = pane === 'room' ? 'visible' : 'visibleReplies';
@@ -310,7 +319,7 @@ function indexOf(row: HTMLElement | undefined): number {
   return Number(row?.querySelector<HTMLElement>('.message')?.dataset.index ?? 0);
 }
 
-/** Replies load as the user scrolls. This button tries again after that has failed. */
+/** The button that loads more of a thread's replies. They normally load during scrolling, so this is for retrying. */
 function MoreReplies({ chat, side }: { chat: Chat; side: 'earlier' | 'later' }) {
   if (chat.model.thread?.[side] !== 'maybe') return null;
   return (
@@ -338,7 +347,7 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
     }
     const message = entry.type === 'message' && entry;
     const isMarked = message && (message.index === room.highlighted || message.index === about);
-    // Every reply notifies a thread's followers, so marking those would colour the whole thread.
+    // Do not highlight an ordinary reply. Every reply notifies the thread's followers, so all would be highlighted.
     const isOrdinaryReply = message && pane === 'thread' && message.notifies === 'reply';
     const style = isMarked
       ? ' highlighted'

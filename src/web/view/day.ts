@@ -5,7 +5,7 @@ import { toDate } from '../../lib/format';
 
 const CLOCK = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
 
-/** `09:10` or `9:10 AM`. A time beyond the range of dates would make `format` throw. */
+/** Formats a time as `09:10` or `9:10 AM`. A time outside the range of `Date` becomes 0, or `format` would throw. */
 export const timeOf = (time: number) => CLOCK.format(toDate(time).getTime() || 0);
 
 /** `Today`, `Yesterday` or the date. */

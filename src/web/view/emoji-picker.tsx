@@ -7,7 +7,7 @@ import { onArrows } from '../core/focus';
 import { load, save } from '../core/storage';
 import { Filter } from './filter';
 
-/** Must match the number of grid columns in the style sheet. */
+/** The number of emoji in a row, for the arrow keys. It must match the grid columns in styles/overlays.css. */
 const COLUMNS = 8;
 const MAX_FOUND = 20 * COLUMNS;
 const MAX_RECENT = 2 * COLUMNS;

@@ -1,4 +1,7 @@
-/** The banner for a member of a group whom this browser would not wake. It returns when they are put into another group. */
+/**
+ * The banner that warns a member of a group, such as `@oncall`, that urgent messages cannot notify them in this
+ * browser. Once dismissed, it appears again only when they are added to another group.
+ */
 
 import { queryOf } from '../../chat/api/queries';
 import { sanitizeLine } from '../../client/text/sanitize';
@@ -8,7 +11,7 @@ import { load, save } from '../core/storage';
 import { canNotify, turnOn } from './bell';
 import { useSubscription } from './use-subscription';
 
-/** The storage key of the numbers of the groups for which the user has dismissed the banner. */
+/** The storage key under which the IDs of the groups are saved for which the user has dismissed the banner. */
 const DISMISSED = 'groups offered';
 
 export function GroupOffer({ chat }: { chat: Chat }) {

@@ -8,11 +8,11 @@ import type { CodePart } from '../../client/text/syntax';
 import { setBounded } from '../../lib/bounded-map';
 
 const LIMIT_MS = 500;
-/** The rest after a block is this many times as long as the work on it, so that many slow blocks do not keep a processor busy. */
+/** The pause after highlighting a block is this many times as long as the work took, which limits the CPU usage. */
 const REST_FACTOR = 4;
 const MAX_KNOWN_BLOCKS = 500;
 
-/** Has undefined for a block that stays plain. */
+/** The highlighted blocks, by language and text. The value is undefined for a block that could not be highlighted. */
 const known = new Map<string, readonly CodePart[] | undefined>();
 let worker: Worker | undefined;
 let queue = Promise.resolve();
@@ -35,7 +35,7 @@ export function Highlighted({ text, language }: { text: string; language: string
   return known.get(key)?.map((part) => <span class={part.kind}>{part.text}</span>) ?? text;
 }
 
-/** Adds a block to `known`. @returns how many milliseconds the worker has spent on it */
+/** Highlights a block in the worker and stores the result in `known`. Returns how many milliseconds that took. */
 function highlight(key: string, text: string, language: string): Promise<number> {
   worker ??= new Worker('syntax-worker.js');
   const running = worker;

@@ -102,7 +102,7 @@ export function Inbox({ chat }: { chat: Chat }) {
   );
 }
 
-/** The buttons that postpone or finish an item. */
+/** The buttons below an inbox item that set a reminder for it or mark it as done. */
 function TaskActions({ chat, item, message }: { chat: Chat; item: InboxItem; message: MessageEvent }) {
   const { reason, unread, remindAt } = item;
   return (
@@ -119,7 +119,10 @@ function TaskActions({ chat, item, message }: { chat: Chat; item: InboxItem; mes
   );
 }
 
-/** Whether a thread's card stands for a message, so that a busy thread does not fill the inbox. A mention has its own card. */
+/**
+ * Whether a reply is represented by its thread's inbox entry and gets none of its own, so that a busy thread does not
+ * fill the inbox. A reply that mentions the user always gets its own entry.
+ */
 function standsFor(thread: InboxItem, { room, message }: InboxItem): boolean {
   const isPlainReply = message?.threadOnly === true && message.notifies === 'reply';
   return isPlainReply && room === thread.room && rootOf(message) === thread.message?.index;

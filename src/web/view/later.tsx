@@ -1,4 +1,4 @@
-/** Asks when a message should be in the user's inbox. */
+/** The "Save for later" dialog, which adds a message to the user's inbox, with or without a reminder. */
 
 import type { MessageEvent } from '../../client/session/events';
 import { dateTimeOf, parseFutureTime } from '../../client/text/dates';

@@ -1,11 +1,12 @@
 /**
- * Loads the code that draws cards and linked messages when the first one is shown. `lazy` would redraw each by itself, but a
- * message list can only keep its scroll position if its rows change during its own render.
+ * Loads the code that draws cards and linked messages when the first one is shown. The `lazy` helper is not used,
+ * because it would re-render each card separately, and the message list can keep its scroll position only if its rows
+ * change during its own render.
  */
 
 import type { Chat } from '../core/chat';
 
-/** undefined until it has loaded. Until then, or if loading fails, a message shows its text, which says the same. */
+/** The module that draws cards. Until it has loaded, or if loading fails, a message shows its equivalent plain text. */
 export let cardViews: typeof import('./cards') | undefined;
 let isRequested = false;
 

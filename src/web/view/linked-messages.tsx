@@ -1,4 +1,4 @@
-/** Draws the messages that a message links to (ADR 92). Loaded lazily, with the cards. */
+/** Draws previews of the messages to which a message links (ADR 92). It is loaded lazily, together with the cards. */
 
 import { linkTo } from '../../client/text/history-location';
 import { namedLabel } from '../../client/text/names';

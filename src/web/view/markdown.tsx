@@ -24,7 +24,7 @@ export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChild
     if (block.type === 'code') return <Code text={sanitizeWithTabs(block.text)} language={block.language} />;
     if (block.type === 'table') return <TableView {...block} />;
     if (block.type === 'text') {
-      // Days are the headings of level 2. All of a message's come next, so that screen readers find no skipped level.
+      // Use h3 for every Markdown heading. Date headings are h2, and screen readers expect no level to be skipped.
       const Tag = block.heading ? 'h3' : 'p';
       return (
         <Tag class={style} data-level={block.heading}>
@@ -98,7 +98,8 @@ function spanOf(
   at: number,
   all: readonly Span[],
 ): ComponentChildren {
-  // A label with mixed formatting is no link either: its parts could spell a fake address that no single part matches.
+  // A label made of several spans is not clickable, because together they could spell an address that none matches
+  // alone.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isLabel = href !== undefined && text !== href;
   const isMasked = isLabel && (text === '' || isInParts || LIKE_ADDRESS.test(text));
@@ -114,7 +115,10 @@ function spanOf(
   return [drawn, ' (', isMasked || !host ? linkTo(href, host) : <bdi class="muted">{host}</bdi>, ')'];
 }
 
-/** Opens the card of a person or a group. `@here` has none, nor has somebody who is erased or hidden from the user. */
+/**
+ * A mention, as a button that opens the person's or group's dialog. It is plain text for `@here`, and for a person who
+ * was erased or is hidden from the user.
+ */
 function Mention({ text, mention: person, group }: { text: string; mention: number; group: number | undefined }) {
   const [chat, profiles] = [useContext(CurrentChat), useContext(Profiles)];
   const name = sanitizeWithTabs(mentionText(profiles, { text, mention: person }));

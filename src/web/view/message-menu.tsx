@@ -1,4 +1,6 @@
-/** The actions on a message: what they do, and the hover toolbar with the common ones. */
+/**
+ * The functions behind the actions on a message, such as reply and edit, and the hover toolbar with the common ones.
+ */
 
 import type { MessageEvent } from '../../client/session/events';
 import { withLink } from '../../client/text/history-location';

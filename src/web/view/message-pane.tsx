@@ -77,7 +77,9 @@ function messageGestures(chat: Chat) {
   };
 }
 
-/** Only the focused message's mentions are tab stops. Otherwise Shift-Tab from the input would jump to some old mention. */
+/**
+ * Makes mentions tab stops only while their message has the focus, so that Shift-Tab from the input skips old mentions.
+ */
 function setMentionStops({ type, target }: FocusEvent): void {
   const mentions = (target as Element).closest('.message')?.querySelectorAll<HTMLElement>('button.mention') ?? [];
   for (const mention of mentions) mention.tabIndex = type === 'focusin' ? 0 : -1;

@@ -47,7 +47,10 @@ interface Props {
   readonly ignored: Ignored;
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
-  /** The model's linked messages, if this message may have links. */
+  /**
+   * The loaded previews of linked messages, or false if this message links to none, so that it is not re-rendered for
+   * them.
+   */
   readonly linked: Chat['model']['linked'] | false;
   readonly pane: Pane;
   readonly cardViews: typeof cardViews;
@@ -115,7 +118,7 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
 /** Whether a message shares the heading of the previous one. Failed posts and urgent messages always have their own. */
 export function sharesHeading({ time, profiles }: ChatModel, before: Item | undefined, item: Item): boolean {
   if (!before || !isPost(before) || !isPost(item) || before.target !== item.target) return false;
-  // Each alert card shows its own time and urgency.
+  // Consecutive alerts share a heading however far apart they are, because each card shows its own time and status.
   if (before.alert && item.alert) return continuesRun(before, item, time, profiles, Number.POSITIVE_INFINITY);
   const standsAlone = (one: Post) => one.urgent || one.urgency || 'reason' in one;
   return !standsAlone(before) && !standsAlone(item) && continuesRun(before, item, time, profiles);

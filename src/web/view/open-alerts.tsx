@@ -77,7 +77,7 @@ function Row({ chat, row, children }: RenderableProps<{ chat: Chat; row: OpenAle
 function AlertsOfCard({ chat, index }: { chat: Chat; index: number }) {
   const { model } = chat;
   const answer = useSubscription(chat, queryOf('alerts', { room: idOrName(model, model.current.name), index }));
-  // A storm has thousands of rows, and the panel is drawn every second.
+  // Memoize the list, because a flood of alerts can have thousands of rows, and the panel is rendered every second.
   return useMemo(() => {
     if (answer?.what !== 'alerts') return <p class="muted">Loading…</p>;
     if (answer.refusal) return <p class="muted">{sentence(answer.refusal)}</p>;

@@ -7,12 +7,12 @@ import { roomsOf } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
 import { useAnswer } from './use-answer';
 
-/** What the lists of members and the directory both say about a person. */
+/** The fields of a person that the member lists and the directory have in common. */
 export type Person = Omit<RowOf<'names'>, 'moderator'>;
 
 const indexes = new WeakMap<readonly Person[], ReadonlyMap<string, Person>>();
 
-/** Whoever has this nick, such as the partner of a conversation. */
+/** Finds the person with this nick among the loaded members of all rooms, such as the partner of a direct message. */
 export function findPerson(model: ChatModel, nick: string): Person | undefined {
   const key = fold(nick);
   for (const { people } of model.rooms.values()) {

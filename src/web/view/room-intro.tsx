@@ -59,7 +59,7 @@ export function RoomIntro({ chat }: { chat: Chat }) {
   );
 }
 
-/** Takes the place of the input in a room that the user reads without being in it. */
+/** The Join button that replaces the message input while the user previews a room that they have not joined. */
 export function JoinPrompt({ chat }: { chat: Chat }) {
   const room = chat.model.current.name;
   return (

@@ -5,7 +5,7 @@ import { useContext, useEffect, useState } from 'preact/hooks';
 import { findRoom } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
 
-/** Anybody can post thousands of names, so only this many are looked up within `CACHE_MS`. */
+/** At most this many room names are looked up on the server per `CACHE_MS`, as a message may contain thousands. */
 const MAX_LOOKUPS = 32;
 const CACHE_MS = 30_000;
 const lookups = new Map<string, Promise<boolean>>();

@@ -24,7 +24,7 @@ import { findPerson } from './people';
 import { Pure } from './pure';
 import { RoomName } from './room-name';
 
-/** Drawing hundreds of rooms would delay the first messages, so until then only this many are drawn. */
+/** How many rooms the sidebar draws until the first messages are shown, because drawing hundreds would delay them. */
 const ROOMS_AT_FIRST = 25;
 const MAX_START_MS = 2000;
 const COLLATOR = new Intl.Collator(undefined, { numeric: true });
@@ -144,7 +144,10 @@ export function Sidebar({ chat }: { chat: Chat }) {
   );
 }
 
-/** A collapsed section still lists the current room, and those with something for the user. Its heading counts the rest. */
+/**
+ * A collapsible section of the sidebar. When collapsed, it still lists the current room and rooms with mentions, and
+ * its heading shows the number of unread messages in the others.
+ */
 function Section(props: { chat: Chat; title: string; rooms: readonly RoomModel[]; children?: ComponentChildren }) {
   const { chat, title, rooms, children } = props;
   const [isOpen, setOpen] = useState(() => !load(`collapsed ${title}`));
@@ -215,7 +218,7 @@ function Scroller({ children }: { children: ComponentChildren }) {
   );
 }
 
-/** Whether the first messages have been painted, or have been awaited for long enough. */
+/** Whether startup is over: the first messages have been painted, or `MAX_START_MS` has passed without any. */
 function useHasStarted({ current }: ChatModel): boolean {
   const hasMessages = firstLoggedEntry(current.entries) !== undefined;
   const [hasStarted, setStarted] = useState(hasMessages);
@@ -256,7 +259,10 @@ class RoomItem extends Pure<ReturnType<typeof itemProps>> {
   }
 }
 
-/** A red badge counts the mentions and direct messages. Without any, a grey one counts the unread messages. */
+/**
+ * The unread badge. It is red and counts mentions and direct messages, or if there are none, grey and counts all
+ * unread.
+ */
 export function Count({ unread, mentions }: { unread: number; mentions: number }) {
   const count = mentions || unread;
   if (count === 0) return null;

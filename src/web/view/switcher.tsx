@@ -29,13 +29,13 @@ const MAX_SHOWN = 9;
 interface Target {
   /** The text that the input is matched against. */
   readonly name: string;
-  /** Whether it is a room in the sidebar. */
+  /** Whether this entry is a room that is already open in the sidebar. */
   readonly isOpen?: boolean;
   readonly draw: () => ComponentChildren;
   readonly act: () => void;
 }
 
-/** @param props.forwarded the link of a message, which goes into the input of the room that is chosen */
+/** The switcher's dialog. To forward a message, `forwarded` is its link, which is put into the chosen room's input. */
 export function Switcher({ chat, forwarded }: { chat: Chat; forwarded: string | undefined }) {
   const [{ typed, selected, isEntered }, setState] = useState({ typed: '', selected: 0, isEntered: false });
   const { rooms, isLoading } = useRooms(chat, typed);
@@ -98,7 +98,10 @@ export function Switcher({ chat, forwarded }: { chat: Chat; forwarded: string | 
   );
 }
 
-/** The names of the largest rooms, which scattered letters can match too, and of those that the servers find for the typed text. */
+/**
+ * Returns the room names to offer: those that the servers find for the typed text, and the largest rooms, which are
+ * matched locally and so can also be found by a fuzzy match.
+ */
 function useRooms(chat: Chat, typed: string): { rooms: readonly string[]; isLoading: boolean } {
   useLayoutEffect(() => chat.execute(searchRooms('')), []);
   const text = typed.trim().replace(/^#/, '');

@@ -1,4 +1,6 @@
-/** The bar over a room that leads to unread messages which scrolling down would not show: those above the view, and in threads. */
+/**
+ * The buttons at the top of a room that lead to unread messages above the visible ones, and to unread thread replies.
+ */
 
 import { countsOf } from '../../ui/attention';
 import { goToFirstUnread } from '../../ui/goto';

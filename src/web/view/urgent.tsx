@@ -1,4 +1,4 @@
-/** Urgent messages (ADR 81): the state below each one, and the banner for a user who is being called. */
+/** Urgent messages (ADR 81): the status line below each one, and the banner for a user who is being paged. */
 
 import { useContext } from 'preact/hooks';
 import { isOpen } from '../../chat/values/urgency';
@@ -12,7 +12,7 @@ import type { Chat } from '../core/chat';
 import { Icon } from '../core/icon';
 import { Profiles } from './avatar';
 
-/** A key that types nothing on any keyboard, so that nobody acknowledges by accident while writing. */
+/** The key that acknowledges a page. It types no character, so that nobody acknowledges by accident while writing. */
 export const ACKNOWLEDGE_KEY = 'F2';
 
 type Message = Pick<MessageEvent, 'room' | 'index'>;
@@ -21,7 +21,9 @@ export function acknowledge(chat: Chat, { room, index }: Message): void {
   chat.post({ type: 'acknowledge', room, index });
 }
 
-/** The state in words. @param props.which the message to acknowledge; undefined until it is posted */
+/**
+ * The status line of an urgent message, with its Acknowledge button. `which` is undefined until the message is posted.
+ */
 export function UrgentState({
   chat,
   message,
@@ -53,7 +55,10 @@ export function UrgentState({
   );
 }
 
-/** Stays until somebody acknowledges. Its text is a new element at each repetition, so that a screen reader reads it again. */
+/**
+ * The banner that is shown while an urgent message pages the user, until somebody acknowledges it. Its text becomes a
+ * new element each time the page is repeated, so that a screen reader announces it again.
+ */
 export function CallBanner({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;
   const call = currentCall(model);
@@ -73,7 +78,7 @@ export function CallBanner({ chat }: { chat: Chat }) {
           <span class="sr-only"> Press {ACKNOWLEDGE_KEY} to acknowledge it.</span>
         </span>
       </button>
-      {/* The next call takes this place, and the second half of a double click must not acknowledge it. */}
+      {/* Ignore the second click of a double click, which would acknowledge the next urgent message. */}
       <button type="button" onClick={({ detail }) => detail < 2 && acknowledge(chat, call)}>
         Acknowledge <kbd>{ACKNOWLEDGE_KEY}</kbd>
       </button>

@@ -1,4 +1,4 @@
-/** The hook for a query that is not subscribed to. */
+/** The Preact hook that sends a query once, or polls it. For live updates, see use-subscription.ts. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ErrorEvent } from '../../client/session/events';

@@ -1,4 +1,4 @@
-/** The hook for a query that is subscribed to. */
+/** The Preact hook that subscribes to a query, so that a component always shows its current result. */
 
 import { useEffect, useRef } from 'preact/hooks';
 import type { QueryCall } from '../../chat/api/queries';

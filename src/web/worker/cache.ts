@@ -11,15 +11,23 @@ declare const WEB_APP: { readonly version: string; readonly files: readonly stri
 
 /** If the network takes longer than this to load the page of a link, its host may be gone, and the cached copy is used. */
 const LINK_TIMEOUT_MS = 500;
-/** The same for a reload, with which the user asks for the newest version. */
+/**
+ * How long a reload waits for the network before using the cache. It is longer, as the user wants the newest version.
+ */
 const RELOAD_TIMEOUT_MS = 3000;
-/** The same for the reload of an outdated page. The host has just answered, so it is more likely slow than gone. */
+/**
+ * How long the reload of an outdated page waits for the network. The host has just answered, so it is probably only
+ * slow.
+ */
 const OUTDATED_TIMEOUT_MS = 15_000;
 const FOLDER = new URL('.', location.href).pathname;
 
 /** The IDs of tabs whose page came from the cache. They get cached scripts and styles too, so that versions are never mixed. */
 const fromCache = new Set<string>();
-/** Whether the next page must come from the network. A tab would otherwise reload for ever if its reload looked like a start. */
+/**
+ * Whether the next page must come from the network, because the cached one is outdated. Without this flag, a reload
+ * that looks like an ordinary navigation would get the cached page again, and the tab would reload for ever.
+ */
 let mustUseNetwork = false;
 
 export async function cacheVersion(): Promise<void> {
@@ -38,7 +46,7 @@ export function answer(event: FetchEvent): Promise<Response> | undefined {
   const { request } = event;
   const { pathname, search, searchParams } = new URL(request.url);
   const name = pathname.slice(FOLDER.length);
-  // A personal link has its own login.
+  // A file URL with a ticket carries its own authentication, so it is left to the browser.
   if (name.startsWith('files/') && request.method === 'GET' && !searchParams.has('ticket'))
     return download(request, name + search);
   // Lazily loaded bundles have content-hashed names, so a cached copy is never stale.
@@ -51,14 +59,15 @@ export function answer(event: FetchEvent): Promise<Response> | undefined {
 async function appFile(event: FetchEvent, name: string): Promise<Response> {
   const { request, clientId, resultingClientId } = event;
   const cached = await caches.match(name || '.', { cacheName: WEB_APP.version, ignoreVary: true });
-  // The icons and the manifest are left out, because an admin may change them at any time.
+  // Take only scripts and styles from the cache, not the icons or the manifest, which an admin may change at any time.
   if (cached && fromCache.has(clientId) && /\.(js|css)$/.test(name)) return cached;
   const fetched = fetch(request).catch(() => Response.error());
   if (!cached) return fetched;
   if (name !== '' || request.mode !== 'navigate') return isDown(await fetched) ? cached : fetched;
   const [isReload, isOutdated] = [request.cache === 'no-cache', mustUseNetwork];
   mustUseNetwork = false;
-  // The secret in a link can be used only once, so its page must not be reloaded for a new version.
+  // Prefer the network for a link with a secret. The secret works only once, so its page cannot be reloaded for an
+  // update.
   const isLink = request.url.includes('=');
   if (isOutdated || isReload || isLink) {
     const timeoutMs = isOutdated ? OUTDATED_TIMEOUT_MS : isReload ? RELOAD_TIMEOUT_MS : LINK_TIMEOUT_MS;
@@ -68,10 +77,11 @@ async function appFile(event: FetchEvent, name: string): Promise<Response> {
     // redirect.
     if (!isDown(response)) return response;
   }
-  // Checking the reload of an outdated page could make the tab reload for ever.
+  // Check in the background for a newer page, unless this is already the reload for one, which could then repeat for
+  // ever.
   if (!isOutdated) event.waitUntil(checkPage(cached.clone(), fetched, resultingClientId, isLink));
   fromCache.add(resultingClientId);
-  // The hosts may have changed since the page was cached.
+  // Rebuild the content security policy, because the cluster's hosts may have changed since the page was cached.
   const headers = new Headers(cached.headers);
   headers.set('content-security-policy', contentSecurityPolicy((await loadHosts())?.gateways ?? []));
   return new Response(cached.body, { headers });
@@ -86,6 +96,7 @@ async function checkPage(cached: Response, fetched: Promise<Response>, tab: stri
   if (isLink ? version !== undefined : version === (await versionOf(cached))) return;
   mustUseNetwork = true;
   (await self.clients.get(tab))?.postMessage('outdated');
-  // A cache that was filled during a rolling upgrade may have the page of another version, and no new worker would replace it.
+  // Fill the cache again. If it was filled during a rolling upgrade, it may hold the page of another version, and no
+  // new service worker would come to replace that.
   if (version) await cacheVersion().catch(() => {});
 }

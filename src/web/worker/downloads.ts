@@ -1,10 +1,13 @@
-/** Fetches uploaded files from a host that works. Their URLs stay those of the web app's origin, whose host may be gone. */
+/**
+ * Fetches uploaded files from any host that is up. The files' URLs always name the web app's origin, whose host may be
+ * down, so the service worker sends the request to another one.
+ */
 import { loadHosts } from '../core/saved-hosts';
 
 const OWN_URL = new URL('.', location.href).href;
 /** How long a host may take to begin its response before the others are probed. */
 const RESPONSE_MS = 1000;
-/** The head start of the present host's probe, so that a slow network does not look like a dead host. */
+/** Other hosts are probed this much later than the current one, so that a slow network does not cause a switch. */
 const HEAD_START_MS = 500;
 const PROBE_MS = 10_000;
 
@@ -12,7 +15,7 @@ let host = OWN_URL;
 /** The search for a working host, which all waiting downloads share. */
 let search: Promise<void> | undefined;
 
-/** @param path of the file, relative to the web app */
+/** Fetches a file, switching to another host if the current one is down. `path` is relative to the web app's URL. */
 export async function download(request: Request, path: string): Promise<Response> {
   const hosts = await loadHosts();
   if (!hosts?.gateways.length) return fetch(request);
@@ -30,7 +33,7 @@ export async function download(request: Request, path: string): Promise<Response
   return asOwn(await fetch(host + path, { headers }));
 }
 
-/** Whether no gateway has answered. A proxy answers with 502 in the place of one. */
+/** Whether a response means that the gateway is down: a network error, or a 5xx status such as a proxy's 502. */
 export function isDown({ type, status }: Response): boolean {
   return type === 'error' || status >= 500;
 }
@@ -45,7 +48,9 @@ async function findHost(urls: readonly string[]): Promise<void> {
   search = undefined;
 }
 
-/** Makes a response count as one of the web app's origin, which its content security policy requires. */
+/**
+ * Rewraps a cross-origin response so that it counts as same-origin, which the page's content security policy requires.
+ */
 function asOwn(response: Response): Response {
   return response.type === 'cors' ? new Response(response.body, response) : response;
 }

@@ -1,7 +1,9 @@
 /**
- * Shows notifications, both from pushes and from open tabs. Each message, or step of an urgent one, notifies only once, by whichever
- * route it arrives. Browsers revoke the subscription of a site whose pushes show nothing. So a push with nothing new silently shows an
- * existing notification again, or else briefly shows a placeholder.
+ * Shows notifications, which arrive by Web Push or from an open tab. Each message notifies only once, whichever route
+ * is first. An urgent message notifies once for each step, that is, each time it pages the user.
+ *
+ * Browsers revoke the push subscription of a site whose pushes show nothing. So a push with nothing new silently shows
+ * an existing notification again, or else briefly shows a placeholder.
  */
 
 import type { Note, WebAppPush } from '../../client/text/notifications';
@@ -55,12 +57,17 @@ export function onMessageOfWebApp(note: Note): Promise<void> {
   return serialized(async () => ((await recordTags([note.tag])) ? show(note) : undefined));
 }
 
-/** Whether a notification is a step of the urgent message that `tag` is about. A tag begins with the message's position. */
+/**
+ * Whether `shown` is a notification of the same urgent message as `tag`. A tag begins with the message's log position.
+ */
 function isStepOf(tag: string, shown: Notification): boolean {
   return shown.data?.isUrgent === true && shown.tag.split('-')[0] === tag.split('-')[0];
 }
 
-/** A step closes the one before it instead of reusing its tag, because only some browsers alert again for a reused tag. */
+/**
+ * Shows a notification. Each repetition of an urgent message has a new tag and closes the previous notification,
+ * because only some browsers alert the user again when a tag is reused.
+ */
 async function show(note: Note, silent = false): Promise<void> {
   const { title, body, tag, time: timestamp, room, isUrgent } = note;
   const others = (await self.registration.getNotifications()).filter((one) => one.tag !== tag);
@@ -73,7 +80,7 @@ async function show(note: Note, silent = false): Promise<void> {
     ...(silent && { silent }),
     ...(isUrgent && URGENT_OPTIONS),
   };
-  // The lock is stolen, so that a suspended tab cannot hold back a notification.
+  // Steal the lock instead of waiting for it, so that a suspended tab that holds it cannot delay a notification.
   await self.navigator.locks.request(SHOWING_LOCK, { steal: true }, () =>
     self.registration.showNotification(title, options),
   );
@@ -84,7 +91,10 @@ async function show(note: Note, silent = false): Promise<void> {
   await closeNothingNew();
 }
 
-/** Chromium shows a notification only after it has loaded its icon, which takes very long if the web app's host has vanished. */
+/**
+ * Returns the icon option only if the icon loads quickly. Chromium shows a notification only after loading its icon,
+ * which takes very long if the web app's host is down.
+ */
 function reachableIcon(): Promise<{ readonly icon?: string }> {
   return fetch(ICON, { signal: AbortSignal.timeout(ICON_TIMEOUT_MS) }).then(
     () => ({ icon: ICON }),
@@ -96,7 +106,9 @@ async function closeNothingNew(): Promise<void> {
   for (const shown of await self.registration.getNotifications({ tag: NOTHING_NEW })) shown.close();
 }
 
-/** Opens the notification's message, reusing an open tab if there is one. That tab also sends an acknowledgement. */
+/**
+ * Opens the notification's message, in an open tab if there is one. If the user chose Acknowledge, that tab sends it.
+ */
 export async function onClick(notification: Notification, action: string): Promise<void> {
   if (action === ACKNOWLEDGE) await saveAcknowledgement(notification.data, systemClock.wallMs());
   notification.close();
