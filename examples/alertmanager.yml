@@ -1,22 +1,25 @@
-# Alertmanager sends its alerts and a heartbeat to Synod. docs/how-to/alerts.md leads through this file.
-# Replace the three hosts, and ALERTS_SECRET and WATCHDOG_SECRET with the ends of your two webhooks' URLs.
+# An Alertmanager configuration that sends alerts and a heartbeat to Synod. docs/how-to/alerts.md explains it step by step.
+# Replace the three hosts, and replace ALERTS_SECRET and WATCHDOG_SECRET with the last parts of your two webhooks' URLs.
 route:
   receiver: synod
-  # The alerts of a group share a card.
+  # Alerts that Alertmanager groups together are shown on one card in Synod.
   group_by: [alertname]
   group_wait: 30s
   group_interval: 1m
-  # A repetition notifies nobody. It reopens an alert that Alertmanager has resolved only because it had lost its Prometheus.
+  # Synod notifies nobody when an alert is repeated. Repeating it soon reopens an alert that Alertmanager has resolved
+  # only because it had lost its connection to Prometheus.
   repeat_interval: 5m
   routes:
-    # watchdog.rules.yml has this alert. Requests go out only at multiples of group_interval, so repeat_interval is shorter.
+    # The Watchdog alert of watchdog.rules.yml is the heartbeat. Alertmanager sends only at multiples of group_interval,
+    # so repeat_interval must be shorter than that to get a request every minute.
     - matchers: [alertname = Watchdog]
       receiver: synod-watchdog
       group_wait: 0s
       group_interval: 1m
       repeat_interval: 50s
 
-# Each host has an entry, because Alertmanager takes minutes to try another address of one name. Synod shows the copies once.
+# List every host, because Alertmanager takes minutes to fail over between the addresses of one DNS name.
+# Synod shows an alert only once, although it arrives at each host.
 receivers:
   - name: synod
     webhook_configs:

@@ -2,7 +2,7 @@
 
     SYNOD_TOKEN=$(synod bot add pinger --room lobby) python3 bot.py https://chat.example.org
 
-It stores nothing. The chat keeps its position, and moves that together with each answer.
+It keeps no local state. The chat stores how far the bot has read, and advances that position atomically with each answer.
 """
 import http.client
 import json
@@ -15,15 +15,15 @@ import urllib.request
 URL = sys.argv[1].rstrip("/")
 TOKEN = os.environ["SYNOD_TOKEN"]
 CONSUMER = "pings"
-# After so many events without an answer the position moves anyway, so that a new start has little to read.
+# After this many events without an answer, the position is advanced anyway, so that a restart has little to read again.
 MAX_BEHIND = 100
 
 
 def answers_to(event):
-    # Two bots that answer bots, or notices, might never stop.
+    # Ignore bots and notices, because two bots that answer each other would never stop.
     if event["type"] != "message" or event.get("bot") or event.get("notice") or event["text"] != "!ping":
         return []
-    # A conversation is answered by its number: by now somebody else may have the nick in its name.
+    # Address a direct message by its number, not by its name, because the nick in the name may now be somebody else's.
     room = f"@#{event['conversation']}" if "conversation" in event else event["room"]
     return [{"type": "post", "room": room, "target": event["index"], "text": "pong", "notice": True}]
 
@@ -42,7 +42,7 @@ def call(path, fields=None):
 def events_after(position):
     with request("events", headers={"Last-Event-ID": str(position)}) as stream:
         for line in stream:
-            # A line without its end was cut off.
+            # Skip a line without a line break, which was cut off by a lost connection.
             if line.startswith(b"data:") and line.endswith(b"\n"):
                 yield json.loads(line[len(b"data:"):])
 
@@ -60,7 +60,7 @@ def follow():
             position, behind = event["position"], 0
 
 
-# Whatever goes wrong, the consumer knows what was answered. That includes 409: another copy of the bot was faster.
+# After any error, start again from the stored position. That includes 409, which means that another copy answered first.
 while True:
     try:
         follow()

@@ -1,6 +1,7 @@
 // Runs a command for "!deploy staging" once a second member has put 👍 on that message, and holds the lock "staging" meanwhile.
-// It stores nothing: the chat has the request and the 👍, and the bot's own ✅ or ❌ says that it is done.
-// If it is killed during a deploy, it runs that one again. SYNOD_FENCE lets the target refuse what is left of the first run.
+// It keeps no local state: the request and the 👍 are in the chat, and the bot's own ✅ or ❌ marks a request as done.
+// If the bot is killed during a deploy, it repeats that deploy. The command gets a fencing token in SYNOD_FENCE, with
+// which the target can reject late writes from the first run.
 //
 //   SYNOD_TOKEN=$(synod bot add deployer --room ops) node deploy-bot.js ./deploy.sh
 import { spawn } from 'node:child_process';
@@ -8,7 +9,7 @@ import { type ChatEvent, connect, type Lock, type Message, SynodError } from 'sy
 
 const [program = './deploy.sh', ...args] = process.argv.slice(2);
 const [DONE, FAILED] = ['✅', '❌'];
-/** Between SIGTERM and SIGKILL. A lock's signal comes 10 s before its lease ends. */
+/** How long the command gets between SIGTERM and SIGKILL. A lock's abort signal fires 10 s before its lease ends. */
 const GRACE_MS = 5000;
 
 const stop = new AbortController();
@@ -22,19 +23,25 @@ for await (const event of chat.consume('deploys')) {
   try {
     await onApproval(event);
   } catch (error) {
-    // If this threw, the same event would stop the bot at each start.
+    // Report the error and go on. If it were rethrown, the same event would crash the bot again at every start.
     if (!(error instanceof SynodError)) throw error;
     event.reply(`Something went wrong: ${error.message}`, { isNotice: true });
   }
 }
 
-/** Where a message asks to deploy. One that was edited may not be what was approved. */
+/**
+ * Returns the environment that a message asks to deploy. An edited message is ignored, as it may differ from what was
+ * approved.
+ */
 function placeOf({ text, room, isNotice, isFromBot, edited }: Message): string | undefined {
   if (isNotice || isFromBot || edited || room.startsWith('@')) return undefined;
   return /^!deploy (staging|production)$/.exec(text)?.[1];
 }
 
-/** The request that this 👍 approves, as the chat has it now; undefined: it is done, was changed, or is no longer approved. */
+/**
+ * Fetches the current version of the request that this 👍 approves. Returns undefined if the request is done, was
+ * edited, or is no longer approved.
+ */
 async function approvedBy({ room, target = 0, author: approver }: ChatEvent): Promise<Message | undefined> {
   const [message] = await chat.history(room, { before: target + 1, limit: 1 });
   if (message?.index !== target || !placeOf(message) || message.author === approver) return undefined;
@@ -52,7 +59,8 @@ async function onApproval(approval: ChatEvent): Promise<void> {
   const { room, index } = request;
   const lock = await chat.lock(place, { room, why: `${request.nick} asked, ${approval.nick} approved` });
   try {
-    // While it waited, people may have changed their minds, or another copy of the bot may have deployed.
+    // Check again: during the wait for the lock, the approval may have been withdrawn, or another copy may have
+    // deployed.
     if (!(await approvedBy(approval))) return;
     const isDone = await deploy(place, lock);
     await chat.send({ type: 'react', room, index, emoji: isDone ? DONE : FAILED });
@@ -61,7 +69,7 @@ async function onApproval(approval: ChatEvent): Promise<void> {
   }
 }
 
-/** Runs the command in a process group of its own, so that all it has started is stopped if the lock is lost. */
+/** Runs the command in its own process group, so that all its child processes can be stopped if the lock is lost. */
 async function deploy(place: string, { fence, signal }: Lock): Promise<boolean> {
   if (signal.aborted) return false;
   const env = { ...process.env, SYNOD_FENCE: String(fence) };
@@ -69,7 +77,7 @@ async function deploy(place: string, { fence, signal }: Lock): Promise<boolean> 
   const signalAll = (name: NodeJS.Signals) => {
     try {
       if (child.pid) process.kill(-child.pid, name);
-    } catch {} // All have ended.
+    } catch {} // All processes of the group have already exited.
   };
   let timer: NodeJS.Timeout | undefined;
   const onLost = () => {

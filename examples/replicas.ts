@@ -13,7 +13,7 @@ import {
 
 const IDS = [1, 2, 3];
 
-/** What survives a crash. A real disk writes to a file, and calls `fsync` before `write` returns. */
+/** The state that survives a crash. A real implementation writes a file, and calls `fsync` before `write` returns. */
 class Disk {
   stored: StoredState | undefined;
 
@@ -68,7 +68,9 @@ class Server {
     clearInterval(this.ticking);
   }
 
-  /** Makes one call after the other, and carries out the effects of each before the next. */
+  /**
+   * Schedules a call of the replica. Calls run one at a time, and the effects of each are performed before the next.
+   */
   private soon(call: () => readonly Effect[]): void {
     setImmediate(() => {
       if (this.isRunning) for (const effect of call()) this.perform(effect);
@@ -86,7 +88,7 @@ class Server {
         return;
       case 'loopback':
         return this.receive(this.id, effect.message);
-      case 'request': // A real server uses the number to find who asked. Here any number will do.
+      case 'request': // A real server uses the request ID to route the reply. Here any number will do.
         return servers.get(effect.to)?.receive(this.id, effect.message, 0);
       case 'reply': // The server may have restarted since it asked. Its new replica then ignores the reply.
         return servers.get(effect.to)?.receive(this.id, effect.message);
@@ -96,7 +98,7 @@ class Server {
           this.pending.delete(word);
         }
         return;
-      case 'role': // Words that the last leader had may be lost. Proposing a word twice does no harm: they are a set.
+      case 'role': // A new leader may lack the pending words, so propose them again. A set ignores duplicates.
         if (effect.leader.server === 0) return;
         return this.soon(() =>
           this.replica.propose(
@@ -107,7 +109,7 @@ class Server {
       case 'wake':
         setTimeout(() => this.soon(() => this.replica.tick(performance.now())), effect.afterMs).unref();
         return;
-      case 'behind': // Nobody cuts the log here, so nobody needs a snapshot.
+      case 'behind': // The log is never truncated in this example, so no server needs a snapshot.
         return;
       case 'halt':
         throw new Error(effect.reason);

@@ -4,7 +4,7 @@
 #   COMPOSE_PROFILES=caddy    only on the host with the Caddyfile
 
 x-common: &common
-  # The addresses in cluster.json are those of the hosts, and Caddy sees those of its clients.
+  # Use the host's network, because cluster.json lists the hosts' addresses, and Caddy must see its clients' addresses.
   network_mode: host
   restart: unless-stopped
   read_only: true
@@ -17,7 +17,7 @@ services:
   synod:
     <<: *common
     image: ${IMAGE:-synod}
-    # You build the image. One of this name in a public registry is somebody else's.
+    # Never pull the image. You build it yourself, and an image of this name in a public registry is not Synod's.
     pull_policy: never
     user: ${OWNER:?put OWNER=user:group into .env, as numbers}
     init: true
@@ -25,7 +25,7 @@ services:
     stop_grace_period: 15s
     volumes: [".:/var/lib/synod", "/var/tmp"]
     healthcheck:
-      # Without spaces, because Podman 4 splits an argument at them.
+      # The script has no spaces, because Podman 4 splits a health check's arguments at spaces.
       test: [CMD, node, -e, "http.get('http://127.0.0.1:9741/healthz',r=>process.exit(+(r.statusCode!==200)))"]
 
   caddy:

@@ -2,7 +2,8 @@
 #
 #   echo SYNOD_URL=https://chat.example.org > .env && docker compose up --detach
 
-# The volumes are named after the project. By default that is this file's folder, and a move would begin a new chat.
+# Compose names the volumes after the project, which defaults to this file's folder. A fixed name keeps the data if you
+# move the file.
 name: synod
 
 x-common: &common
@@ -19,7 +20,7 @@ services:
   synod:
     <<: *common
     image: ${IMAGE:-synod}
-    # You build the image. One of this name in a public registry is somebody else's.
+    # Never pull the image. You build it yourself, and an image of this name in a public registry is not Synod's.
     pull_policy: never
     init: true
     stop_grace_period: 15s
@@ -27,16 +28,17 @@ services:
     volumes: ["data:/var/lib/synod", "/var/tmp"]
     environment:
       <<: *url
-      # Caddy's address changes. Only Caddy is on this project's network, and port 6680 is not published: keep both so.
+      # Trust all private addresses as proxies, because Caddy's address changes. This is safe only as long as Caddy is the
+      # only other container on this project's network, and port 6680 is not published.
       SYNOD_PROXIES: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc00::/7
-      # These are passed on if .env has them.
+      # These backup settings are passed to the container if .env sets them.
       SYNOD_BACKUP:
       AWS_ENDPOINT_URL:
       AWS_REGION:
       AWS_ACCESS_KEY_ID:
       AWS_SECRET_ACCESS_KEY:
     healthcheck:
-      # Without spaces, because Podman 4 splits an argument at them.
+      # The script has no spaces, because Podman 4 splits a health check's arguments at spaces.
       test: [CMD, node, -e, "http.get('http://127.0.0.1:6680/readyz',r=>process.exit(+(r.statusCode!==200)))"]
 
   caddy:
@@ -44,7 +46,7 @@ services:
     image: docker.io/library/caddy:2
     cap_add: [NET_BIND_SERVICE]
     ports: ["80:80", "443:443"]
-    # lb_try_duration holds requests while the gateway restarts. A 502 would end an EventSource for good.
+    # lb_try_duration makes Caddy hold requests while the gateway restarts. After a 502, an EventSource never reconnects.
     command:
       - sh
       - -c

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the host folder that is the current directory. synod deploy runs this as root, and then starts the unit.
+# Installs Synod on a host from the host's folder, which is the current directory. synod deploy runs this as root, and then starts the unit.
 # The argument is the folder of the continuous backup, if there is one.
 set -e
 umask 022
@@ -8,7 +8,7 @@ ln -sfn ../lib/node_modules/synod/src/bin.js /usr/local/bin/synod
 systemd-sysusers --inline 'u synod' 'u synod-gateway'
 mkdir -pm 700 /var/lib/synod
 [ ! -O /var/lib/synod ] || chown -hR synod: /var/lib/synod
-# The configuration comes last, because deploy sends no data to a host that has one.
+# Copy cluster.json last, because synod deploy regards a host that has this file as complete, and sends it no data again.
 tar -cf - --exclude cluster.json -- * | runuser -u synod -- tar -xpf - -C /var/lib/synod
 sync -f /var/lib/synod
 tar -cf - cluster.json | runuser -u synod -- tar -xpf - -C /var/lib/synod
@@ -17,18 +17,18 @@ backup_conf=/etc/systemd/system/synod.service.d/backup.conf
 rm -f $backup_conf
 if [ -n "${1-}" ]; then
   mkdir -pm 700 "$1"
-  # A folder with other content is not handed over, and a link is not followed.
+  # Give the backup folder to the user synod only if it is empty, and do not follow a symbolic link.
   [ -n "$(ls -AI lost+found "$1")" ] || chown -h synod: "$1"
   mkdir -p "${backup_conf%/*}"
-  # With the dash, the chat also starts while the folder is missing.
+  # The dash before the path lets the service start even if the backup folder is missing.
   printf '[Service]\nReadWritePaths=-%s\n' "$1" >$backup_conf
 fi
 systemctl enable --quiet synod
 
-# With another proxy on this host, mask caddy.
+# The rest sets up Caddy. To use another proxy on this host, run systemctl mask caddy, which skips it.
 [ -e Caddyfile ] && [ "$(systemctl is-enabled caddy 2>/dev/null)" != masked ] || exit 0
 command -v caddy || { apt-get update && apt-get install --yes caddy cron; }
-# The keys in ../tls are for Caddy alone.
+# Install the TLS keys from ../tls so that only Caddy can read them.
 if [ -e ../tls/key.pem ]; then install -D -m 640 -g caddy -t /etc/caddy/synod ../tls/*; fi
 if [ -e ../tls/root.key ]; then
   tar -cf - -C ../tls root.crt root.key | runuser -u caddy -- sh -c 'umask 077; mkdir -p "$0" && tar -xf - -C "$0"' \

@@ -7,6 +7,6 @@ elif grep -q '"host.pem"' cluster.json; then file=host.pem name=$(echo "$sites" 
 else exit 0; fi
 pem=$(grep -q 'tls /etc/caddy/synod/' /etc/caddy/synod.caddy && awk 1 /etc/caddy/synod/cert.pem /etc/caddy/synod/key.pem) ||
   pem=$(runuser -u caddy -- sh -c 'crt=$(ls -t ~caddy/.local/share/caddy/certificates/*/$0/$0.crt | head -1) && cat "$crt" "${crt%crt}key"' "$name" 2>/dev/null) ||
-  # Until Caddy has one, a self-signed certificate lets the gateway start.
+  # If Caddy has no certificate yet, create a self-signed one, so that the gateway can start.
   { [ ! -e "$file" ] || exit 0; pem=$(openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj "/CN=$name" -keyout - 2>/dev/null); }
 echo "$pem" | runuser -u synod -- sh -c 'cat > $0.new && mv $0.new $0' "$file"

@@ -1,9 +1,10 @@
-// synod deploy runs this on the hosts, as root. It changes nothing. Its argument is a task in JSON, and each answer is a line
-// of JSON, with `problem` if there is one.
+// Checks a host before and after an installation. synod deploy runs this on each host, as root. It changes nothing.
+// Its argument is one of two tasks, in JSON. Each answer is a line of JSON, with the field `problem` if a check fails.
 //
-//   {host, ports}  listens on the free ports, and answers with the `targets` for other hosts. Then reads all hosts' targets,
-//                  connects to them, and answers again. It listens until its input ends. With `chat`, it checks that name too.
-//   {url, ca}      says whether Synod serves here, and with `url` also Caddy.
+//   {host, ports}  checks that the hosts can reach each other. It listens on those ports that are free, and answers with
+//                  the `targets` to which other hosts should connect. Then it reads all hosts' targets, connects to them,
+//                  and answers again. It listens until its input ends. With `chat`, it also checks that DNS name.
+//   {url, ca}      checks that Synod is serving on this host and, if `url` is given, that Caddy is too.
 'use strict';
 const { spawnSync } = require('node:child_process');
 const dns = require('node:dns/promises');
@@ -29,7 +30,10 @@ async function probePorts() {
   process.exit(0);
 }
 
-/** Only warns, because the name may rightly lead to a load balancer, or to a router that does NAT. */
+/**
+ * Warns if the chat's DNS name resolves to an address that is not one of the hosts. That is no error, because the
+ * address may be a load balancer or a NAT router.
+ */
 async function checkChatName(hosts) {
   const lookUp = (name) => dns.lookup(name, { all: true }).catch(() => []);
   const [ofChat, ...ofHosts] = await Promise.all([task.chat, ...new Set(hosts)].map(lookUp));
@@ -41,7 +45,10 @@ async function checkChatName(hosts) {
     );
 }
 
-/** Replies only to other probes. A running server may connect too, and must not get a wrong greeting. */
+/**
+ * Listens on a port, and replies only to other probes. A running server may connect too, and must not get a wrong
+ * reply.
+ */
 async function listen({ unit, host, port, outside }) {
   const reply = (socket) =>
     socket.on('error', () => {}).once('data', (name) => socket.end(`${name}` === task.host ? name : ''));
@@ -58,11 +65,14 @@ async function listen({ unit, host, port, outside }) {
     const otherwise = unit === 'caddy' ? 'make it the proxy, after systemctl mask caddy' : 'configure another port';
     throw new Error(`port ${port} is in use by ${other?.[1] ?? 'another program'}; stop that, or ${otherwise}`);
   }
-  // A single host that has just got its name listens on loopback until it restarts.
+  // Skip a port that is bound to loopback: a single host that has just been given a name listens there until it
+  // restarts.
   return outside && !sockets.includes(' 127.0.0.1:') ? [{ host: task.host, port: outside, isProbe: !error }] : [];
 }
 
-/** Where a probe listens, its reply also shows that the name has led to the right host. */
+/**
+ * Connects to another host's port. If a probe listens there, its reply also proves that the name led to the right host.
+ */
 function connect({ host, port, isProbe }) {
   const socket = net.connect({ host, port, timeout: TIMEOUT_MS });
   return new Promise((resolve, reject) => {
@@ -76,7 +86,10 @@ function connect({ host, port, isProbe }) {
   }).finally(() => socket.destroy());
 }
 
-/** `synod run` tells systemd "serving", or which parts are not ready. The text outlasts the process. */
+/**
+ * Checks the status that `synod run` reports to systemd: "serving", or which parts are not ready. systemd keeps that
+ * text after the process has exited, so it counts only while the unit is active.
+ */
 async function probeService() {
   const show = (property) => outputOf('systemctl', 'show', '--value', '-p', property, 'synod');
   const state = show('ActiveState') === 'active' ? show('StatusText') : show('SubState');
@@ -85,7 +98,10 @@ async function probeService() {
   if (problem) throw new Error(`${task.url}: ${problem}; check the name in DNS, and see journalctl -u caddy there`);
 }
 
-/** Only the local CA's root is known here, so other certificates are not verified. */
+/**
+ * Requests /readyz through this host's Caddy, and returns the problem or ''. The certificate is verified only if it is
+ * from the local CA, because no other root is known here.
+ */
 function problemOfCaddy() {
   const lookup = (_name, _options, found) => setImmediate(found, null, [{ address: '127.0.0.1', family: 4 }]);
   const options = {

@@ -1,4 +1,10 @@
-/** Bundles the web app (src/web) into a folder, each file also compressed. `node scripts/build-web.js FOLDER` */
+/**
+ * Bundles the web app (src/web) into a folder, with a compressed copy of each file. Usage: `node scripts/build-web.js
+ * FOLDER`
+ *
+ * The web app's first load has a size limit. Most of this file consists of esbuild plugins that remove code which the
+ * browser never runs: unused parts of libraries, and the servers' parts of the modules that it shares with them.
+ */
 'use strict';
 const { createHash } = require('node:crypto');
 const { readdirSync, readFileSync, writeFileSync } = require('node:fs');
@@ -11,38 +17,49 @@ const ts = require('typescript');
 const page = path.join(__dirname, '../src/web');
 const filesIn = (folder) => readdirSync(folder).map((name) => path.join(folder, name));
 
-/** A shared module may import Node for functions that the web app does not call. Such an import is left out. */
+/** Drops imports of Node's modules. A shared module may have them for functions that the web app never calls. */
 const withoutNode = {
   name: 'without Node',
   setup: (build) => build.onResolve({ filter: /^node:/ }, () => ({ external: true, sideEffects: false })),
 };
 
-/** What the Markdown parser would bring, and messages do not use: all HTML entities, its own ways to find and write links, and punycode. */
+/**
+ * Stubs for the dependencies of markdown-it that messages do not need: HTML entities, link detection, URL encoding and
+ * punycode.
+ */
 const UNUSED = {
   entities: 'export const decodeHTMLStrict = (text) => text;',
   'linkify-it': 'export class LinkifyIt {}',
   mdurl: 'export const [parse, format, encode, decode] = [];',
   'punycode.js': 'export default {};',
-  // Browsers have these Unicode categories built in.
+  // Use the browser's built-in Unicode categories instead of this package's tables.
   'uc.micro': String.raw`export const [P, S] = [/\p{P}/u, /\p{S}/u];`,
 };
-/** Nor do they use these of its rules. In its lists, each name comes before its function. */
+/** Matches the entries for unused rules in markdown-it's rule lists, where each rule's name precedes its function. */
 const UNUSED_RULES =
   /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|image|autolink|html_inline|entity|newline|escape|inline|strip_references|text_join)",\s*)[\w$.]+/g;
-/** Its presets other than `zero`, and the methods that messages replace or never call. */
+/** Matches markdown-it's presets other than `zero`, and those of its methods that Synod replaces or never calls. */
 const UNUSED_MEMBERS =
   /^\t(?:(?:default|commonmark):|(?:validateLink|normalizeLink\w*|use|render\w*|parseInline|attr(?:Push|Set|Join))\(.*\)) \{\n[\s\S]*?^\t\},?/gm;
-/** The helpers that it offers to plugins. */
+/** Matches the object of helper functions that markdown-it exposes to plugins. */
 const PLUGIN_HELPERS = /(?<="utils",\s*)utils_exports/;
-/** Its compiler's emulation of class fields, for which an assignment is enough here. */
+/** Matches the body of the class field emulation in markdown-it's compiled code. A plain assignment can replace it. */
 const FIELD_DEFINITION = /(?<=^function _defineProperty\(e, r, t\) \{)[\s\S]*?(?=^\})/m;
-/** The parser's HTML renderer. The web app draws the tokens itself. */
+/** Matches markdown-it's HTML renderer, which is unused because the web app draws the parsed tokens itself. */
 const RENDERER = /\/\/#region src\/renderer\.ts.*?\/\/#endregion/s;
-/** The patterns by which the parser would recognize HTML. A bundler cannot tell that making them has no side effects. */
+/**
+ * Matches markdown-it's regular expressions for HTML. esbuild keeps them, as it cannot tell that they have no side
+ * effects.
+ */
 const HTML_PATTERNS = /\/\/#region src\/(common\/html_(blocks|re)|rules_block\/html_block)\.ts.*?\/\/#endregion/gs;
-/** How msgpackr decodes extension types, such as dates. `scan` refuses these types first. */
+/**
+ * Matches msgpackr's decoders for extension types, such as dates. They never run, as `scan` rejects these types first.
+ */
 const EXTENSION_DECODERS = /^currentExtensions\[0x\w+\] = .*\{\n[\s\S]*?^\};/gm;
-/** How it encodes dates, errors and patterns, which no frame has, and what only the options that we leave off would call. */
+/**
+ * Matches msgpackr's encoders for dates, errors and regular expressions, which no frame contains, and its functions for
+ * options that Synod does not use.
+ */
 const UNUSED_ENCODERS =
   /^\tpack\((?:date|error|regex),.*\n[\s\S]*?^\t\}|^function (?:writeExtBuffer|insertIds|writeBundles)\(.*\n[\s\S]*?^\}/gm;
 const withoutUnused = {
@@ -69,21 +86,28 @@ const withoutUnused = {
   },
 };
 
-/** A call that builds a schema. It has no side effects, so the schemas that only servers use can be left out. */
+/**
+ * Matches a call that builds a schema. It is marked as pure, so that esbuild drops the schemas that only servers use.
+ */
 const SCHEMA_CALL =
   /(?<=[=:, ] |\()(union|flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault|rebuilt|converted|countTo|countFrom)\(/g;
 
-/** Of the log's entries, a client encodes only the first kind: its groups of commands. */
+/** Matches all kinds of log entry but the first. A client encodes only that one, its groups of commands. */
 const ENTRIES_OF_SERVERS = /(?<=const Entry = union\(\s+Group,).*?(?=\n\);)/s;
 
-/** What is left of the properties that only servers read. */
+/**
+ * Matches the server-only properties whose values `withoutRules` has emptied, so that their names can be removed too.
+ */
 const EMPTIED_PROPERTIES =
   /\b(?:summary|advice|answer|scope|abridged|tables|triggers|access|timedWork):(?:undefined|\{\}),?/g;
 
-/** What `--plain` and `--json` say about a command that they lack. */
+/** Matches the advice that `--plain` and `--json` print for a command that only the chat window has. */
 const PLAIN_ADVICE = /^ +onlyInWindow: '.*',$/gm;
 
-/** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
+/**
+ * Removes the servers' code from the chat's features: command handlers, query handlers and tables. The web app needs
+ * only the features' field definitions and texts.
+ */
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
@@ -104,7 +128,10 @@ const withoutRules = {
     }),
 };
 
-/** Messages that only gateways exchange with servers. They keep their places in the unions, but need no fields. */
+/**
+ * Empties the schemas of messages that only gateways exchange with servers. They stay in their unions, whose order
+ * gives the wire numbers.
+ */
 const withoutGatewayMessages = {
   name: 'without the messages of gateways',
   setup: (build) =>
@@ -116,14 +143,14 @@ const withoutGatewayMessages = {
     }),
 };
 
-/** The properties of declarations that the web app does not read. */
+/** The properties of `query(…)` and `feature(…)` declarations that the web app never reads. */
 const SERVER_ONLY = new Map([
   ['query', ['summary', 'advice', 'answer', 'scans', 'scope', 'abridged']],
   ['feature', ['tables', 'triggers', 'access', 'timedWork']],
 ]);
 
 const SERVER_CONSTANTS = [
-  // Only servers check rights and make refusals. The web app gets their codes and words.
+  // Only servers check permissions and build refusals. The web app receives each refusal's code and text from them.
   ...['REFUSAL_TEXTS', 'CODES', 'Refusal'],
   ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'WEBHOOK_QUERIES'],
   ...['ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
@@ -133,7 +160,10 @@ const SERVER_CONSTANTS = [
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
 ];
 
-/** The fields of a command must stay an object, also if a constant has them. */
+/**
+ * Returns the source text that replaces a removed expression. A command's fields must stay an object, even if a
+ * constant supplied them.
+ */
 function replacementOf(rule) {
   if (isGatewayQuery(rule.parent)) return '{ row: {}, isForGateways: true }';
   const isFields = rule.parent.expression?.text === 'gatewayCommand' && rule === rule.parent.arguments[1];
@@ -145,7 +175,7 @@ function isGatewayQuery(node) {
   return isQuery && node.arguments.at(-1).properties.some(({ name }) => name?.text === 'isForGateways');
 }
 
-/** The expressions that the web app does not need, such as the handler of each command, in the order of the text. */
+/** Finds the expressions that the web app does not need, such as each command's handler, in source order. */
 function rulesIn(node) {
   if (ts.isVariableDeclaration(node) && SERVER_CONSTANTS.includes(node.name.text)) return [node.initializer];
   const name = ts.isCallExpression(node) && node.expression.text;
@@ -199,7 +229,10 @@ const stylesAsText = {
 
 const COMMON = { bundle: true, metafile: true, minify: true, charset: 'utf8', target: 'es2022' };
 
-/** What `import()` loads becomes a part of its own, and so does what parts share. */
+/**
+ * Builds the web app. Each module that is loaded with `import()` becomes a separate file, as does the code that they
+ * share.
+ */
 async function buildWebApp(outdir) {
   const { metafile } = await esbuild.build({
     ...COMMON,
@@ -233,14 +266,14 @@ async function buildWebApp(outdir) {
   );
 }
 
-/** Of the packages that these files belong to. */
+/** Returns the licence texts of the npm packages to which these source files belong. */
 function licencesOf(files) {
   const folders = new Set(files.flatMap((file) => /.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
   const licences = [...folders].flatMap((folder) => filesIn(folder).filter((file) => /\/licen[cs]e[^/]*$/i.test(file)));
   return licences.map((file) => `${file.replace(/.*node_modules\//, '')}\n\n${readFileSync(file, 'utf8')}`).join('\n');
 }
 
-/** So the browser asks for all that the first load needs at once. */
+/** Adds preload links to index.html, so that the browser requests all scripts of the first load at once. */
 function preload(outdir, imports) {
   const index = path.join(outdir, 'index.html');
   const links = imports
@@ -249,7 +282,10 @@ function preload(outdir, imports) {
   writeFileSync(index, readFileSync(index, 'utf8').replace('</head>', `${links.join('')}</head>`));
 }
 
-/** A browser installs the worker anew when its text changes, so that has a hash of the web app. */
+/**
+ * Builds the service worker, with a hash of the web app in it, because a browser updates a worker only if its text
+ * changes.
+ */
 function buildWorker(outdir) {
   const hash = createHash('sha256');
   for (const file of filesIn(outdir)) hash.update(readFileSync(file));

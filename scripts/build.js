@@ -1,9 +1,10 @@
 /**
- * `npm run build`: compiles and bundles `src` into `dist`, unless that is up to date. A cluster may run from `dist` meanwhile, and
- * start a server from it at any moment: so this writes a new folder and puts it in the place of the old one as a whole. It checks
- * no types; `npm run typecheck` does.
+ * `npm run build`: compiles and bundles `src` into `dist`, unless `dist` is up to date. It does not check types; `npm
+ * run typecheck` does. A cluster may be running from `dist` and may start a server from it at any moment, so the build
+ * writes a new folder and then swaps it with the old one.
  *
- * `dist` also has each module as a file of its own, for scripts in a checkout such as test/e2e/irctest. The package leaves those out.
+ * `dist` also has each module as a separate file, for scripts in a checkout such as test/e2e/irctest. The npm package
+ * leaves those out.
  */
 'use strict';
 const { existsSync, readdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } = require('node:fs');
@@ -12,28 +13,33 @@ const path = require('node:path');
 const root = path.join(__dirname, '..');
 const dist = path.join(root, 'dist');
 const inputs = ['src', 'scripts', 'package.json', 'tsconfig.json'].map((name) => path.join(root, name));
-/** Its time says when the build began. */
+/**
+ * The build sets this file's modification time to when it began, so that a source file changed during a build counts as
+ * newer.
+ */
 const MAIN = 'program/main.js';
 
 module.exports = { isBuilt };
 
-// `npx synod` in a checkout asks for a build before it runs: src/bin.js does without, and a cluster may be running.
+// Skip the build that `npx synod` triggers in a checkout: src/bin.js does not need it, and a cluster may be running.
 if (require.main === module && process.env.npm_command !== 'exec' && !isBuilt()) build();
 
-/** Whether `dist` has what is in the source now. */
+/** Whether `dist` is up to date, that is, no source file has changed since the last build began. */
 function isBuilt() {
   const main = path.join(dist, MAIN);
   return existsSync(main) && statSync(main).mtimeMs >= Math.max(...inputs.map(newest));
 }
 
-/** The newest change of a file, or of any below a folder, milliseconds since the epoch. */
+/** The latest modification time of a file, or of any file below a folder, in milliseconds since the epoch. */
 function newest(name) {
   const stats = statSync(name);
   if (!stats.isDirectory()) return stats.mtimeMs;
   return Math.max(...readdirSync(name).map((entry) => newest(`${name}/${entry}`)));
 }
 
-/** Node takes `imports` from the nearest package.json. Those of the root name sources, so `dist` gets its own. */
+/**
+ * Writes a package.json for `dist`. Node takes `imports` from the nearest package.json, and the root's point to `src`.
+ */
 function writeImports(folder) {
   const built = ([name, files]) => [name, files.default.replace(/^\.\/src(.*)\.ts$/, '.$1.js')];
   const imports = Object.fromEntries(Object.entries(require('../package.json').imports).map(built));

@@ -9,10 +9,15 @@ const { buildSync } = require('esbuild');
 const { dependencies } = require('../package.json');
 
 const root = path.join(__dirname, '..');
-/** Packages of many files that most commands load. Only what is used of them is taken. */
+/**
+ * The dependencies that are bundled, because they have many files and most commands load them. Unused code is dropped.
+ */
 const INCLUDED = ['commander', 'zod'];
 
-/** The search finds its worker beside its own file. The last two replace what the compiler has written. */
+/**
+ * The entry points. The search worker must be beside the main program, which looks for it there. The two libraries
+ * overwrite the compiler's output.
+ */
 const ENTRIES = {
   'program/main': 'src/main.ts',
   'program/worker': 'src/store/search/worker.ts',
@@ -22,7 +27,7 @@ const ENTRIES = {
 
 module.exports = { bundle };
 
-/** @param outdir where the compiler has written */
+/** Bundles the program into `outdir`, the folder to which the compiler has already written its output. */
 function bundle(outdir) {
   const both = {
     absWorkingDir: root,
@@ -36,7 +41,7 @@ function bundle(outdir) {
   const { metafile } = buildSync({
     ...both,
     entryPoints: ENTRIES,
-    // As deep as src/lib, so that `__dirname` leads to the root in the same way.
+    // Put chunks at the same folder depth as src/lib, so that paths relative to `__dirname` still lead to the root.
     chunkNames: 'program/[name]-[hash]',
     external: Object.keys(dependencies).filter((name) => !INCLUDED.includes(name)),
     bundle: true,
@@ -52,7 +57,7 @@ function bundle(outdir) {
     allowOverwrite: true,
     format: 'cjs',
     supported: { 'dynamic-import': false },
-    // Values instead of getters, which would slow down each call from another file. So no module may `export let`.
+    // Export plain values, because getters would slow down every call between files. So no module may use `export let`.
     footer: { js: 'module.exports = { ...module.exports };' },
   });
   writeFileSync(path.join(outdir, 'program/LICENSES.txt'), INCLUDED.map(licenceOf).join('\n'));

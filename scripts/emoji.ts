@@ -1,5 +1,5 @@
 /**
- * Writes the short names of emoji, and their groups, into src/lib/generated. The package that has them takes 49 MB, so it is no dependency.
+ * Generates the short names and groups of emoji in src/lib/generated. Their source takes 49 MB, so it is not a dependency:
  *   npm pack emojibase-data && tar xzf emojibase-data-*.tgz
  *   node -r ts-node/register/transpile-only scripts/emoji.ts package
  */
@@ -7,24 +7,26 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 const ROW_CHARS = 116;
-/** Slack's names come last, so they win where GitHub means another emoji. */
+/** The lists of short names to merge. Slack's (`iamcal`) comes last, so that it wins where GitHub's differs. */
 const LISTS = ['github', 'iamcal'];
-/** Slack has a picture of its own for this one, so no list has it. */
+/** Slack's `:simple_smile:` is a custom picture that is in neither list, so it is added here. */
 const SIMPLE_SMILE = ['simple_smile', '🙂'] as const;
 
-/** The groups of Unicode by their numbers. 2 has only parts, such as skin tones. */
+/**
+ * The names of Unicode's emoji groups, by number. Group 2 is left out, as it has only components such as skin tones.
+ */
 const GROUPS = ['Smileys', 'People', '', 'Nature', 'Food', 'Places', 'Activities', 'Objects', 'Symbols', 'Flags'];
-/** Many devices cannot draw later ones yet. */
+/** The newest emoji version that the picker offers, because many devices cannot draw later emoji yet. */
 const LATEST_VERSION = 15;
 
 const write = (file: string, text: string) => writeFileSync(path.join(__dirname, '../src/lib/generated', file), text);
 const folder = process.argv[2] ?? 'package';
 const read = (file: string) => JSON.parse(readFileSync(path.join(folder, file), 'utf8'));
 
-/** @param codes hexadecimal, with hyphens between them */
+/** Builds an emoji from its code points, given in hexadecimal and separated by hyphens. */
 function emojiOf(codes: string): string {
   const emoji = String.fromCodePoint(...codes.split('-').map((code) => Number.parseInt(code, 16)));
-  // Without the selector, a heart is drawn like a letter.
+  // Add the emoji variation selector where needed. Without it, a symbol such as the heart is drawn as plain text.
   return /^\P{Emoji_Presentation}$/u.test(emoji) ? `${emoji}\ufe0f` : emoji;
 }
 

@@ -6,13 +6,14 @@
  * TABLES is `src/tables.rs` of the crate unicode-security, which is IdentifierType.txt and confusables.txt; AGES is
  * DerivedAge.txt, which Debian's package unicode-data has. Scripts and categories are those of the Node that runs this.
  *
- * What names may hold: letters, digits and marks of scripts in use, without what UTS #39 calls technical, obsolete,
- * deprecated or ignorable, and only what Unicode 15.0 had: that is what every Node that this project runs on knows.
+ * Names may contain the letters, digits and marks of scripts that are in use, except those that UTS #39 classifies as
+ * technical, obsolete, deprecated or ignorable. Only characters of Unicode 15.0 are allowed, because every supported
+ * version of Node knows those.
  */
 import { readFileSync } from 'node:fs';
 
 const NEWEST_AGE = 15;
-/** UAX #31, tables 5 and 7: recommended, and of limited use. What is written in none of them is no longer written. */
+/** The scripts that names may use: those that UAX #31 lists as recommended or of limited use. The rest are historic. */
 const SCRIPTS = (
   'Adlm Arab Armn Bali Bamu Batk Beng Bopo Cakm Cans Cham Cher Cyrl Deva Ethi Geor Grek Gujr Guru Hang Hani Hebr ' +
   'Hira Hmnp Java Kali Kana Khmr Knda Lana Laoo Latn Lepc Limb Lisu Mand Mlym Mtei Mymr Newa Nkoo Olck Orya ' +
@@ -64,7 +65,10 @@ const caseless = (text: string) =>
 const scripts = new Map(SCRIPTS.map((code) => [code, new RegExp(`\\p{scx=${code}}`, 'u')]));
 const COMMON = /[\p{scx=Zyyy}\p{scx=Zinh}]/u;
 
-/** Vowels that NFKC takes apart, and that names are shown with all the same: see `compose` in src/chat/values/names.ts. */
+/**
+ * Thai and Lao vowels that NFKC decomposes, but that names keep whole for display. See `compose` in
+ * src/chat/values/names.ts.
+ */
 const KEPT_WHOLE = ['\u0e33', '\u0eb3'];
 
 function mayBeInNames(character: string): boolean {
@@ -79,12 +83,15 @@ function mayBeInNames(character: string): boolean {
 const old = [...isOld].filter((point) => point < 0xd800 || point > 0xdfff).map((point) => String.fromCodePoint(point));
 const written = [COMMON, ...scripts.values()];
 let names = new Set(old.filter((one) => mayBeInNames(one) && written.some((script) => script.test(one))));
-// Closed: the other case of a name is a name.
+// Remove characters whose case-folded form is not allowed, until none is left, so that a name is valid in any case.
 for (let size = 0; size !== names.size; ) {
   size = names.size;
   names = new Set([...names].filter((one) => [...caseless(one)].every((part) => names.has(part))));
 }
-/** Not in names, but what makes some of what is: parts, widths, ligatures. */
+/**
+ * The decomposed parts of allowed characters. They identify the input, such as ligatures, that normalizes to a valid
+ * name.
+ */
 const parts = new Set([...names].flatMap((one) => [...one.normalize('NFD')]));
 const read = old.filter(
   (one) =>
@@ -104,9 +111,10 @@ const zeros = [...names].flatMap(points).filter((point) => {
 // ---- What looks like what -----------------------------------------------------------------------------------------
 
 /**
- * Classes of single characters that are the same letter in some case, or look alike in some case. No two of ASCII fall
- * into one by way of a third: `n` is no `v` although a Greek nu is an N as a capital and a v else. Such a link is left
- * out here, and kept as what the character is like as it is shown.
+ * A union-find structure over single characters. Two are in one class if they are the same letter in different cases,
+ * or look alike in some case. Two ASCII characters are never merged through a third: the Greek nu looks like N as a
+ * capital and like v in lower case, but `n` and `v` stay apart. Such a resemblance is recorded in `asShown` instead,
+ * and applies only to the case in which the character is displayed.
  */
 const parents = new Map<string, string>();
 function classOf(one: string): string {
@@ -128,7 +136,9 @@ function unite(one: string, other: string): boolean {
 }
 
 const single = (text: string) => points(text).length === 1;
-/** Small letters last: of two that contradict each other, the capitals are more alike. */
+/**
+ * All characters of names, capitals first. If two resemblances conflict, the first wins, and capitals are more alike.
+ */
 const all = [...new Set([...names].flatMap((one) => [...decomposed(one)]))].sort(
   (a, b) =>
     Number(caseless(a) === a) - Number(caseless(b) === b) || (points(a)[0] as number) - (points(b)[0] as number),
@@ -143,7 +153,7 @@ for (const one of [...all].sort((a, b) => Number(isAscii(b)) - Number(isAscii(a)
   const like = prototypes.get(one);
   if (like !== undefined && single(like) && !unite(one, like)) asShown.set(one, like);
 }
-/** Of each class: the several characters that one of it looks like. */
+/** For each class, the sequence of several characters that one of its members looks like, as `m` looks like `rn`. */
 const sequences = new Map<string, string>();
 for (const one of all) {
   const folded = decomposed(caseless(one));
@@ -166,7 +176,10 @@ function representative(root: string): string {
   representatives.set(root, found ?? root);
   return found ?? root;
 }
-/** @param above the classes on the way here: a sequence does not hold what it is like */
+/**
+ * Maps a text to a form that is equal for texts that look alike. `above` has the classes being expanded, to avoid a
+ * cycle.
+ */
 function skeleton(text: string, above: readonly string[] = []): string {
   const mapped = [...decomposed(caseless(text))].map((one) => {
     const root = classOf(one);

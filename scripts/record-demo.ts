@@ -1,4 +1,6 @@
-/** Records the real demo, at its real speed, while a user follows its hints. */
+/**
+ * Records `synod demo` in real time as the animation for the README, while a simulated user follows the demo's hints.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -7,16 +9,18 @@ import { openDemo, TOUR } from '../test/e2e/demo-window';
 import { type Frame, recordingSvg, rowsOf } from './screen-svg';
 
 const FRAME_MS = 100;
-/** The user presses a key this often, so that the cluster's own delays do not add to the recording's length. */
+/**
+ * The simulated user presses keys on this fixed schedule, so that the cluster's delays do not lengthen the recording.
+ */
 const STEP_MS = 2400;
-/** The user looks at a hint for at least this long. */
+/** The minimum time for which each hint stays on screen before the next key is pressed. */
 const READING_MS = 1200;
 /** How long the summary stays at the end. */
 const SUMMARY_MS = 4000;
 const MAX_MS = 30_000;
 const MAX_BYTES = 500_000;
 
-/** @returns an animated SVG @throws Error if it is too long or too large for the README */
+/** Runs the demo and returns it as an animated SVG. Throws if the result is too long or too large for the README. */
 export async function recordDemo(): Promise<string> {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'synod-recording-'));
   const window = openDemo({ folder, columns: 110, rows: 26 });
@@ -43,7 +47,9 @@ export async function recordDemo(): Promise<string> {
     );
     const bytes = Buffer.byteLength(svg);
     if (ms > MAX_MS || bytes > MAX_BYTES)
-      throw new Error(`the recording has ${ms} ms and ${bytes} bytes; try an idle machine`);
+      throw new Error(
+        `the recording is too long or too large (${ms} ms, ${bytes} bytes); try again on an idle machine`,
+      );
     return svg;
   } finally {
     clearInterval(timer);

@@ -9,7 +9,7 @@ const { version } = require('../package.json');
 const root = path.join(__dirname, '..');
 const file = path.resolve(process.argv[2] ?? root, `synod-${version}.tar.gz`);
 const partial = `${file}.partial`;
-// When root unpacks the file, the builder's user ID and umask must not decide who can change or read the program.
+// Store neutral owners and modes, so that the builder's user ID and umask do not apply when root unpacks the archive.
 const neutral = ['--owner=0', '--group=0', '--numeric-owner', '--mode=u=rwX,go=rX'];
 const layout = ['--dereference', '--hard-dereference', `--transform=s,^,synod-${version}/,`];
 

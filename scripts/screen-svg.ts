@@ -1,20 +1,20 @@
-/** A terminal's screen as a picture: every cell where it is, in its colours. */
+/** Converts the screen of an emulated terminal to an SVG picture or animation, for the documentation. */
 import type { IBufferCell, Terminal } from '@xterm/headless';
 
 const CELL_WIDTH = 8.4;
 const CELL_HEIGHT = 18;
 const FONT_SIZE = 14;
-/** From the top of a cell to the line that its character stands on. */
+/** The distance from the top of a cell to the baseline of its character, in pixels. */
 const BASELINE = 13.5;
 const MARGIN = 12;
 const BACKGROUND = '#16181d';
 const FOREGROUND = '#d7dae0';
-/** The sixteen, as dark terminals have them. */
+/** The 16 basic terminal colours, as in a typical dark theme. */
 const PALETTE = [
   ...['#3b4048', '#e5484d', '#98c379', '#e5c07b', '#61afef', '#c678dd', '#56b6c2', '#d7dae0'],
   ...['#6b717d', '#ff7b86', '#b5e890', '#ffd68a', '#7cc4ff', '#de8ff5', '#6fd3df', '#ffffff'],
 ];
-/** Steps of the colours from 16 to 231, and of the greys behind them. */
+/** The six levels of red, green and blue from which the terminal colours 16 to 231 are mixed. */
 const STEPS = [0, 95, 135, 175, 215, 255];
 
 interface Looks {
@@ -25,7 +25,7 @@ interface Looks {
   readonly underline: boolean;
 }
 
-/** Cells in a row that look alike. */
+/** Adjacent cells of one row that have the same style, and are drawn as one text element. */
 interface Run extends Looks {
   readonly column: number;
   cells: number;
@@ -37,7 +37,7 @@ export interface Frame {
   readonly rows: readonly string[];
 }
 
-/** The SVG elements of each row on the screen, all drawn as if they were the first. */
+/** Returns the SVG elements of each screen row. All are positioned as the top row, and the caller moves them down. */
 export function rowsOf(terminal: Terminal): readonly string[] {
   return Array.from({ length: terminal.rows }, (_, row) => runsOf(terminal, row).flatMap(drawn).join(''));
 }
@@ -83,7 +83,7 @@ function runsOf(terminal: Terminal, row: number): readonly Run[] {
   const runs: Run[] = [];
   for (let column = 0; column < terminal.cols; column += 1) {
     const cell = line?.getCell(column);
-    // The second cell of a wide character has nothing of its own.
+    // Skip the second cell of a wide character, which has no content.
     if (!cell || cell.getWidth() === 0) continue;
     const looks = looksOf(cell);
     const text = cell.getChars() || ' ';
@@ -97,7 +97,10 @@ function runsOf(terminal: Terminal, row: number): readonly Run[] {
   return runs;
 }
 
-/** What another font may draw in another width stands by itself, so that nothing behind it moves. */
+/**
+ * Whether a text has the same width in every monospace font. Other text gets its own element, so it cannot shift the
+ * rest.
+ */
 function isNarrow(text: string): boolean {
   return /^([\u0020-\u007e]*|─*)$/.test(text);
 }
@@ -131,10 +134,10 @@ function drawn({ column, cells, text, foreground, background, bold, dim, underli
       ? []
       : [`<rect x="${fixed(x)}" y="${y}" width="${fixed(width)}" height="${CELL_HEIGHT}" fill="${background}"/>`];
   if (text.trim() === '') return box;
-  // Blanks at an end count in some programs and not in others.
+  // Trim the spaces at both ends and position the text explicitly, because SVG viewers disagree on whether they count.
   const [before, after] = [text.length - text.trimStart().length, text.length - text.trimEnd().length];
   const looks = `${bold ? ' style="font-weight:bold"' : ''}${dim ? ' opacity="0.6"' : ''}${underline ? ' text-decoration="underline"' : ''}`;
-  // The emulator gives an emoji one cell, and the window leaves it two.
+  // Draw an emoji two cells wide, as the chat window lays it out, although the terminal emulator gives it one cell.
   const length = fixed(/\p{Emoji_Presentation}/u.test(text) ? 2 * CELL_WIDTH : width - (before + after) * CELL_WIDTH);
   const place = `x="${fixed(x + before * CELL_WIDTH)}" y="${fixed(y + BASELINE)}" textLength="${length}"`;
   return [

@@ -1,7 +1,7 @@
 /**
- * `npm run screenshots`: three people at real windows on a cluster of their own; what one of them sees becomes the
- * pictures in docs/screens. From one time to the next only these differ: the times of the day, which server serves whom,
- * and how long a failover takes.
+ * `npm run screenshots`: makes the pictures in docs/screens. Three scripted users chat in real terminal windows on a
+ * temporary cluster, and one user's screen is saved. Between runs, only the times of day, the assignment of clients to
+ * servers and the duration of a failover differ.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ const SIZE = { columns: 110, rows: 26 };
 /** Wide enough for a thread beside its room. */
 const THREAD_COLUMNS = 130;
 
-/** Who enters what after the alert, in this order, and what Alice sees then. */
+/** The conversation after the alert. Each step has the speaker, their input, and what Alice's screen must then show. */
 const TALK = [
   ['bob', '@alice this began with the last deploy. Can you look?', /Can you look/],
   ['alice', 'On it. The new query scans all of `orders`, so it needs an **index**:', /it needs an/],
@@ -77,7 +77,7 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   );
   await alice.until(/FIRING/);
   for (const [nick, line, seen] of TALK) {
-    // One by one, as several lines at once would be a paste.
+    // Type the lines one by one, because the window would treat several at once as a paste.
     for (const part of line.split('\r')) {
       windows.get(nick)?.say(part);
       await sleep(TYPING_MS);
@@ -109,12 +109,12 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   await alice.until(/all 3 servers/);
   await cluster.signal(`server ${served}`, 'SIGKILL');
   await alice.until(/reconnected after/);
-  // Once there is a leader again, and before the killed server is back.
+  // Take the picture when a new leader has been elected, and before the killed server has restarted.
   await alice.until(/stops posting ─.*silent \d+ s.*up to date/s);
   save('cluster', alice);
 }
 
-/** @returns the token of a new bot, which fires the alert */
+/** Creates the bot that fires the alert, and returns its token. */
 async function addBot(cluster: Cluster): Promise<string> {
   const owner = cluster.client('dave');
   await owner.joined();

@@ -1,6 +1,7 @@
 /**
- * The pictures of the web app in docs/screens: a team talks on a cluster of its own, and one of them looks at it in a browser. They have the
- * fonts of the machine. For those that are checked in, these were Inter and Noto Color Emoji.
+ * Makes the pictures of the web app in docs/screens. A scripted team chats on a temporary cluster, and one member's
+ * browser is captured. The pictures use the fonts that are installed; the committed ones used Inter and Noto Color
+ * Emoji.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,11 +19,14 @@ const SIZES = {
 };
 type Size = (typeof SIZES)[keyof typeof SIZES];
 const MINUTE_MS = 60_000;
-/** Until the log has the time of a clock that was set. */
+/** How long to wait after changing the cluster's clock, until new messages get the changed time. */
 const CLOCK_MS = 2000;
 const OTHERS = ['ada', 'jonas', 'priya', 'tomas', 'lena'];
 
-/** Who enters what, and in which room if not in #launch. Or how many minutes ago the next messages are said. */
+/**
+ * A step of the conversation: who enters which text in which room (by default #launch), or a number, which sets the
+ * clock to that many minutes ago.
+ */
 type Step = readonly [nick: string, text: string, room?: string] | number;
 
 const BEFORE_PICTURE: readonly Step[] = [
@@ -86,7 +90,7 @@ export async function shootWebApp(folder: string): Promise<void> {
   }
 }
 
-/** Maya returns after a day. */
+/** Takes the picture of the inbox, as the user Maya sees it after being away for a busy day. */
 async function shootInbox(browser: Browser, folder: string): Promise<void> {
   const cluster = await Cluster.create({ servers: 1 });
   try {
@@ -105,10 +109,10 @@ async function shootInbox(browser: Browser, folder: string): Promise<void> {
 
 /** Opens #launch on a new device of Maya. */
 async function openLaunch(browser: Browser, port: number, maya: JsonClient, size: Size): Promise<Page> {
-  // With a recovery code, the offer of a passkey is not in the picture.
+  // Create a recovery code first, so that the banner that offers a passkey is not in the picture.
   await maya.command('/devices recovery');
   const { hash } = new URL(String((await maya.command('/devices add')).link));
-  // There it is the late morning.
+  // Choose a time zone in which it is now late morning, so that the times in the picture look like a working day.
   const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
   const page = await browser.newPage({ ...size, timezoneId: `Etc/GMT${hours < 0 ? '' : '+'}${hours}` });
   await page.goto(`http://127.0.0.1:${port}/${hash}&room=launch`);
@@ -117,7 +121,7 @@ async function openLaunch(browser: Browser, port: number, maya: JsonClient, size
   return page;
 }
 
-/** Playwright has no WebP, which takes a third of the bytes. */
+/** Takes a screenshot as WebP, which is a third of the size of PNG. The browser converts it, as Playwright cannot. */
 async function pictureOf(page: Page): Promise<Buffer> {
   const png = (await page.screenshot()).toString('base64');
   const webp = await page.evaluate<string>(`(async () => {
@@ -129,7 +133,9 @@ async function pictureOf(page: Page): Promise<Buffer> {
   return Buffer.from(webp.split(',')[1] ?? '', 'base64');
 }
 
-/** Starts the cluster, and has the team talk. @returns what opens #launch on a new device of Maya */
+/**
+ * Starts the cluster and plays the team's conversation. Returns a function that opens #launch in a new browser as Maya.
+ */
 export async function livedIn(cluster: Cluster, browser: Browser) {
   const setClock = cluster.fastClock(1, false);
   setClock(-18 * 60 * MINUTE_MS);
@@ -146,7 +152,7 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
       await client.command(`/${nick === 'maya' ? 'create' : 'join'} ${room}`);
   }
   const maya = team.get('maya') as JsonClient;
-  // With a recovery code, Maya's pages do not offer one.
+  // Create a recovery code, so that Maya's browser does not show the banner that offers one.
   await maya.command('/devices recovery');
   await maya.command('/private on', 'on-call');
   await maya.command('/msg priya Thanks for the review!');

@@ -1,6 +1,6 @@
 # Three servers, each with a balancer and a gateway. They need the Secret "synod": see docs/how-to/containers.md.
 
-# The chat, for your Ingress.
+# The Service of the web app and the API. Point your Ingress at it.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,14 +11,14 @@ spec:
   ports:
     - { name: web, port: 80, targetPort: web }
 ---
-# The names in cluster.json: synod-0.synod and so on.
+# The headless Service that gives the pods the DNS names in cluster.json: synod-0.synod and so on.
 apiVersion: v1
 kind: Service
 metadata:
   name: synod
 spec:
   clusterIP: None
-  # A server becomes ready only after it has reached the others.
+  # Publish pods that are not ready, because a server becomes ready only after it has reached the others.
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: synod
@@ -39,9 +39,9 @@ metadata:
   name: synod
 spec:
   serviceName: synod
-  # The servers are those in cluster.json, so another number does not change the cluster.
+  # This must match the servers in cluster.json. Scaling the StatefulSet does not add or remove members of the cluster.
   replicas: 3
-  # One server alone never becomes ready.
+  # Start all pods at once, because a server does not become ready without a majority.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -52,9 +52,9 @@ spec:
         app.kubernetes.io/name: synod
     spec:
       automountServiceAccountToken: false
-      # Service links would set variables that begin with SYNOD_.
+      # Service links would set environment variables that begin with SYNOD_, which Synod could take for its own settings.
       enableServiceLinks: false
-      # The pod's first process then collects orphaned processes.
+      # With a shared process namespace, the pod's pause process reaps orphaned processes.
       shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
@@ -79,7 +79,8 @@ spec:
                   matchLabels:
                     app.kubernetes.io/name: synod
       initContainers:
-        # Copies this pod's keys. With an empty volume, it waits for a pod that has data, a restore, or "synod kubernetes found".
+        # Copies this pod's keys from the Secret. If the data volume is empty, it waits until another pod has data, a backup
+        # is restored, or you bootstrap a new cluster with "synod kubernetes found".
         - name: prepare
           # Put the image that you have built here, and below.
           image: registry.example.org/synod:TAG
@@ -106,7 +107,7 @@ spec:
             - { name: server, containerPort: 9741 }
             - { name: balancer, containerPort: 9742 }
             - { name: gateway, containerPort: 9743 }
-          # No requests are sent here before the gateway listens.
+          # The startup probe keeps requests away from the pod until its gateway listens.
           startupProbe:
             tcpSocket: { port: web }
             periodSeconds: 2
@@ -114,17 +115,19 @@ spec:
           # Ready means that the server votes. Updates and the disruption budget wait for that before they stop another pod.
           readinessProbe:
             httpGet: { path: /readyz, port: server }
-            # A new pod has a new address, and DNS gives the others the old one for up to 30 s. Until then it cannot replace a pod.
+            # A new pod has a new address, and DNS gives the other pods the old one for up to 30 s. Delay readiness until then,
+            # so that no other pod is stopped while this one is still unreachable.
             initialDelaySeconds: 35
             periodSeconds: 2
             timeoutSeconds: 2
-          # synod run restarts a stuck process by itself, so this is the last resort. The server is not asked: it may be replaying a long journal.
+          # synod run restarts a stuck process by itself, so this probe is the last resort. It asks the balancer, because the
+          # server may be busy replaying a long journal.
           livenessProbe:
             httpGet: { path: /healthz, port: balancer }
             timeoutSeconds: 5
             failureThreshold: 6
           lifecycle:
-            # Proxies need a moment to learn that the pod is going.
+            # Wait before stopping, so that proxies have time to stop sending requests to this pod.
             preStop:
               exec:
                 command: [sleep, "5"]
@@ -144,7 +147,7 @@ spec:
           secret: { secretName: synod, defaultMode: 288 }
         - name: home
           emptyDir: { medium: Memory }
-        # For restoring and checking backups.
+        # Temporary space for restoring and checking backups.
         - name: scratch
           emptyDir: {}
   volumeClaimTemplates:

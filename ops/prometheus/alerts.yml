@@ -1,4 +1,5 @@
-# One job is one cluster. critical: people cannot chat, or messages are in danger. warning: it can wait for the morning.
+# Alerting rules for Synod. Each Prometheus job is one cluster.
+# A critical alert means that people cannot chat, or that messages are at risk. A warning can wait until the morning.
 groups:
   - name: synod
     rules:
@@ -7,23 +8,24 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No server of {{ $labels.job }} serves, so nobody can post. Bring a majority back; synod doctor says what is missing."
+          summary: "No server of {{ $labels.job }} is serving, so nobody can post. Get a majority of the servers running again; synod doctor says what is missing."
 
       - alert: SynodNoBalancerServes
         expr: count by (job) (synod_ready{part="server"} == 1) unless on (job) synod_ready{part="balancer"} == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No balancer of {{ $labels.job }} serves, so nobody can connect. Start one."
+          summary: "No balancer of {{ $labels.job }} is serving, so nobody can connect. Start a balancer."
 
       - alert: SynodHistoriesDiffer
         expr: synod_server_differing_peers > 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} and another server have different histories, and did not repair that. Run synod status."
+          summary: "{{ $labels.instance }} and another server have different message histories, and automatic repair has not fixed that. Run synod status."
 
-      # Every check of synod status. The lowest level counts, because a server that is cut off sees all others as missing.
+      # Fires for any failing check of synod status. It takes the lowest level that any server reports, because a server
+      # that is cut off from the network reports all the others as missing.
       - alert: SynodCheckFails
         expr: min by (job, subject, name) (synod_check) > 0
         for: 5m
@@ -49,7 +51,7 @@ groups:
         expr: changes(process_start_time_seconds{job=~"synod.*"}[15m]) > 3
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} starts again and again. Its log says why."
+          summary: "{{ $labels.instance }} keeps restarting. See its log for the reason."
 
       - alert: SynodLeaderChangesOften
         expr: max by (job) (increase(synod_server_leader_changes_total[15m])) > 8
@@ -62,18 +64,18 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "On {{ $labels.instance }} a tenth of the rounds take over 250 ms. Check the disks and the network."
+          summary: "On {{ $labels.instance }} more than a tenth of the consensus rounds take over 250 ms. Check the disks and the network."
 
       - alert: SynodSlowDisk
         expr: rate(synod_server_sync_seconds_bucket{le="0.05"}[5m]) / ignoring (le) rate(synod_server_sync_seconds_count[5m]) < 0.9
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "On {{ $labels.instance }} a tenth of the syncs take over 50 ms. Give it a faster disk, or one of its own."
+          summary: "On {{ $labels.instance }} more than a tenth of the disk syncs take over 50 ms. Give the server a faster or dedicated disk."
 
       - alert: SynodVersionsDiffer
         expr: count by (job) (count by (job, version, protocol) (synod_build_info{part!="gateway"})) > 1
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }} runs several versions. Finish the update."
+          summary: "{{ $labels.job }} has been running several versions of Synod for 6 hours. Finish the upgrade."

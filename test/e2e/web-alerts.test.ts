@@ -22,7 +22,7 @@ testPage('an alert is one card that counts repetitions, calls a group, and shrin
   expect(filesWith(cluster.folder, hashOfCode(token.slice('synod_'.length, token.indexOf('.'))))).toEqual([]);
   await press(ann, 'Done');
   await press(ann, 'Alerts: monitor');
-  await ann.getByLabel('Group to call').selectOption('@oncall');
+  await ann.getByLabel('Group to page').selectOption('@oncall');
   await ann.getByLabel('Severity').waitFor();
   await ann.reload();
 

@@ -19,7 +19,7 @@ test.each([
   jest.advanceTimersByTime(URGENT_REPEAT_MS);
   calls.take(news('urgent-messages', []));
   jest.advanceTimersByTime(URGENT_REPEAT_MS);
-  const called = expect.stringContaining('message 2 in #ops calls you');
-  expect(reader.write.mock.calls.flat()).toEqual([called, called, '-- urgent message 2 in #ops no longer calls you\n']);
+  const called = expect.stringContaining('message 2 in #ops pages you');
+  expect(reader.write.mock.calls.flat()).toEqual([called, called, '-- urgent message 2 in #ops no longer pages you\n']);
   expect(reader.ring).toHaveBeenCalledTimes(rings);
 });

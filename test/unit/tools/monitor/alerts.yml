@@ -13,7 +13,7 @@ tests:
         eval_time: 13m
         exp_alerts:
           - exp_labels: { job: synod, severity: critical }
-            exp_annotations: { summary: "No server of synod serves, so nobody can post. Bring a majority back; synod doctor says what is missing." }
+            exp_annotations: { summary: "No server of synod is serving, so nobody can post. Get a majority of the servers running again; synod doctor says what is missing." }
 
   - interval: 1m
     input_series:
@@ -26,7 +26,7 @@ tests:
         eval_time: 13m
         exp_alerts:
           - exp_labels: { job: synod, severity: critical }
-            exp_annotations: { summary: "No balancer of synod serves, so nobody can connect. Start one." }
+            exp_annotations: { summary: "No balancer of synod is serving, so nobody can connect. Start a balancer." }
 
   - interval: 1m
     input_series:
@@ -38,7 +38,7 @@ tests:
         eval_time: 3m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: critical }
-            exp_annotations: { summary: "a and another server have different histories, and did not repair that. Run synod status." }
+            exp_annotations: { summary: "a and another server have different message histories, and automatic repair has not fixed that. Run synod status." }
 
   - interval: 1m
     input_series:
@@ -75,7 +75,7 @@ tests:
         eval_time: 5m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "a starts again and again. Its log says why." }
+            exp_annotations: { summary: "a keeps restarting. See its log for the reason." }
 
   - interval: 1m
     input_series:
@@ -100,7 +100,7 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "On a a tenth of the rounds take over 250 ms. Check the disks and the network." }
+            exp_annotations: { summary: "On a more than a tenth of the consensus rounds take over 250 ms. Check the disks and the network." }
 
   - interval: 1m
     input_series:
@@ -114,7 +114,7 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "On a a tenth of the syncs take over 50 ms. Give it a faster disk, or one of its own." }
+            exp_annotations: { summary: "On a more than a tenth of the disk syncs take over 50 ms. Give the server a faster or dedicated disk." }
 
   - interval: 1m
     input_series:
@@ -126,7 +126,7 @@ tests:
         eval_time: 365m
         exp_alerts:
           - exp_labels: { job: synod, severity: warning }
-            exp_annotations: { summary: "synod runs several versions. Finish the update." }
+            exp_annotations: { summary: "synod has been running several versions of Synod for 6 hours. Finish the upgrade." }
 
   - interval: 1m
     input_series:
