@@ -27,9 +27,9 @@ export { LinkedMessages } from './linked-messages';
 addStyles(styles);
 
 const SIGNS: { readonly [Color in CardColor]?: IconName } = { red: 'close', yellow: 'alert', green: 'check' };
-/** How much a folded message shows. `lines` and `units` are those of each text. */
+/** How much of a collapsed message is shown: cards, fields per card, and lines and UTF-16 units per text. */
 const SHOWN = { cards: 3, fields: 4, lines: 4, units: 400 };
-/** A longer value of a field gets the whole width of its card. In UTF-16 units. */
+/** A field whose value is longer than this, in UTF-16 units, takes the whole width of its card. */
 const SHORT_FIELD_UNITS = 40;
 
 interface Props {
@@ -73,7 +73,7 @@ export function CardsView(props: Props) {
 function abridged(card: Card): Card {
   const cut = (text: string) => {
     const lines = text.split('\n', SHOWN.lines).join('\n');
-    // A link that is cut in the middle would lead elsewhere.
+    // Cut at a word boundary, because a URL that is cut in the middle would lead somewhere else.
     return lines.length > SHOWN.units ? lines.slice(0, SHOWN.units).replace(/\S*$/, '') : lines;
   };
   const fields = card.fields?.slice(0, SHOWN.fields).map((field) => ({ ...field, value: cut(field.value) }));
@@ -153,7 +153,7 @@ export function State({ color, word }: { color: CardColor; word: string }) {
 export function ResolveButton({ chat, index, title = '' }: { chat: Chat; index: number; title: string | undefined }) {
   const { name: room, preview } = chat.model.current;
   if (preview) return null;
-  // Another alert moves into this place, and the second half of a double click must not resolve it.
+  // Ignore the second click of a double click, because another alert may have moved under the pointer by then.
   const resolve = ({ detail }: MouseEvent) => detail < 2 && chat.post({ type: 'resolve-alert', room, index });
   return (
     <button type="button" class="resolve" aria-label={`Resolve: ${sanitizeLine(title)}`} onClick={resolve}>
@@ -167,7 +167,7 @@ function Title({ title, url }: Pick<Card, 'title' | 'url'>) {
   return <p class="card-title">{url ? <Link label={title} url={url} /> : <bdi>{sanitizeLine(title ?? '')}</bdi>}</p>;
 }
 
-/** A label can claim anything, so the link also shows the host to which it leads. */
+/** A link in a card. It also shows the host to which it leads, because its label could disguise the target. */
 function Link({ label = '', url }: { label: string | undefined; url: string }) {
   return (
     <a href={url} title={url} target="_blank" rel="noopener noreferrer">
@@ -176,7 +176,7 @@ function Link({ label = '', url }: { label: string | undefined; url: string }) {
   );
 }
 
-/** All below the title. @param props.children more for the row of the link buttons */
+/** Renders everything in a card below its title. `children` are added to the row of link buttons. */
 function Body({
   message,
   card,
