@@ -203,7 +203,10 @@ export class Replica {
   onConnectionChange(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
     this.context.nowMs = nowMs;
     if (!this.isPeer(id)) return [];
-    this.context.peers.get(id).connected = state === 'up';
+    const peer = this.context.peers.get(id);
+    // A peer that reconnects may be a new process with an empty disk, so it is not reported as a voter until it says so again.
+    if (state === 'up' && !peer.connected) peer.voting = false;
+    peer.connected = state === 'up';
     if (state === 'down') {
       this.election.onConnectionDown(id);
       this.proposer.onConnectionDown(id);

@@ -104,4 +104,19 @@ describe('three servers', () => {
     await cluster.pass(3000);
     expect(await stateOfOther()).toBe('follower');
   });
+
+  test('a restarted server is not reported as healthy while it has connected but sent nothing yet', async () => {
+    let muted = 0;
+    const cluster = await VirtualCluster.start({ limits: {}, loses: (from) => from === muted });
+    const [requested, other] = cluster.ids.filter((id) => id !== cluster.leader()) as [number, number];
+    await cluster.enter(requested, 1);
+    cluster.kill(other);
+    cluster.wipe(other);
+    await cluster.pass(200);
+    muted = other;
+    await cluster.startServer(other);
+    await cluster.pass(50);
+    const { servers } = await cluster.sendQuery(requested, 1, { type: 'cluster', id: 6 }, 'cluster');
+    expect(servers.find(({ id }) => id === other)?.state).toBe('recovering');
+  });
 });
