@@ -1,4 +1,4 @@
-/** In a room for announcements, only moderators start messages, and everybody reacts and replies in threads. */
+/** In an announcements room, only moderators may post top-level messages. Every member may react, and reply in threads. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { eventsOf } from '../../../src/chat/values/events';
@@ -23,7 +23,7 @@ class Scene extends ServerHarness {
     this.does(ANN, announcements(true), { ...MESSAGE, text: 'news' });
   }
 
-  /** @returns the codes of the refusals */
+  /** Submits the commands as `who`. @returns the error codes of the commands that were refused */
   does(who: number, ...commands: readonly Command[]): readonly string[] {
     const before = this.sent.get(who) ?? 1;
     const failed = this.toldTo(who, 'failed').length;
@@ -35,7 +35,7 @@ class Scene extends ServerHarness {
       .map(({ code }) => code);
   }
 
-  /** The last event that Ann has received. */
+  /** Returns the newest event in the room's history, as the moderator Ann sees it. */
   lastEvent() {
     this.request(ANN, { type: 'history', id: 1, room, before: 0, limit: 50 });
     return eventsOf(this.toldTo(ANN, 'history').at(-1)?.runs ?? []).at(-1);
@@ -99,7 +99,7 @@ test.each(['@channel', '@here'])(
   },
 );
 
-test('a member cannot get text into an announcements room through a lock or a leave message', () => {
+test('a member cannot post text to an announcements room by using the reason of a lock or of a leave command', () => {
   const scene = new Scene();
   expect(scene.does(BOB, { type: 'join', room: 'dev' }, { ...LOCK, room: '' })).toEqual([]);
   expect(scene.lastEvent()?.text).toBe('news');
@@ -117,7 +117,7 @@ test('members gain no rights in an announcements room when its last moderator is
 test.each<[string, Command]>([
   ['the option is turned off', announcements(false)],
   ['they become a moderator', { type: 'set-moderator', room, who: 'bob', on: true }],
-])("a member's client learns that they may start messages when %s", (_, command) => {
+])("a member's client is told that the member may now post in an announcements room when %s", (_, command) => {
   const scene = new Scene();
   const repliesOnly = () => {
     scene.request(BOB, { type: 'sidebar', id: 1, room, from: 0, watch: true });

@@ -1,4 +1,4 @@
-/** A server's rate limits count a bot together with its owner. */
+/** A bot shares the rate limits of its owner, so that nobody can multiply their own limits by creating bots. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
@@ -12,11 +12,11 @@ const [ADMIN, MAL, HONEST] = [1, 2, 3];
 const SECONDS = 20;
 const POSTS_PER_SECOND = 10;
 const QUERIES_PER_SECOND = 40;
-/** What one person may do in `SECONDS`, without bursts. */
+/** The number of posts and queries that the rate limits allow one person in `SECONDS`, not counting bursts. */
 const POSTS_OF_ONE = SESSIONS_AT_FULL_RATE * POSTS_PER_SECOND * SECONDS;
 const QUERIES_OF_ONE = QUERIES_PER_SECOND * SECONDS;
 
-/** Mal has invited somebody honest, and has made twelve bots. */
+/** A server on which a malicious member (Mal) has created twelve bots, and has also invited one honest member. */
 class Crowd {
   readonly server = new ServerHarness(
     {
@@ -56,7 +56,7 @@ class Crowd {
     this.server.submit(who, who, seq, [command]);
   }
 
-  /** Each account posts and queries as fast as it is answered. @returns the completed posts and queries of each */
+  /** Lets each account post and query as fast as the server answers. @returns how many posts and queries each account completed */
   race(racers: readonly number[]): ReadonlyMap<number, { posts: number; queries: number }> {
     const { server } = this;
     const done = new Map(racers.map((who) => [who, { posts: 0, queries: 0 }]));
@@ -79,7 +79,7 @@ class Crowd {
     return done;
   }
 
-  /** The greedy accounts' total posts and queries, as multiples of one person's limit. */
+  /** Returns the total posts and queries of Mal's bots, as multiples of one person's limit. */
   inPeople(done: ReturnType<Crowd['race']>): readonly number[] {
     const sum = (what: 'posts' | 'queries') => this.greedy.reduce((all, who) => all + (done.get(who)?.[what] ?? 0), 0);
     return [sum('posts') / POSTS_OF_ONE, sum('queries') / QUERIES_OF_ONE].map(Math.round);
@@ -88,7 +88,7 @@ class Crowd {
 
 const nickOf = (who: number) => `x${'abcdefghjkmnpqrstuvwxyz'[who]}`;
 
-test("bots share their owner's rate limits, and do not slow down the owner's invitees", () => {
+test("bots share their owner's rate limits, and do not slow down a member whom the owner has invited", () => {
   const crowd = new Crowd();
   const done = crowd.race([...crowd.greedy, HONEST]);
   expect(crowd.inPeople(done)).toEqual([1, 1]);

@@ -1,4 +1,4 @@
-/** Replies, edits and deletions at a server, and what is left of a deleted text in its answers and files. */
+/** Tests replies, edits and deletions, and checks that a deleted text disappears from a server's responses and from its files. */
 
 import type { AnswerCommand, Command, PlainCommand } from '../../../src/chat/api/commands';
 import { queryOf } from '../../../src/chat/api/queries';
@@ -18,7 +18,7 @@ const SECRET = 'tulip-4711';
 const edit = (index: number, text: string, room = 'lobby'): Command => ({ type: 'edit', room, index, text });
 const remove = (index: number, room = 'lobby'): Command => ({ type: 'delete', room, index });
 
-/** Ann is the admin. */
+/** A server with two members in the lobby: Ann, who is the admin, and Bob. */
 class Scene extends ServerHarness {
   private readonly sent = new Map<number, number>();
 
@@ -39,7 +39,7 @@ class Scene extends ServerHarness {
     return this.toldTo(who, 'failed').map(({ message }) => message);
   }
 
-  /** Lets a second pass, in which all work on files is done. */
+  /** Advances the clock by one second, and completes all pending file tasks. */
   async settle(): Promise<void> {
     for (let turn = 0; turn < 5; turn += 1) {
       this.pass(200, 100);
@@ -47,7 +47,7 @@ class Scene extends ServerHarness {
     }
   }
 
-  /** The current responses to a history request, a search and a replay, as one text. */
+  /** Requests the history, a search and a replay of the log, and returns all message texts of the responses as one string. */
   answers(): string {
     const before = this.told.length;
     this.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 });
@@ -120,7 +120,7 @@ describe.each<[string, Command, (text: string) => Command]>([
     expect(await scene.inFiles()).toContain('harmless');
   });
 
-  test('again and again causes at most one disk erasure per two `erasePauseMs` intervals', async () => {
+  test('many times in a row triggers at most one disk erasure per two `erasePauseMs` intervals', async () => {
     const scene = new Scene().does(ANN, first);
     for (let turn = 0; turn < 7; turn += 1) {
       scene.does(ANN, replace(`text ${turn}`)).pass(LIMITS.server.erasePauseMs / 2, 1000);
@@ -147,7 +147,7 @@ test('a replayed message has the mentions of its latest edit, before and after t
   }
 });
 
-test('a person at their quota of pending edits can still shorten and delete, and others can still edit', async () => {
+test('a member who has reached the quota of edits awaiting erasure can still shorten or delete messages, and others can still edit', async () => {
   const scene = new Scene().does(BOB, ...Array.from({ length: 65 }, () => say('x'))).does(ANN, say('x'));
   const long = 'y'.repeat(MAX_EDIT_BYTES_OF_ONE / 64 - EDIT_BYTES);
   for (let index = 1; index <= 65; index += 1) scene.does(BOB, edit(index, long));
@@ -219,7 +219,7 @@ test('commands keep their order while a message is looked up on the disk', async
   expect(delivered.slice(-3).map(({ text }) => text)).toEqual(['first', 'between', 'second']);
 });
 
-test('an admin cannot delete the notice that they have recovered an account', () => {
+test('an admin cannot delete the notice that tells a member that the admin has recovered their account', () => {
   const scene = new Scene()
     .does(ANN, { type: 'recover', nick: 'bob', code: 'a'.repeat(32) })
     .does(ANN, remove(1, '@bob'));
@@ -246,7 +246,7 @@ test('erasures run at most once per `erasePauseMs`, and leave no small segments 
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test('a person at their quota of pending deletions does not block deletions by others', async () => {
+test('a member who has reached the quota of deletions awaiting erasure does not block deletions by others', async () => {
   const scene = new Scene();
   for (let from = 1; from <= MAX_UNERASED_OF_ONE + 1; from += 128) {
     const indexes = Array.from({ length: 128 }, (_, at) => from + at);
@@ -274,7 +274,7 @@ test.each<[string, Command]>([
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test("an unconfirmed erase-person reports the person's message count, including ended sessions", async () => {
+test('erase-person without confirmation only reports how many messages it would erase, including those of closed sessions', async () => {
   const scene = new Scene().does(ANN, say('stays'));
   scene.does(
     BOB,
@@ -320,7 +320,7 @@ describe('a deleted text that a bot resends is erased from disk again', () => {
   test.each([
     ['once', () => once],
     ['advance', advance],
-  ])('when it is nested in the command `%s`', async (_, carrier) => {
+  ])('when the post is wrapped in the command `%s`', async (_, carrier) => {
     const scene = new Scene({ erasePauseMs: 0 }).does(BOB, { type: 'add-consumer', name: 'main' });
     const command = carrier(scene.core.status().position);
     scene.does(ANN, say('before')).does(BOB, command);
@@ -335,7 +335,7 @@ describe('a deleted text that a bot resends is erased from disk again', () => {
   });
 });
 
-test('erasing a person erases the reasons that they gave for locks', async () => {
+test('erasing a person also erases the reason texts of the locks that the person requested', async () => {
   const lock = { type: 'lock', name: 'staging', room: 'lobby', text: SECRET, leaseMs: 60_000, wait: true } as const;
   const scene = new Scene().does(BOB, { ...lock, claim: 'holds' }, { ...lock, claim: 'waits' }).does(ANN, say('after'));
   expect(scene.answers()).toContain(SECRET);
@@ -346,7 +346,7 @@ test('erasing a person erases the reasons that they gave for locks', async () =>
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test('a profile is erased with its person', async () => {
+test('erasing a person also erases their profile from the disk', async () => {
   const profile = { type: 'set-profile', who: '', name: SECRET, title: SECRET, timeZone: 'Africa/Lagos' } as const;
   const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, profile, say('hi')).does(ANN, say('x'.repeat(2000)));
   await scene.settle();
@@ -355,7 +355,7 @@ test('a profile is erased with its person', async () => {
   expect(await scene.inFiles()).not.toMatch(new RegExp(`${SECRET}|Lagos`));
 });
 
-test('a guest is sent changes only of the profiles of people in their rooms', () => {
+test('a guest receives profile updates only for people who share a room with the guest', () => {
   const scene = new Scene().does(ANN, { type: 'make-guest', who: 'bob', until: 0 });
   scene.request(BOB, { type: 'query', id: 1, what: 'profiles', args: {} });
   scene.request(BOB, {
@@ -416,7 +416,7 @@ describe('threads', () => {
     }
   });
 
-  test('a thread whose first message is deleted keeps its summary, and can be answered', async () => {
+  test('a thread keeps its reply count and accepts new replies after its first message is deleted', async () => {
     const scene = new Scene().does(ANN, say('root')).does(BOB, reply(1)).does(ANN, remove(1));
     await scene.settle();
     await scene.does(BOB, reply(1)).work();
@@ -428,7 +428,7 @@ describe('threads', () => {
     expect(withLater(root, eventsOf(later))).toMatchObject({ deleted: true, thread: { count: 2 } });
   });
 
-  test('a deleted reply leaves the thread and its summary, and its tombstone stays out of the room', async () => {
+  test('a deleted reply is removed from the thread and its reply count, and its placeholder is not shown in the room', async () => {
     const scene = new Scene().does(ANN, say('root'), reply(1)).does(ANN, reply(2)).does(BOB, reply(1));
     scene.does(ANN, edit(3, 'better')).does(BOB, remove(4));
     for (const _ of ['hidden', 'erased']) {

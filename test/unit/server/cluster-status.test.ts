@@ -2,7 +2,7 @@
 import { ServerHarness, say } from './harness';
 import { VirtualCluster } from './virtual';
 
-/** Alice posted one message on a single server. */
+/** Creates a single server on which Alice has posted one message. */
 function saidToOne(): ServerHarness {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
@@ -23,7 +23,7 @@ describe('a single server', () => {
     expect(balancers()).toMatchObject([{ isUp: false }]);
   });
 
-  test('answers only cluster status queries from a client without a session, and rate-limits those', () => {
+  test('lets a client without a session query only the cluster status, and rate-limits those queries', () => {
     const server = saidToOne();
     server.assign(8);
     server.request(8, { type: 'query', id: 5, what: 'rooms', args: {} });
@@ -37,7 +37,7 @@ describe('a single server', () => {
 });
 
 describe('three servers', () => {
-  test('every server knows the state of all, including the silent ones', async () => {
+  test('any server reports the state of all servers, including those that have stopped responding', async () => {
     const cluster = await VirtualCluster.start({ limits: {} });
     const leader = cluster.leader();
     const [requested, other] = cluster.ids.filter((id) => id !== leader) as [number, number];
@@ -52,7 +52,7 @@ describe('three servers', () => {
     expect(of(other)).toMatchObject({ state: 'follower', clients: 0 });
     cluster.kill(leader);
     cluster.kill(other);
-    // Their connections closed, so everybody knows at once that they and their clients are gone.
+    // The connections to the killed servers close, so the survivor knows at once that those servers and their clients are gone.
     await cluster.pass(200);
     const soon = await cluster.sendQuery(requested, 1, { type: 'cluster', id: 8 }, 'cluster');
     for (const { id, state, clients } of soon.servers)

@@ -1,4 +1,4 @@
-/** Lost PUB/SUB messages cost time, but never a message. On real sockets. */
+/** Tests on real sockets that losing PUB/SUB messages between servers only delays chat messages, and never loses one. */
 import type { MessageEvent } from '../../../src/client/session/events';
 import { seededRandom } from '../../../src/lib/prng';
 import { until } from '../../support/harness/until';
@@ -12,7 +12,7 @@ afterEach(async () => {
   cluster = undefined;
 });
 
-/** Posts on one client while another one listens, and waits until both have everything. */
+/** Posts on one client while another listens, and waits until every post is acknowledged and has reached the listener. */
 async function converse(running: LocalCluster): Promise<readonly MessageEvent[]> {
   const heard: MessageEvent[] = [];
   const joined = new Set<string>();
@@ -22,7 +22,7 @@ async function converse(running: LocalCluster): Promise<readonly MessageEvent[]>
     if (event.type === 'room-event' && event.event === 'join') joined.add(event.nick);
   });
   listener.post({ type: 'join', room: 'lobby' });
-  // The other client has to join later, because nobody is told who was there before.
+  // The speaker must join after the listener, because the listener sees only the joins that follow its own.
   await until('the listener has joined', () => joined.has('listener'));
   const speaker = running.client('speaker', (event) => {
     if (event.type === 'ack') acks += 1;

@@ -1,4 +1,4 @@
-/** What the server's core tells its clients, and when. The test does all steps by hand. */
+/** Tests what the server core sends to its clients, and when. The tests drive the clock, the disk and the requests by hand. */
 
 import { eventsOf } from '../../../src/chat/values/events';
 import { openRequest, salt, sessionId } from '../../support/people';
@@ -36,7 +36,7 @@ test('a client receives a message that was committed in the same round that open
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.assign(8);
-  // Commands that arrive while two rounds are under way are collected into one.
+  // While two log rounds are in flight, the server batches all further commands into a single round.
   server.diskWorks = false;
   server.submit(7, 1, 2, [say('one')]);
   server.submit(7, 1, 3, [say('two')]);
@@ -99,7 +99,7 @@ test('a client that is still catching up is told the outcomes of its commands', 
   expect(server.toldTo(9, 'failed')).toMatchObject([{ seq: 3, code: 'bad-text' }]);
 });
 
-test('repeated commands have the same outcome, and are posted once', () => {
+test('a resent command is acknowledged with its original result, and is posted only once', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.submit(7, 1, 2, [say('once')]);
@@ -139,7 +139,7 @@ test('commands for another session than the open one are refused', () => {
   expect(server.core.status().position).toBe(1);
 });
 
-test('a client gets no events until it has read up to the end, and misses none after that', () => {
+test('a resumed client gets no live events until it has caught up, and misses none afterwards', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.enter(8, 2, 'bob');
@@ -248,7 +248,7 @@ test('when the clock of a single server jumps, no room loses messages and nobody
   expect(told.filter(({ online }) => !online)).toEqual([]);
 });
 
-test('a request from a client that is not assigned to this server sends it back to the balancer', () => {
+test('a request from a client that is not assigned to this server makes the server ask the balancer to unassign it', () => {
   const server = new ServerHarness();
   server.request(99, { type: 'read', after: 0 });
   expect(server.effects).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 99 } });
@@ -287,7 +287,7 @@ describe('events that are no longer in memory', () => {
     expect(server.toldTo(9, 'deliver').flatMap(({ runs }) => eventsOf(runs).map(({ text }) => text))).toEqual(['now']);
   });
 
-  test('can be paged back to in a room', async () => {
+  test("are returned when a client pages back through a room's history", async () => {
     const server = await longAgo();
     server.request(8, { type: 'history', id: 5, room: 'lobby', before: 11, limit: 3 });
     expect(server.toldTo(8, 'history')).toEqual([]);
@@ -308,7 +308,7 @@ describe('events that are no longer in memory', () => {
   });
 });
 
-test('if a message with commands is lost, the client only has to send them again', () => {
+test('after a request with commands is lost, resending the commands posts them in their original order', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   const { committed } = server.core.status();
@@ -352,7 +352,7 @@ test('a page of events never exceeds the size limit of a wire message', () => {
   expect([last?.more, eventsOf(last?.runs ?? []).map(({ index }) => index)]).toEqual([true, [8, 9]]);
 });
 
-test('a client that posts too fast is told so, and all its messages are posted in time', () => {
+test('a client that posts too fast is told that it is throttled, and all its messages are eventually posted', () => {
   const server = new ServerHarness({ postsPerSecond: 100, postBurst: 20 });
   server.enter(7, 1, 'alice');
   for (let seq = 2; seq <= 41; seq += 1) server.submit(7, 1, seq, [say(`line ${seq}`)]);
@@ -477,7 +477,7 @@ describe('a server with a budget of one query per tick', () => {
   });
 });
 
-test('a server that does not hear the balancer says that it cannot serve, until it hears it again', () => {
+test('a server reports itself as not serving while it gets no heartbeats from the balancer, and as serving once they resume', () => {
   const server = new ServerHarness();
   const hear = () => server.core.onBalancer({ type: 'beat', instance: 'b' });
   const says = () => {

@@ -21,12 +21,12 @@ import { memoryDatabase } from '../store/search/in-memory';
 
 export const LIMITS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 
-/** No limit on posts, unless the test is about that. */
+/** Rate limits that are too high to be reached. They are the default, and tests of rate limiting override them. */
 export const FAST = { postsPerSecond: 1_000_000, postBurst: 1_000_000 };
 
 export class ServerHarness {
   nowMs = 1000;
-  /** How far the machine's clock is ahead. */
+  /** How far the server's wall clock is ahead of the correct time. */
   aheadMs = 0;
   /** Whether writes become durable at once. */
   diskWorks = true;
@@ -36,7 +36,7 @@ export class ServerHarness {
   private readonly waiting: Extract<ServerEffect, { readonly type: 'persist' }>[] = [];
   readonly disk = new MemoryDisk();
   readonly storage = memoryStorage(this.disk);
-  /** Work on files that is not done yet. */
+  /** File tasks that the core has requested. They wait here until the test calls `work`. */
   readonly files: Extract<ServerEffect, { readonly type: 'files' }>[] = [];
   readonly index = memoryDatabase();
   readonly core: ServerCore;
@@ -73,7 +73,7 @@ export class ServerHarness {
     this.pass(2000);
   }
 
-  /** Lets time pass, tick by tick. */
+  /** Advances the clock by `ms`, and ticks the core every `tickMs`. */
   pass(ms: number, tickMs = 10): void {
     for (const end = this.nowMs + ms; this.nowMs < end; this.nowMs += tickMs) this.perform(this.core.tick());
   }
@@ -95,7 +95,10 @@ export class ServerHarness {
     this.request(assignment, openRequest(client, this.nonce(assignment), { nick, logId, ...more }));
   }
 
-  /** Commands that arrive while two rounds are under way are collected into one. @param begin starts two rounds */
+  /**
+   * Puts the commands of `send` into a single log round, by holding back disk writes while earlier rounds are in flight.
+   * @param begin must start two rounds, after which the server batches further commands
+   */
   inOneRound(begin: () => void, send: () => void): void {
     this.diskWorks = false;
     begin();
@@ -105,12 +108,12 @@ export class ServerHarness {
     this.pass(10);
   }
 
-  /** Proposes a rescue, as `synod people recover --server-key` does. */
+  /** Proposes a rescue (an account recovery that is authorized by a server key), as `synod people recover --server-key` does. */
   rescue(rescue: Rescue): void {
     this.perform(this.core.proposeRescue(rescue));
   }
 
-  /** The nonce that has to be signed on this assignment. */
+  /** Requests a login challenge on this assignment, and returns the nonce that the client must sign. */
   nonce(assignment: number): Uint8Array {
     this.request(assignment, { type: 'greet' });
     const challenge = this.toldTo(assignment, 'challenge').at(-1);
@@ -118,7 +121,7 @@ export class ServerHarness {
     return challenge.nonce;
   }
 
-  /** Opens a session on a new assignment, reads up to the end, and joins the lobby. */
+  /** Connects a client on a new assignment, opens its session, subscribes it to live events, and joins the lobby. */
   enter(assignment: number, client: number, nick: string): void {
     this.assign(assignment);
     this.open(assignment, client, nick);
@@ -130,7 +133,7 @@ export class ServerHarness {
     this.request(assignment, { type: 'submit', group: groupOf(client, firstSeq, commands, settled) });
   }
 
-  /** Commands that come from no client of this server. */
+  /** Proposes commands as if the client had sent them through another server. */
   forward(client: number, firstSeq: number, commands: readonly Command[]): void {
     this.propose(groupOf(client, firstSeq, commands));
   }
@@ -139,14 +142,14 @@ export class ServerHarness {
     this.perform(this.core.onBackup({ type: 'Forward', serial: 0, commands: [entry] }, 0));
   }
 
-  /** All messages of one type that an assignment got. */
+  /** Returns all messages of the given type that the server has sent to this assignment. */
   toldTo<Type extends ServerMessage['type']>(assignment: number, type: Type): Extract<ServerMessage, { type: Type }>[] {
     return this.told
       .filter(({ assignments, message }) => assignments.includes(assignment) && message.type === type)
       .map(({ message }) => message as Extract<ServerMessage, { type: Type }>);
   }
 
-  /** What is confirmed for an assignment: by an acknowledgement, or because it got the messages of its own session. */
+  /** Returns the commands that were confirmed to a client, either by an explicit ack or by the delivery of its own messages. */
   acked(assignment: number, client: number): readonly AckRun[] {
     return this.told
       .filter(({ assignments }) => assignments.includes(assignment))
@@ -156,7 +159,7 @@ export class ServerHarness {
       });
   }
 
-  /** Makes everything durable that was written. */
+  /** Completes all pending disk writes. */
   sync(): void {
     for (const { then } of this.waiting.splice(0)) this.perform(this.core.onDurable(then));
   }
@@ -178,7 +181,7 @@ export class ServerHarness {
     }
   }
 
-  /** The messages of an assignment have consecutive numbers. */
+  /** Records a message to clients, and checks that the messages to each assignment are numbered consecutively. */
   private tell(to: readonly Addressee[], message: ServerMessage): void {
     for (const { assignment, number } of to) {
       const expected = (this.numbers.get(assignment) ?? 0) + 1;

@@ -1,4 +1,4 @@
-/** Whom a message notifies: what a server delivers, and what it lists in inboxes and followed threads. */
+/** Tests who is notified of a message, as seen in live deliveries, in the inbox and in the list of followed threads. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { MAX_REMINDERS } from '../../../src/chat/features/notifications/reminders';
@@ -68,7 +68,7 @@ test.each(['deliver', 'history'] as const)(
   },
 );
 
-test('somebody outside the room is not mentioned, and on joining gets what named them, but no earlier @channel', () => {
+test('a person who joins a room is notified of earlier messages that mention them by name, but not of an earlier @channel', () => {
   const story = new Story().does(ANN, say('@bob')).does(BOB, { type: 'leave', room, text: '' });
   story.does(ANN, say('@bob'), say('@channel')).does(BOB, { type: 'join', room });
   expect([story.details(ANN)[1], story.unread(BOB)]).toEqual([{}, [2]]);
@@ -100,7 +100,7 @@ test('people who write in a thread follow it, and it is marked read separately f
   ]);
 });
 
-test('a reply that overtakes its parent is applied when it is sent again', () => {
+test('a reply that reaches the server before its parent message is committed is applied when the client resends it', () => {
   const story = new Story();
   story.server.inOneRound(
     () => story.does(BOB, say('may I?')),
@@ -158,18 +158,18 @@ test.each<Command>([
   reply(2),
   { type: 'react', room, index: 2, emoji: 'x', on: true },
   later(2),
-])('the command "$type" settles one @channel message for its sender only, until they mark it unread', (command) => {
+])('the command "$type" on an @channel message clears that notification only for the member who sent the command, until it is marked unread', (command) => {
   const story = new Story().does(ANN, say('@bob'), say('@channel'), say('@bob')).does(BOB, command);
   expect([story.unread(BOB), story.unread(EVE)]).toEqual([[1, 3], [2]]);
   expect(story.does(BOB, { type: 'mark-unread', room, index: 2 }).unread(BOB)).toEqual([1, 2, 3]);
 });
 
-test('a mention that IRC has only delivered stays unread', () => {
+test('a mention stays unread if it was only marked as delivered to an IRC client', () => {
   const story = new Story().does(ANN, say('@bob')).does(BOB, { type: 'read', room, index: 1, onlyDelivered: true });
   expect(story.unread(BOB)).toEqual([1]);
 });
 
-test('somebody who is added to a room is told, and gets the messages that still name them, once', () => {
+test('a person who is added to a room gets a notice, and is notified once of the earlier messages that still mention them', () => {
   const story = new Story().does(ANN, { type: 'join', room: 'ops' });
   for (const text of ['@bob', '@bob', '@bob @eve', '@eve']) story.does(ANN, { ...say(text), room: 'ops' } as Command);
   story.does(ANN, { type: 'edit', room: 'ops', index: 1, text: 'nobody' }, { type: 'delete', room: 'ops', index: 2 });
@@ -181,7 +181,7 @@ test('somebody who is added to a room is told, and gets the messages that still 
   expect(story.does(BOB, { ...leave, room: 'ops' }, { type: 'join', room: 'ops' }).unread(BOB)).toEqual([]);
 });
 
-test('a person saves a limited number of messages, also outside their rooms, and a deleted one keeps its place', () => {
+test('a person can save a limited number of messages for later, even from rooms they have left, and deleted messages still count', () => {
   const story = new Story().does(BOB, leave);
   for (let index = 1; index <= MAX_REMINDERS + 1; index += 1) story.does(ANN, say('to do')).does(BOB, later(index));
   expect(story.server.toldTo(BOB, 'failed')).toMatchObject([{ message: expect.stringContaining('the most allowed') }]);
@@ -189,12 +189,12 @@ test('a person saves a limited number of messages, also outside their rooms, and
   expect([story.rows(BOB, 'reminders').length, story.rows(ANN, 'reminders')]).toEqual([MAX_REMINDERS, []]);
 });
 
-test.each([1, 9e15])('a reminder at the time %d is refused', (at) => {
+test.each([1, 9e15])('a reminder with the out-of-range time %d is refused', (at) => {
   const story = new Story().does(ANN, say('to do')).does(BOB, { type: 'later', room, index: 1, at, on: true });
   expect([story.server.toldTo(BOB, 'failed').length, story.rows(BOB, 'reminders')]).toEqual([1, []]);
 });
 
-test('a full name that begins with the username of somebody else does not get their mentions', () => {
+test("a person whose full name begins with another person's username does not receive that person's mentions", () => {
   const story = new Story().does(EVE, { type: 'set-profile', who: '', name: 'Eve', realName: 'Bob please' });
   story.does(ANN, say('@Bob please sign'));
   expect([story.unread(BOB), story.unread(EVE)]).toEqual([[1], []]);

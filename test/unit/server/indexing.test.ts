@@ -1,4 +1,4 @@
-/** What a server copies for its search index stays in proportion to the messages, however many rooms they are spread over. */
+/** Tests that the data copied for the search index grows only with the number of messages, and not with the number of rooms. */
 import type { Command } from '../../../src/chat/api/commands';
 import { blocksIn, runsOf } from '../../../src/store/history/block';
 import { searchRequest } from '../store/search/in-memory';
@@ -7,7 +7,7 @@ import { ServerHarness, say } from './harness';
 const ROOMS = Array.from({ length: 128 }, (_, at) => `r${at}`);
 const IN_EACH_ROOM = ROOMS.map((room) => say('hello', room));
 
-/** @returns how many events the index was given to catch up after these groups of commands */
+/** Submits the command groups, and triggers indexing with a search. @returns how many events were passed to the index */
 async function copiedAfter(groups: readonly (readonly Command[])[]): Promise<number> {
   const server = new ServerHarness({ snapshotBytes: 1e9, snapshotRounds: 1e9 });
   server.enter(1, 1, 'ann');

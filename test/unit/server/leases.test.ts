@@ -69,7 +69,7 @@ describe('on one server', () => {
 });
 
 describe('in a cluster', () => {
-  /** A client of a follower holds the lock. */
+  /** Starts a cluster in which a client that is connected to a follower holds the lock. */
   async function holding(loses = (_from: number, _to: number) => false) {
     const cluster = await VirtualCluster.start({ limits: {}, loses });
     const leader = cluster.leader();

@@ -1,4 +1,4 @@
-/** Servers with different configurations all follow the log, and the log gets the configuration of its leader. */
+/** Tests that the leader writes its configured limits to the log, and that all servers apply those instead of their own. */
 import type { ChatLimits } from '../../../src/chat/values/limits';
 import type { ServerCore } from '../../../src/server/core';
 import type { ServerContext } from '../../../src/server/state/context';
@@ -37,7 +37,7 @@ test("a new leader's configured limits are logged once and apply on all servers,
   expect(logged(cluster.core(next))).toBe(rounds);
 });
 
-test('a message is refused by the limits in the log, not by those of the server that gets it', async () => {
+test("a message's length is checked against the limits in the log, not against the configuration of the receiving server", async () => {
   const cluster = await VirtualCluster.start({ limits: {}, chat: (server) => ({ textBytes: textBytes(server) }) });
   const leader = cluster.leader();
   const others = cluster.ids.filter((id) => id !== leader);

@@ -1,4 +1,4 @@
-/** A whole cluster in this process, on real sockets. Published messages get lost on purpose. */
+/** Runs a whole cluster in this process, on real sockets. It can drop published messages to simulate a lossy network. */
 
 import { type RunningBalancer, runBalancer } from '../../../src/balancer/process';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
@@ -29,7 +29,7 @@ import { memoryIndex } from '../store/search/in-memory';
 
 const NEVER_MS = 3_600_000;
 
-/** With one server there is no other to turn to, and silence only means that the machine is slow. */
+/** Disables the silence timeouts. With a single server there is nothing to fail over to, and silence only means a slow machine. */
 function withoutSilenceTimeouts(limits: Limits): Limits {
   return {
     ...limits,
@@ -76,7 +76,7 @@ export class LocalCluster {
       access,
       limits: {
         ...(size === 1 ? withoutSilenceTimeouts(limits) : limits),
-        // Even a small chat has snapshots in parts.
+        // A tiny part size makes even a small test chat split its snapshots into several parts.
         server: { ...limits.server, snapshotPartBytes: 100 },
       },
     };
@@ -112,7 +112,7 @@ export class LocalCluster {
     return client;
   }
 
-  /** Asks for the status until the condition holds. */
+  /** Polls the cluster status until the condition holds. */
   async until(what: string, wanted: (report: ClusterReport) => boolean): Promise<ClusterReport> {
     const deadline = performance.now() + PATIENCE_MS;
     for (;;) {

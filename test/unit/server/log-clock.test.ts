@@ -1,4 +1,7 @@
-/** The log's time does not depend on any single clock. */
+/**
+ * Tests that one wrong server clock cannot corrupt the log's time. The log has two times: the timestamp that messages show, and a
+ * monotonic time, which does not follow clock jumps.
+ */
 import { ChatMachine } from '../../../src/chat/machine';
 import { LogClock } from '../../../src/server/state/log-clock';
 
@@ -8,11 +11,11 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 const START_MS = 1_700_000_000_000;
 
-/** A server that keeps the log's time. Its monotonic clock starts at its own start. */
+/** A simulated server that has only a `LogClock`. Its monotonic clock restarts from zero whenever the server starts. */
 class Server {
-  /** How far its clock is ahead of the right time, milliseconds. */
+  /** How far this server's wall clock is ahead of the correct time, in milliseconds. */
   aheadMs = 0;
-  /** How much too fast its clock runs. With 1 it runs twice as fast. */
+  /** The rate at which this server's wall clock gains time. With a drift of 1, it runs at twice the correct speed. */
   drift = 0;
   isUp = true;
   readonly warnings: string[] = [];
@@ -35,12 +38,12 @@ class Server {
   }
 }
 
-/** Servers that hear each other every few seconds. Each time, the leader adds an empty batch to the log. */
+/** Simulated servers that exchange their clock readings every few seconds. Each time, the leader commits an empty batch. */
 class Cluster {
   timeMs = START_MS;
   readonly chat = new ChatMachine();
   readonly servers: readonly Server[];
-  /** Nobody posts, so the leader adds nothing to the log. */
+  /** While this is true, the leader commits nothing, as in a cluster where nobody posts. */
   isIdle = false;
   private leader = 0;
   private round = 0;
@@ -62,7 +65,7 @@ class Cluster {
     for (const { clock } of this.up) clock.onLeader(this.server(id).clock === clock);
   }
 
-  /** Restarts a server with only the log. It soon hears the other servers' clocks. */
+  /** Restarts a server, which keeps only the log, and lets it receive the clock readings of the other servers. */
   restart(id: number): void {
     const server = this.server(id);
     server.isUp = true;
@@ -82,7 +85,7 @@ class Cluster {
     }
   }
 
-  /** How far the log's two times are from the right one, in seconds. */
+  /** How far the log's timestamp and its monotonic time are from the correct time, in seconds. */
   get error(): readonly [date: number, monotonicTime: number] {
     const { time, monotonicTime } = this.chat;
     return [Math.round((time - this.timeMs) / 1000), Math.round((monotonicTime - this.timeMs) / 1000)];
@@ -108,7 +111,7 @@ class Cluster {
 describe.each([
   ['the leader', 1],
   ['a follower', 2],
-])('log timestamps ignore one wrong clock of three, that of %s,', (_, id) => {
+])('in a cluster of three, log timestamps ignore a wrong clock on %s', (_, id) => {
   test.each([60 * DAY_MS, -60 * DAY_MS])('when the clock is %d ms ahead', (aheadMs) => {
     const cluster = new Cluster(3);
     cluster.server(id).aheadMs = aheadMs;
@@ -128,7 +131,7 @@ describe.each([
     expect(cluster.error).toEqual([0, 0]);
   });
 
-  test('even if its server leads later, after a restart, while one of the others is gone', () => {
+  test('even if that server restarts and becomes the leader while another server is down', () => {
     const cluster = new Cluster(3);
     cluster.server(id).aheadMs = 60 * DAY_MS;
     cluster.server(3).isUp = false;
@@ -143,7 +146,7 @@ describe.each([
   });
 });
 
-describe.each([1, 3])('when most clocks of %d servers jump', (count) => {
+describe.each([1, 3])('when the clocks of a majority of %d servers jump', (count) => {
   test.each([60 * DAY_MS, -60 * DAY_MS])('by %d ms, timestamps follow but monotonic time does not', (aheadMs) => {
     const cluster = new Cluster(count);
     const set = (ms: number) => {
@@ -211,7 +214,7 @@ describe('downtime of the whole cluster', () => {
     expect(cluster.error).toEqual([0, 0]);
   });
 
-  test('is zero for a server that is restarted while the others run', () => {
+  test('is not added when only one server was restarted while the others kept running', () => {
     const cluster = new Cluster(3);
     cluster.server(3).isUp = false;
     cluster.pass(DAY_MS / 8);
@@ -223,7 +226,7 @@ describe('downtime of the whole cluster', () => {
   });
 });
 
-test('every server reports a wrong clock once, and again when it is right', () => {
+test('every server warns once about a wrong clock in the cluster, and logs again when that clock is corrected', () => {
   const cluster = new Cluster(3);
   const wrong = cluster.server(2);
   wrong.aheadMs = -3 * HOUR_MS;
@@ -259,7 +262,7 @@ test('a new leader adopts a later monotonic time from a round of the previous le
 });
 
 test.each([9 * DAY_MS, -9 * DAY_MS])(
-  'with no time in the log and two clocks %d ms apart, a leader takes the earlier, and nothing expires when a third corrects it',
+  "in a new log, a leader whose clock differs from its peer's by %d ms uses the earlier time, and a third clock causes no monotonic jump",
   (aheadMs) => {
     let nowMs = START_MS;
     const { clock } = new Server(1, [1, 2, 3], () => nowMs, new ChatMachine());

@@ -1,4 +1,4 @@
-/** Which mails a server hands to which gateway, who may change an address, and what a test and the admins are told. */
+/** Tests which mails a server hands to a gateway, who may change an e-mail address, and how delivery problems are reported. */
 
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { type QueryKind, queryOf, type RowsOf } from '../../../src/chat/api/queries';
@@ -62,7 +62,7 @@ class Story {
     return this;
   }
 
-  /** @returns why the command was refused; '' if it was not */
+  /** Submits a command as `who`. @returns the error message, or '' if the command was accepted */
   refusalOf(who: number, command: Command): string {
     const refusals = () => this.server.toldTo(who, 'failed');
     const before = refusals().length;
@@ -95,7 +95,7 @@ class Story {
     return this.rows(ANN, 'channel-problems').map(({ text }) => text);
   }
 
-  /** Why Ann's urgent message would not reach @oncall. */
+  /** Returns the reasons why an urgent message from Ann would not reach the members of @oncall. */
   unreachable(): readonly string[] {
     this.server.request(ANN, { ...queryOf('unreachable', { room: 'lobby', nicks: ['oncall'], urgent: true }), id: 1 });
     const rows = this.server.toldTo(ANN, 'answer').at(-1)?.rows as RowsOf<'unreachable'>;
@@ -107,7 +107,7 @@ class Story {
     return this.server.toldTo(GATEWAY, 'mails').at(-1) as MailsAnswer;
   }
 
-  /** Acts as a gateway without a mail server does, once. */
+  /** Polls once as a gateway that sends push notifications but no mail, and reports `result` for each push. */
   pushes(result: CommandOf<'pushed'>['result'] = 'done'): PushesAnswer['pushes'] {
     this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
     const { notifications, pushes } = this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
@@ -119,7 +119,7 @@ class Story {
     return pushes;
   }
 
-  /** Acts as the gateway until no mail is due. */
+  /** Acts as the mail gateway until no mail is due, and reports `outcome` for each mail. @returns the mails */
   mails(outcome: CommandOf<'mailed'>['result'] = 'accepted'): readonly MailMessage[] {
     const written: MailMessage[] = [];
     for (;;) {
@@ -140,7 +140,7 @@ class Story {
 }
 
 describe('an urgent message', () => {
-  test('is mailed at once despite a pause, at each step with another ID in one thread, until it is acknowledged', () => {
+  test('is mailed at once even if notifications are paused, and again at each escalation step in the same mail thread, until acknowledged', () => {
     const story = Story.withMailbox({ type: 'pause', minutes: 60 }).does(ANN, urgent('@bob wake up'));
     const [first, none] = story.mails();
     const [second] = story.passMinutes(5.5).mails();
@@ -149,26 +149,26 @@ describe('an urgent message', () => {
     expect(story.passMinutes(5).does(BOB, { type: 'acknowledge', room: 'lobby', index: 1 }).mails()).toEqual([]);
   });
 
-  test('is tried again with the same ID if the mail server is down, and not if it refuses', () => {
+  test('is mailed again with the same ID if the mail server was unreachable, but not if the mail server refused it', () => {
     const story = Story.withMailbox().does(ANN, urgent('@bob wake up'));
     const tries = story.mails('unreachable');
     expect([tries.length, story.passMinutes(0.1).mails('refused')]).toEqual([1, tries]);
     expect(story.passMinutes(1).mails()).toEqual([]);
   });
 
-  test('waits for a gateway that asks for mail, and is never handed to one that does not', () => {
+  test('is handed out as a mail only to a gateway that polls for mail, not to one that polls only for pushes', () => {
     const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     expect([...story.pushes(), ...story.pushes()].map(({ form }) => form)).toEqual(['irc']);
     expect(story.mails()).toHaveLength(1);
   });
 
-  test('is pushed while the mail server keeps all mails in flight waiting', () => {
+  test('is still pushed while the maximum number of mails is waiting for the mail server', () => {
     const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     const { mails, pushes } = story.poll(Array.from({ length: MAX_MAILS_IN_FLIGHT }, (_, at) => at + 1));
     expect([mails.length, pushes.length]).toEqual([0, 1]);
   });
 
-  test('is pushed and mailed again if its next step comes while the last one is in flight', () => {
+  test('is pushed and mailed again if the next escalation step is due while the previous notifications are still in flight', () => {
     const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     const { pushes, mails } = story.poll();
     story.passMinutes(5.5);
@@ -180,7 +180,7 @@ describe('an urgent message', () => {
     expect([pushes.length, mails.length, story.pushes().length, story.mails().length]).toEqual([1, 1, 1, 1]);
   });
 
-  test('is mailed without its text once an admin has said so', () => {
+  test('is mailed without its text after an admin has turned off message texts in mail', () => {
     const [mail] = Story.withMailbox().does(ANN, { type: 'mail-texts', on: false }, urgent('@bob secret')).mails();
     expect(mail?.subject).toBe('Urgent: ann in #lobby');
     expect(JSON.stringify(mail)).not.toContain('secret');
@@ -188,7 +188,7 @@ describe('an urgent message', () => {
 });
 
 describe('unread messages', () => {
-  test('that mention the person or are direct go in one mail after 15 minutes', () => {
+  test('that are mentions or direct messages are sent together in one mail after 15 minutes', () => {
     const story = Story.withMailbox(UNREAD, { type: 'level', room: 'lobby', level: 'all' });
     story.does(ANN, say('chatter'), say('@bob one'), direct('two'));
     expect([story.mails(), story.passMinutes(14).mails()]).toEqual([[], []]);
@@ -202,7 +202,7 @@ describe('unread messages', () => {
     ['was deleted', ANN, { type: 'delete', room: 'lobby', index: 1 }],
     ['is in a room that the person has lost', ANN, { type: 'kick', room: 'lobby', who: 'bob', text: '' }],
     ['is no longer wanted', BOB, { type: 'mail-unread', on: false }],
-  ])('are mailed without one that %s', (_, who, command) => {
+  ])('are mailed without a message that %s', (_, who, command) => {
     const story = Story.withMailbox(UNREAD).does(ANN, say('@bob one'), direct('two'));
     story.mails();
     const mails = story.does(who, command).passMinutes(15.1).mails();
@@ -211,15 +211,15 @@ describe('unread messages', () => {
     );
   });
 
-  test('are mailed only after a pause has ended', () => {
+  test("are mailed only after the recipient's notification pause has ended", () => {
     const story = Story.withMailbox(UNREAD, { type: 'pause', minutes: 17 }).does(ANN, direct('one'));
     expect([story.mails(), story.passMinutes(16).mails()]).toEqual([[], []]);
     expect(story.passMinutes(2).mails()).toHaveLength(1);
   });
 });
 
-describe('an address', () => {
-  test('gets nothing but its code until that is entered, by the same person within an hour', () => {
+describe("a member's e-mail address", () => {
+  test('receives only the confirmation code until it is confirmed, which only the same member can do, and only within an hour', () => {
     const story = new Story().does(BOB, SET_ADDRESS).does(ANN, urgent('@bob wake up'));
     const { id } = story.poll().mails[0] ?? { id: 0 };
     const confirm = (code: string): Command => ({ type: 'confirm-mailbox', code });
@@ -235,14 +235,14 @@ describe('an address', () => {
     (email) => expect(new Story().refusalOf(BOB, { type: 'set-mailbox', email })).toMatch(/not an e-mail address/),
   );
 
-  test('is sent only a few codes and invitations in a day for one member', () => {
+  test('cannot be set, and no invitation can be mailed, once the member has used up the daily quota of transactional mail', () => {
     const story = new Story().does(BOB, ...Array.from({ length: LETTERS_OF_MEMBER }, () => SET_ADDRESS));
     expect(story.refusalOf(BOB, SET_ADDRESS)).toMatch(/tomorrow/);
     expect(story.refusalOf(BOB, { type: 'invite-by-mail', nick: 'eve', email: ADDRESS })).toMatch(/tomorrow/);
     expect(story.refusalOf(ANN, SET_ADDRESS)).toBe('');
   });
 
-  test('outlasts further subscriptions, the device that set it, and a new VAPID key', () => {
+  test('is kept when push subscriptions are added, when the device that set it is removed, and when the VAPID key changes', () => {
     const many = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE + 1 }, (_, at) => subscribing(`n${at}`));
     const story = Story.withMailbox(...many, { type: 'unsubscribe', endpoint: ADDRESS }).addsToBob('invite');
     expect(story.refusalOf(BOBS_PHONE, { type: 'remove-device', device: '*', stolen: false })).toBe('');
@@ -250,13 +250,13 @@ describe('an address', () => {
     expect(story.channels(BOBS_PHONE)?.email).toBe(ADDRESS);
   });
 
-  test('cannot be changed or removed with a token that only chats', () => {
+  test('cannot be changed or removed with a chat-only token', () => {
     const story = Story.withMailbox().addsToBob('add-token');
     for (const email of ['', 'thief@example.org'])
       expect(story.refusalOf(BOBS_PHONE, { type: 'set-mailbox', email })).toMatch(/can only chat/);
   });
 
-  test('that a thief has set raises an alarm which they cannot dismiss, and ends with the report of the theft', () => {
+  test('that a thief has set causes a security notice which the thief cannot dismiss, and is removed when the device is reported stolen', () => {
     const story = new Story().addsToBob('invite').does(BOB, subscribing('laptop'));
     story.confirms(BOBS_PHONE, 'thief@example.org');
     story.does(BOBS_PHONE, { type: 'read', room: '@bob', index: 1 }, { type: 'pause', minutes: 60 });
@@ -269,14 +269,14 @@ describe('an address', () => {
   test.each([
     [undefined, '', /^You get no more mail/],
     [false, ADDRESS, /^Your mail still goes/],
-  ])('whose device is removed with stolen: %s becomes "%s", and its person is told', (stolen, email, notice) => {
+  ])('that was set by a device which is then removed (stolen: %s) becomes "%s", and the member gets a notice', (stolen, email, notice) => {
     const story = new Story().addsToBob('invite').confirms(BOBS_PHONE);
     story.does(BOB, { type: 'remove-device', device: '*', stolen });
     const told = story.server.toldTo(BOB, 'deliver').flatMap(({ runs }) => runs.map(({ texts }) => texts.at(0)));
     expect([story.channels()?.email, told.at(-1)]).toEqual([email, expect.stringMatching(notice)]);
   });
 
-  test('that a thief has set before signing out is pointed out, and ends with the report of the removed device', () => {
+  test('that a thief set before signing out causes a notice, and is removed when the signed-out device is reported stolen', () => {
     const story = new Story().addsToBob('invite').confirms(BOBS_PHONE, 'thief@example.org');
     const device = String(story.rows(BOBS_PHONE, 'devices').find(({ current }) => current)?.id);
     story.does(BOBS_PHONE, { type: 'remove-device', device, stolen: false });
@@ -287,7 +287,7 @@ describe('an address', () => {
     expect(story.does(BOB, { type: 'remove-device', device, stolen: true }).channels()?.email).toBe('');
   });
 
-  test('gets no mail while its account is suspended after a theft', () => {
+  test("gets no mail while the member's account is suspended after a device theft", () => {
     const story = Story.withMailbox().does(ANN, { type: 'invite', code: hashOfCode('secret') });
     story.server.assign(ANNS_PHONE);
     story.server.open(ANNS_PHONE, ANNS_PHONE, '', { code: 'secret' });
@@ -301,20 +301,20 @@ describe('an address', () => {
     { type: 'recover', nick: 'bob', code: hashOfCode('new') },
     { type: 'remove-person', who: 'bob', text: '' },
     { type: 'erase-person', who: 'bob', confirmed: true },
-  ])('ends with the command $type', (command) => {
+  ])('is removed by the command $type', (command) => {
     const story = Story.withMailbox().does(ANN, urgent('@bob wake up'), command);
     expect([story.mails(), story.poll().isInUse]).toEqual([[], false]);
   });
 });
 
-test('a page that waits for the mail server is dropped when its sender is removed', () => {
+test('a page whose mail is waiting for a retry is dropped when the sender of the urgent message is removed', () => {
   const story = new Story().confirms(ANN).does(BOB, urgent('@ann wake up'));
   expect(story.mails('deferred')).toHaveLength(1);
   story.does(ANN, { type: 'remove-person', who: 'bob', text: '' }).passMinutes(1);
   expect(story.mails()).toEqual([]);
 });
 
-test('an account that is suspended after a theft gets no more mail, and counts as unreachable', () => {
+test('an account that was invited from a stolen device is suspended, gets no more mail, and counts as unreachable', () => {
   const story = new Story().addsToBob('invite');
   story.does(BOBS_PHONE, { type: 'invite-person', nick: 'eve', code: hashOfCode('eve') });
   story.server.assign(4);
@@ -326,7 +326,7 @@ test('an account that is suspended after a theft gets no more mail, and counts a
   expect([story.mails(), story.unreachable()]).toEqual([[], ['no-device']]);
 });
 
-test('a device that is suspended after a theft gets no pushes, and gets them again once it is confirmed', () => {
+test('an account that was invited from a stolen device gets no pushes while it is suspended, and gets them again once an admin confirms it', () => {
   const story = new Story().addsToBob('invite');
   story.does(BOBS_PHONE, { type: 'invite-person', nick: 'eve', code: hashOfCode('eve') });
   story.server.assign(4);
@@ -341,7 +341,7 @@ test('a device that is suspended after a theft gets no pushes, and gets them aga
   expect(pushesOf('@eve afterwards')).toHaveLength(1);
 });
 
-test('a suspended device gets no pushes, although its person has another device that works', () => {
+test('a suspended device gets no pushes, even if the same person has another device that is not suspended', () => {
   const story = new Story().addsToBob('invite').does(BOBS_PHONE, subscribing('phone'));
   const { chat } = Object(story.server.core).context;
   chat.table(Credentials).merge({ id: chat.credentialWithKey(personKey(BOBS_PHONE)).id, isUnconfirmed: true });
@@ -352,7 +352,7 @@ test('a suspended device gets no pushes, although its person has another device 
 describe('an invitation by mail', () => {
   const INVITE: Command = { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org', firstRoom: 'lobby' };
 
-  test('has a link whose code is in the fragment, and lets the invitee in', () => {
+  test('contains a link with the invitation code in its URL fragment, and that code lets the invitee sign in', () => {
     const story = new Story().does(ANN, INVITE);
     const [, code = ''] =
       /^https:\/\/chat\.example\/#join=(\w+)\/nick=eve\/room=lobby\//m.exec(story.mails()[0]?.text ?? '') ?? [];
@@ -362,14 +362,14 @@ describe('an invitation by mail', () => {
     expect(story.server.toldTo(4, 'welcome')).toMatchObject([{ nick: 'eve' }]);
   });
 
-  test('is not sent once it was revoked, and its sender sees that', () => {
+  test('is not sent once it was revoked, and the inviter sees it as failed', () => {
     const story = new Story().does(ANN, INVITE, { type: 'uninvite', nick: 'eve' });
     expect([story.mails(), story.channels(ANN)?.invitations[0]?.status]).toEqual([[], 'failed']);
   });
 });
 
-describe('a test of the channels', () => {
-  test('passes a pause, and has a result for each', () => {
+describe('a test notification', () => {
+  test('is sent even if notifications are paused, and reports a result for each contact method', () => {
     const story = Story.withMailbox(subscribing('phone'), { type: 'pause', minutes: 60 }, TEST);
     const statuses = () => story.channels()?.test.map(({ status, problem }) => problem || status);
     expect(statuses()).toEqual(['waiting', 'waiting']);
@@ -381,19 +381,19 @@ describe('a test of the channels', () => {
     expect(statuses()).toEqual([expect.stringMatching(/push service/), 'accepted']);
   });
 
-  test('is refused without a channel, and if it is repeated too often', () => {
+  test('is refused if the member has no contact method, or has requested too many tests in an hour', () => {
     expect(new Story().refusalOf(BOB, TEST)).toMatch(/nothing can notify you/);
     const story = Story.withMailbox(...Array.from({ length: TESTS_PER_HOUR }, () => TEST));
     expect(story.refusalOf(BOB, TEST)).toMatch(/test notifications in an hour/);
   });
 });
 
-describe('the admins are shown', () => {
+describe('the list of delivery problems for admins', () => {
   const onCall = (story: Story) =>
     story.does(ANN, { type: 'set-group', group: 'oncall', nicks: ['bob'] }).does(BOB, { type: 'close' });
   const NOBODY = 'nobody in @oncall can be reached';
 
-  test('a group whose only channel is a mailbox while the mail server is down or refuses it', () => {
+  test('includes a group that can be reached only by e-mail while the mail server is down or refuses the address', () => {
     const story = onCall(Story.withMailbox());
     expect(story.problems()).toEqual([]);
     expect(story.does(GATEWAY, { type: 'send-mail', problem: 'down' }).problems()).toEqual([
@@ -410,7 +410,7 @@ describe('the admins are shown', () => {
     expect(story.problems()).toEqual([]);
   });
 
-  test('the refusal of a gateway until a mail is accepted, and no failing address for it', () => {
+  test("includes a mail failure that a gateway reported until a later mail is accepted, and does not blame a member's address for it", () => {
     const story = onCall(Story.withMailbox()).does(ANN, urgent('@oncall'));
     story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' }).mails('unreachable');
     expect(story.problems()).toEqual(['the latest mail was not sent: no']);
@@ -418,17 +418,17 @@ describe('the admins are shown', () => {
     expect(story.problems()).toEqual([]);
   });
 
-  test('a group that only an open window reaches, although a sender is not warned of it', () => {
+  test('includes a group whose member can be reached only while their chat window is open, but a sender gets no warning about it', () => {
     const story = new Story().does(ANN, { type: 'set-group', group: 'oncall', nicks: ['bob'] });
     expect([story.problems(), story.unreachable()]).toEqual([[`${NOBODY} once they close the chat`], []]);
   });
 
-  test('a group whose member is online only with a token, and a sender is warned of it', () => {
+  test('includes a group whose only member is online only with a token, and a sender gets a warning about it too', () => {
     const story = onCall(new Story().addsToBob('add-token'));
     expect([story.problems(), story.unreachable()]).toEqual([[NOBODY], ['no-device']]);
   });
 
-  test('a failing push service, also after the message that failed was acknowledged', () => {
+  test('includes a failing push service, even after the urgent message whose push failed has been acknowledged', () => {
     const story = onCall(new Story().does(BOB, subscribing('phone'))).does(ANN, urgent('@oncall'));
     for (let tries = 0; tries < 3; tries += 1) story.passMinutes(0.2).pushes('failed');
     story.does(ANN, { type: 'acknowledge', room: 'lobby', index: 1 }).passMinutes(0.2).pushes();
@@ -436,7 +436,7 @@ describe('the admins are shown', () => {
   });
 });
 
-test('somebody whom an urgent message has not called gets an ordinary push of it', () => {
+test('a room member who is not paged by an urgent message gets an ordinary push notification for it', () => {
   const story = new Story().does(BOB, subscribing('laptop'), { type: 'level', room: 'lobby', level: 'all' });
   story.does(ANN, { type: 'set-group', group: 'oncall', nicks: [] }).does(ANN, urgent('@oncall wake up'));
   const pushed = [...story.pushes(), ...story.pushes()].flatMap(({ message }) => message);

@@ -1,4 +1,7 @@
-/** Direct messages from before 0.5.0 have no retention marks, so the leader finds the expired ones in the history (ADR 90). */
+/**
+ * Retention normally finds expired messages through marks, which record a room's position at known times. Direct messages from
+ * before 0.5.0 have no such marks, so the leader searches the history for the expired ones (ADR 90).
+ */
 
 import { NO_MARK } from '../../../src/chat/state/retention';
 import { conversationKey } from '../../../src/chat/state/rooms';
@@ -17,7 +20,7 @@ import type { DiskFile } from '../../../src/store/journal/disk';
 import { personKey } from '../../support/people';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
-test('each expires at its own time, leaves the disk, and is not deleted early by clocks that jump ahead', async () => {
+test('direct messages from before 0.5.0 expire by their own age, are erased from disk, and are not deleted early when clocks jump ahead', async () => {
   const access = { ...OPEN_TO_ALL, firstAdmin: personKey(1) };
   const limits = { ...UNLIMITED_QUERIES, snapshotBytes: 1500, erasePauseMs: 100 };
   const server = new ServerHarness(limits, undefined, access, undefined, VERSION_0_5 - 1);
@@ -63,7 +66,7 @@ test('each expires at its own time, leaves the disk, and is not deleted early by
 
 const NOW = 100 * DAY_MS;
 
-/** A leader with a retention of a day, and conversations of three messages without marks. */
+/** Mocks a leader with a retention of one day. Each of its conversations has three messages and no retention marks. */
 function leaderWith(conversations: number, history: object, propose = jest.fn()): ServerContext {
   const rooms = Array.from({ length: conversations }, (_, at) => ({
     key: conversationKey(personKey(1), personKey(at + 2)),
@@ -79,7 +82,7 @@ function leaderWith(conversations: number, history: object, propose = jest.fn())
   return context as unknown as ServerContext;
 }
 
-test('conversations whose history is unreadable do not keep the leader from looking at the others', () => {
+test('conversations with an unreadable history do not prevent the leader from checking the other conversations for expired messages', () => {
   const searched = new Set<number>();
   const sourcesWith = (hash: number) => {
     searched.add(hash);
@@ -93,7 +96,7 @@ test('conversations whose history is unreadable do not keep the leader from look
 test.each([
   ['a recent one does not expire', NOW, 1],
   ['an expired one expires too', 2, 3],
-])('a lost message before %s', (_, time, floor) => {
+])('a message that was lost to disk damage and comes before %s', (_, time, floor) => {
   const [room, events] = [conversationKey(personKey(1), personKey(2)), new Events(0)];
   const message = (index: number) =>
     ({ ...EXPIRED_FIELDS, kind: 'message', room, index, position: index, time: 1, texts: Texts.of(['a']) }) as const;
@@ -109,7 +112,7 @@ test.each([
   expect(propose).toHaveBeenCalledWith([encodeEntry({ type: 'expire-messages', room, to })]);
 });
 
-/** Work that needs no disk. */
+/** Wraps a result as file work that finishes without any disk access. */
 function* done<Result>(result: Result) {
   yield* [];
   return result;

@@ -1,4 +1,4 @@
-/** What a server tells the clients of people who are removed or recovered, and of rooms and authors with new names. */
+/** Tests what clients receive when a person is removed or their account is recovered, and when rooms or people are renamed. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
@@ -13,7 +13,7 @@ import { ServerHarness, say } from './harness';
 const REMOVE: Command = { type: 'remove-person', who: 'bob', text: '' };
 const RECOVER: Command = { type: 'recover', nick: 'bob', code: hashOfCode('link') };
 
-/** Alice is an admin, on assignment 1. Bob is on 2. Both are in the lobby. */
+/** Connects the admin Alice on assignment 1 and the member Bob on assignment 2. Both are in the lobby. */
 function two(): ServerHarness {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
   server.enter(1, 1, 'alice');
@@ -27,7 +27,7 @@ const eventsIn = (messages: readonly { readonly runs: readonly WireRun[] }[]) =>
 describe.each([
   ['removed', REMOVE],
   ['device-removed', RECOVER],
-])('a client whose session is ended with %s', (code, command) => {
+])('a client whose session the server has ended with the code %s', (code, command) => {
   test('has all further requests refused', () => {
     const server = two();
     server.submit(1, 1, 2, [say('a secret'), command]);
@@ -61,7 +61,7 @@ describe.each([
     expect(eventsIn(server.toldTo(2, 'deliver')).map(({ text }) => text)).not.toContain('after');
   });
 
-  test('causes only a few log rounds by reconnecting repeatedly', () => {
+  test('causes only a few log rounds, even if it reconnects many times', () => {
     const server = two();
     server.submit(1, 1, 2, [command]);
     const { committed, position } = server.core.status();
@@ -81,14 +81,14 @@ test('the first client of a closed cluster is refused, unless it is the first ad
     [{ code: 'not-invited' }],
     [{ nick: 'alice' }],
   ]);
-  // The access rules came with the log ID, so the audit room has no separate entry for them.
+  // The initial access rules are part of the log's first entry, so the audit room has no separate entry for them.
   server.request(1, { type: 'history', id: 1, room: '!audit', before: 0, limit: 10 });
   expect(eventsIn(server.toldTo(1, 'history')).map(({ text }) => text)).toEqual([
     expect.stringMatching(/^is the first /),
   ]);
 });
 
-test('a repeated admin rescue is applied once, and an invalid one reports the reason', () => {
+test('an account recovery with a server key is applied only once if it is repeated, and an invalid one reports the reason', () => {
   const server = two();
   const rescue = { nick: 'alice', code: hashOfCode('link') };
   expect(server.core.rescueReport(rescue)).toEqual({ isDone: false, refusal: undefined });

@@ -11,7 +11,7 @@ import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 const [ANN, BOB, GATEWAY] = [1, 2, 9];
 
-/** Ann and Bob are in the lobby, and Bob has subscribed. */
+/** Ann and Bob are in the lobby, and Bob has a push subscription. */
 class Story {
   readonly server: ServerHarness;
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
@@ -114,7 +114,7 @@ describe('a message causes a push notification', () => {
     expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);
   });
 
-  test('with its present text, and not once it was deleted or the person has left', () => {
+  test('with its current text, but not if the message was deleted or the recipient has left the room', () => {
     const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2'), say('@bob 3'));
     story.pushes();
     story.does(ANN, { type: 'edit', room: 'lobby', index: 1, text: 'better' });
@@ -139,7 +139,7 @@ describe('a message causes a push notification', () => {
     expect(story.does(BOB, { type: 'pause', minutes: 0 }).pushes()).toEqual(['@ann: two']);
   });
 
-  test('again after a failure, with growing pauses; never to a subscription that is gone', () => {
+  test('that is retried with growing delays after a failure, until the push service reports the subscription as gone', () => {
     const story = new Story().does(ANN, say('@bob'));
     const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('failed').length);
     expect(tries).toEqual([1, 0, 1, 0, 1]);
@@ -155,7 +155,7 @@ describe('access control for push notifications', () => {
   const withBob = (story: Story) =>
     story.does(ANN, { type: 'invite-to-room', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
 
-  test('a private room notifies only those who are in it, and were when the message was written', () => {
+  test("a private room's message is pushed only to people who were members when it was posted, and still are", () => {
     const story = secret(new Story()).does(ANN, say('@bob 1', 'den'));
     expect(withBob(story).does(ANN, say('@bob 2', 'den')).pushes()).toEqual(['@ann: den', 'den: @bob 2']);
     story.active().does(ANN, say('@bob 3', 'den')).pushes();
@@ -216,12 +216,12 @@ describe('while the recipient is active on a device, a push notification waits',
     expect(story.pushes()).toEqual(['lobby: @bob']);
   });
 
-  test('until they put the device away, unless the message was on its screen', () => {
+  test('until the recipient puts the device away, and is dropped if the message was already on the screen', () => {
     const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2')).does(BOB, read(1));
     expect([story.pushes(), story.active(false).pushes()]).toEqual([[], ['lobby: @bob 2']]);
   });
 
-  test('and is never sent if they read the message', () => {
+  test('and is never sent if the recipient reads the message', () => {
     const story = new Story().active().does(ANN, say('@bob'));
     story.pushes();
     story.does(BOB, read(1)).active().pass(ACTIVE_MS);
@@ -293,7 +293,7 @@ test('a reminder whose message was deleted is pushed, and says so', () => {
   expect(story.pass(110_000).pushes()).toEqual(['lobby: This message was deleted.']);
 });
 
-test('a reminder whose message the server cannot read is pushed, and does not call it deleted', () => {
+test('a reminder for a message that the server cannot read from disk is pushed, and says that the message is unreadable rather than deleted', () => {
   const story = new Story().does(ANN, say('important'));
   const at = 1_700_000_000_000 + story.server.nowMs + 90_000;
   story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true }).pass(110_000);

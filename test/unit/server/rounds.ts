@@ -1,4 +1,4 @@
-/** Log rounds with posts, and the state that results from them. */
+/** Helpers that build log rounds with posts, and compute the chat state that results from them. */
 
 import { toGroupCommands } from '../../../src/chat/api/commands';
 import { ChatMachine } from '../../../src/chat/machine';
@@ -37,7 +37,7 @@ export function roundsOf(
   return entries.map((entry, at) => encodeBatch({ time: TIME + at, monotonicTime: TIME + at }, [entry]));
 }
 
-/** The chat after these rounds, and all their events. */
+/** Applies the rounds to an empty chat, and returns the resulting state and all events. */
 export function played(rounds: readonly Uint8Array[]): { chat: ChatMachine; runs: readonly EventRun[] } {
   const chat = new ChatMachine();
   const runs = rounds.flatMap((value, round) => {

@@ -1,4 +1,4 @@
-/** Searches at servers, with the real index. */
+/** Tests message search on servers that use the real search index. */
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
@@ -173,7 +173,7 @@ describe('in a cluster', () => {
     });
   });
 
-  test('on a busy machine, a search waits for the latest messages', async () => {
+  test('when indexing is slow, a search waits until the latest messages are indexed', async () => {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
     cluster.indexMs = 1500;
@@ -202,7 +202,7 @@ describe('in a cluster', () => {
   });
 });
 
-test('a search finds other forms of an English word in the index, and names them for highlighting', () => {
+test('a search also finds inflected forms of an English word, and returns those forms for highlighting', () => {
   const server = new ServerHarness();
   server.enter(1, 1, 'ann');
   server.submit(1, 1, 2, [say('the Invoice is paid'), say('invoices to pay'), say('an invoker')]);

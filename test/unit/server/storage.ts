@@ -1,4 +1,4 @@
-/** The real storage on a disk in memory, which tests can open again after a server ended. */
+/** Opens the real storage on an in-memory disk, so that a test can reopen it after a server has stopped. */
 import type { Disk } from '../../../src/store/journal/disk';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { openDisk } from '../../../src/store/journal/server-storage';

@@ -43,23 +43,23 @@ interface Node {
 
 export interface VirtualOptions {
   readonly limits: Partial<ServerLimits>;
-  /** The cycle of the scrubbers; without it they do not run. */
+  /** How long a scrubber takes to check all files once. If omitted, the servers run no scrubber. */
   readonly scrubMs?: number;
-  /** By default three. */
+  /** The number of servers. The default is three. */
   readonly servers?: number;
   readonly gatewayKey?: string;
   /** The chat limits in the configuration of a server. */
   readonly chat?: (server: number) => Partial<ChatLimits>;
   /** Decides whether a message between servers gets lost. */
   readonly loses?: (from: number, to: number, message: PeerMessage) => boolean;
-  /** How long each task with files takes, milliseconds; without it they take no time. */
+  /** How long each file task takes, in milliseconds. If omitted, file tasks take no time. */
   readonly taskMs?: (server: number, task: FileTask) => number;
 }
 
 export class VirtualCluster {
   nowMs = 1000;
   readonly ids: readonly number[];
-  /** How long an index takes for a task, milliseconds. */
+  /** How long each task of the search index takes, in milliseconds. */
   indexMs = 0;
   private readonly nodes = new Map<number, Node>();
   private readonly disks = new Map<number, MemoryDisk>();
@@ -70,7 +70,7 @@ export class VirtualCluster {
   private requests = 0;
   private readonly requested = new Map<number, number>();
   private lives = 0;
-  /** The servers that have used up their permit to begin a chat. */
+  /** The servers that have started before. Only the first start gets a permit to bootstrap a cluster. */
   private readonly hasStarted = new Set<number>();
   readonly told: { readonly server: number; readonly message: ServerMessage }[] = [];
   /** Servers that stopped because their data differs from that of the others, with the reason that they gave. */
@@ -85,7 +85,7 @@ export class VirtualCluster {
     this.ids = Array.from({ length: options.servers ?? 3 }, (_, at) => at + 1);
   }
 
-  /** A cluster that has a leader, and a log with a log ID. */
+  /** Starts all servers, and waits until a leader has committed the log ID and every server knows it. */
   static async start(options: VirtualOptions): Promise<VirtualCluster> {
     const cluster = new VirtualCluster(options);
     for (const id of cluster.ids) await cluster.startServer(id);
@@ -162,7 +162,7 @@ export class VirtualCluster {
     await this.drain();
   }
 
-  /** Like `kill -9`: what is not written yet is lost. */
+  /** Stops a server as `kill -9` would, so its pending writes are lost. */
   kill(id: number): void {
     this.nodes.delete(id);
     for (const peer of this.nodes.keys()) this.perform(peer, this.core(peer).onConnectionChange(id, 'down'));
@@ -204,7 +204,7 @@ export class VirtualCluster {
     }
   }
 
-  /** A client of this server posts messages in groups, until all are committed there. */
+  /** Posts `count` messages from a client of this server, in groups of 50 with one tick after each group. */
   async say(server: number, client: number, from: number, count: number): Promise<void> {
     const group = 50;
     for (let seq = from; seq < from + count; seq += group) {
@@ -263,7 +263,7 @@ export class VirtualCluster {
     this.perform(server, this.core(server).onClient(client, request));
   }
 
-  /** Asks a server like a client does, and waits for an answer of this type. */
+  /** Sends a request as a client, and waits for a response of the given type. */
   async sendQuery<Type extends ServerMessage['type']>(
     server: number,
     client: number,

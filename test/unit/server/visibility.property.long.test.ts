@@ -1,10 +1,12 @@
 /**
- * Nobody gets a text or a name that they may not read now. Every text, and every name that can be hidden, is a unique marker: a secret.
- * Commands change rooms, people and bots. After each, new secrets are written, and every device that ever got in tries every request
- * and every query. All that the server sends is searched for secrets, and a small model says which ones each account may find.
+ * Checks that a server never sends an account a text or a name that the account may not read at that moment.
  *
- * Requests, queries and commands are taken from their descriptions, so a new one is covered by itself. Gateways build event streams,
- * consumers, IRC and Slack's API from these requests, in the session of each reader.
+ * Every text, and every name that can be hidden, is a unique marker called a secret. Random commands change rooms, people and bots.
+ * After each command, the test writes new secrets, and every device that has ever signed in sends every request and every query.
+ * The test searches everything that the server sends for secrets, and a small model decides which secrets each account may see.
+ *
+ * Requests, queries and commands are generated from their schemas, so new ones are covered automatically. Gateways are covered too,
+ * because they build event streams, consumers, IRC and Slack's API from these same requests, in the session of each reader.
  */
 
 import fc from 'fast-check';
@@ -26,7 +28,7 @@ import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 /** Ann is an admin, stays in all rooms, and posts the secrets. Mal has invited Ivy. */
 const PEOPLE = ['ann', 'bea', 'mal', 'ivy'] as const;
 const BOTS = ['helper', 'robot', 'alerts'] as const;
-/** Members who only write. The neighbour is in the first room, the leaver has left both, and the absentee is offline and in none. */
+/** Members who write secrets but never read. The neighbour is in the first room, the leaver has left both, the absentee is offline. */
 const WRITERS = ['neighbour', 'leaver', 'absentee'];
 const GATEWAY = 99;
 const SECRET = /secret\d+x/g;
@@ -36,7 +38,7 @@ interface Room {
   isPrivate: boolean;
   isDeleted: boolean;
   readonly members: Set<string>;
-  /** The bots that were ever added. */
+  /** All bots that have ever been added to this room. */
   readonly bots: Set<string>;
   readonly names: Set<string>;
   /** The ID of the latest file, and the latest text of the first message. */
@@ -44,21 +46,21 @@ interface Room {
   edited: string;
 }
 
-/** Whether an account may find a secret now. */
+/** Decides whether an account may currently see a secret. */
 type Rule = (nick: string) => boolean;
 
-/** Who may read what. It learns only from commands that were carried out, and never looks at the server's state. */
+/** An independent model of who may read what. It is updated only from accepted commands, and never reads the server's state. */
 class Model {
   readonly rooms: Room[] = [];
-  /** The two rooms of the beginning, even after their deletion. */
+  /** The two initial rooms. They stay in this list even after they are deleted. */
   readonly firstRooms: Room[] = [];
   readonly admins = new Set(['ann']);
   readonly guests = new Set<string>();
   readonly owners = new Map<string, string>();
-  /** The rooms that a recovery gives back to somebody who was removed. */
+  /** For each removed person, the rooms that an account recovery would restore. */
   readonly removed = new Map<string, { room: Room; wasPrivate: boolean }[]>();
   readonly rules = new Map<string, Rule>();
-  /** The names that rooms had while each person was allowed to read them. */
+  /** For each person, the room names that the person has been allowed to see at some time. */
   readonly known = new Map<string, Set<string>>(PEOPLE.map((nick) => [nick, new Set()]));
 
   mayRead(nick: string, room: Room): boolean {
@@ -79,14 +81,14 @@ class Model {
     return this.newSecret((nick) => this.mayRead(nick, room));
   }
 
-  /** Admins find the names of all rooms in the audit room. */
+  /** Creates a secret room name. Admins may always see it, because the audit room shows the names of all rooms. */
   newName(room: Room): string {
     const name = this.newSecret((nick) => this.admins.has(nick) || this.mayRead(nick, room));
     room.names.add(name);
     return name;
   }
 
-  /** A username, display name, title or away text. The invitee has not joined the chat yet, and has a place in the second room. */
+  /** Creates a secret username, display name, title or away text. The invitee was added to the second room, but has not signed in. */
   newFactAbout(who: 'neighbour' | 'leaver' | 'absentee' | 'invitee'): string {
     const [first, second] = this.firstRooms as [Room, Room];
     const rules: Record<typeof who, Rule> = {
@@ -98,13 +100,13 @@ class Model {
     return this.newSecret((nick) => nick !== 'alerts' && !this.removed.has(nick) && rules[who](nick));
   }
 
-  /** Whoever owns a bot learns what it reads. */
+  /** Returns whether an account was ever allowed to see this room name. A bot and its owner share their knowledge. */
   mayKnow(nick: string, secret: string): boolean {
     const owner = this.owners.get(nick) ?? nick;
     return this.known.get(owner)?.has(secret) === true;
   }
 
-  /** An admin may know everything, as they may join any room. */
+  /** Records the room names that each person may see now. An admin may see all of them, because an admin can join any room. */
   learn(): void {
     for (const [nick, known] of this.known) {
       for (const room of this.rooms) {
@@ -130,7 +132,7 @@ class Model {
   }
 }
 
-/** A session. Its number is that of its key and of its assignment. */
+/** A signed-in device. Its number identifies both its key and its assignment. */
 interface Device {
   readonly number: number;
   readonly nick: string;
@@ -204,11 +206,11 @@ class Scene {
   private readonly devices: Device[] = [];
   private numbers: readonly number[] = [];
   private readonly gateway: Device = { number: GATEWAY, nick: '', sent: 0 };
-  /** For each refusal, the secrets in the command that it refuses. */
+  /** For each error message, the secrets in the refused command. The error message is allowed to repeat those. */
   private readonly refused = new WeakMap<ServerMessage, readonly string[]>();
   private readonly nicks: Record<'leaver' | 'absentee' | 'invitee', string>;
 
-  /** Two public rooms with everybody and all bots in them. Mal has left the first. */
+  /** Creates two public rooms that contain all people and bots, except that Mal has left the first room. */
   constructor() {
     const { model, server } = this;
     server.assign(GATEWAY);
@@ -247,7 +249,7 @@ class Scene {
     this.checkUpdates();
   }
 
-  /** Creates a room in which each member has left traces: a reply, a lock, and their own settings. */
+  /** Creates a room in which each member has posted a reply, requested a lock, and changed their room settings. */
   createRoom(name: string, members: readonly string[], isPrivate = false): Room {
     const lists = { members: new Set(members), bots: new Set<string>(), names: new Set<string>() };
     const room: Room = { name, isPrivate, isDeleted: false, ...lists, file: '', edited: '' };
@@ -280,7 +282,7 @@ class Scene {
       if (!this.does(nick, command)) throw new Error(`${command.type} was refused to ${nick}`);
   }
 
-  /** @returns whether the latest device of this account had the command carried out */
+  /** Sends a command from the account's newest device. @returns whether the command was accepted */
   does(nick: string, command: Command): boolean {
     return this.sends(this.devices.findLast((one) => one.nick === nick) as Device, command);
   }
@@ -293,7 +295,7 @@ class Scene {
     return true;
   }
 
-  /** @param room in which a bot starts that is new or was removed; without it, the bot is renewed */
+  /** Issues a token for a bot. @param room the first room of a new or re-added bot; if omitted, the bot's token is renewed */
   giveToken(owner: string, nick: string, room?: Room): void {
     const type = nick === 'alerts' ? 'add-webhook' : 'add-bot';
     if (!this.letsIn(owner, nick, (code) => ({ type, nick, room: room?.name ?? '', renew: !room, code }))) return;
@@ -301,7 +303,7 @@ class Scene {
     room?.bots.add(nick);
   }
 
-  /** Takes a step, writes new secrets, and checks what the server sends unasked. */
+  /** Performs one step, writes new secrets, and checks the live updates that the server sends. */
   async take({ room, ...step }: Step): Promise<void> {
     const { model } = this;
     for (const device of this.devices) if (!WRITERS.includes(device.nick)) this.subscribe(device);
@@ -323,7 +325,7 @@ class Scene {
     const { server } = this;
     const requests = this.requests();
     for (const device of this.devices.filter(({ nick }) => nicks.includes(nick))) {
-      // Without a session all queries get the same refusal, so the requests are enough.
+      // A device without a session gets the same error for every query, so it sends only the other requests.
       for (const request of this.hasSession(device) ? requests : requests.filter(({ type }) => type !== 'query')) {
         server.request(device.number, request);
         if (server.files.length > 0) await server.work();
@@ -356,14 +358,14 @@ class Scene {
     this.server.request(number, { type: 'sync', id: 1, subscriptions: calls.map((call) => ({ call, digest: 0 })) });
   }
 
-  /** Waits for the batches of presence, profiles and typing. */
+  /** Waits for the batched presence, profile and typing updates, and checks them for leaked secrets. */
   private checkUpdates(): void {
     this.server.pass(600, 100);
     this.check(this.server.told.splice(0));
     this.server.effects.length = 0;
   }
 
-  /** Does what the gateway that sends pushes does. */
+  /** Acts as the gateway, and checks all push notifications and mails for leaked secrets. */
   async checkPushes(): Promise<void> {
     const { server, model, gateway } = this;
     for (let isDone = false; !isDone; ) {
@@ -430,7 +432,7 @@ class Scene {
     const { model, devices } = this;
     const roomNames = model.rooms.map(({ name }) => name);
     for (const { assignments, message } of told) {
-      // A refusal may repeat the name that was asked for.
+      // An error message may repeat a name that the client itself has sent.
       const repeated = message.type === 'error' ? secretsIn(request) : (this.refused.get(message) ?? []);
       const given = message.type === 'sync' ? message.updates.map(({ added }) => added) : message;
       const secrets = secretsIn(given).filter((secret) => !repeated.includes(secret));
@@ -439,7 +441,7 @@ class Scene {
         const mayFind = (secret: string) => {
           // A webhook is told the name of its room.
           if (message.type === 'welcome' && nick === 'alerts') return roomNames.includes(secret);
-          // The event that removes somebody from a room has the name under which they knew the room.
+          // The event that removes a person from a room may contain a room name that the person already knew.
           const isKnownName = (message.type === 'deliver' || message.type === 'page') && model.mayKnow(nick, secret);
           return this.isCurrent(device) && (isKnownName || model.rules.get(secret)?.(nick));
         };
@@ -450,7 +452,7 @@ class Scene {
     }
   }
 
-  /** The server withholds nothing either: people get the history of each room that they may read, and a replay of their own rooms. */
+  /** Checks that the server withholds nothing: people get the history of each room they may read, and a replay of their own rooms. */
   private checkIsGiven(device: Device, request: ClientRequest, told: ServerHarness['told']): void {
     const { nick } = device;
     if (this.model.owners.has(nick) || !this.isCurrent(device)) return;
@@ -508,7 +510,7 @@ class Scene {
   }
 }
 
-/** The emptiest value of a record, except for the fields that are given. */
+/** Builds a record in which the given fields are set, and all other fields have their empty values. */
 function plainValueOf({ holds }: Schema<unknown>, given: Readonly<Record<string, unknown>>): object {
   const EMPTY: Readonly<Record<string, unknown>> = {
     count: 0,

@@ -43,7 +43,7 @@ test('a server connects to a balancer without ZMTP heartbeats', () => {
   expect(linked().dealers).toMatchObject([{ liveness: 'tcp' }]);
 });
 
-test('a connection that goes silent is replaced as soon as ZMTP heartbeats would have closed it', () => {
+test('a silent connection to the balancer is replaced after the same timeout that ZMTP heartbeats would use', () => {
   const { link, dealers, onUp, pass } = linked();
   dealers[0]?.change('up');
   for (let replies = 0; replies < 3; replies += 1) {
@@ -62,7 +62,7 @@ test('a connection that goes silent is replaced as soon as ZMTP heartbeats would
   expect(onUp).toHaveBeenCalledTimes(2);
 });
 
-test('a connection that is down or closed is not replaced', () => {
+test('a connection to the balancer is not replaced before it is established, or after it was closed', () => {
   const { link, dealers, pass } = linked();
   pass(10 * zmtpTimeoutMs);
   dealers[0]?.change('up');

@@ -1,10 +1,10 @@
-/** A server with two balancers. */
+/** Tests how a server behaves when it is connected to two balancers. */
 import { PADDING } from '../../../../src/protocol/wire/frames';
 import { UNASSIGN_REPEATS } from '../../../../src/server/clients/balancers';
 import { assignmentOf } from '../../../../src/server/state/assigned';
 import { ServerHarness } from '../harness';
 
-/** Each balancer has assigned a client, under the same number. */
+/** Creates a server with two balancers. Each balancer has assigned one client to it, and both use the assignment number 7. */
 function withTwo() {
   const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
   const { core } = server;
@@ -34,7 +34,7 @@ test('when one balancer restarts or loses a client, the server keeps the clients
   expect([restarted.assigned(), left.assigned()]).toEqual([[1], [0]]);
 });
 
-test("a silent balancer's clients are unassigned, and it is told so when it returns", () => {
+test('the server drops the clients of a balancer that goes silent, and tells the balancer about it when it returns', () => {
   const { server, beat, lastBeat, assigned } = withTwo();
   server.pass(11_000, 100);
   expect(assigned()).toEqual([0, 1]);
@@ -47,7 +47,7 @@ test("a silent balancer's clients are unassigned, and it is told so when it retu
   expect(beat(1)).toEqual([]);
 });
 
-test('a server in use pads every fourth heartbeat, an idle one none, and both all if the balancer is silent', () => {
+test('a busy server pads every fourth heartbeat, an idle server pads none, and every heartbeat to a silent balancer is padded', () => {
   const { server, beat, assigned } = withTwo();
   const paddedShareOf = (at: number) => {
     const beats = server.effects.flatMap((effect) =>
@@ -75,13 +75,13 @@ test("a server resends `unassign` at the balancer's next heartbeat", () => {
   expect(beat('first')).toContainEqual(unassign);
 });
 
-test("a late heartbeat of an earlier registration does not leave the balancer's clients without a server unnoticed", () => {
+test('when a delayed heartbeat from an earlier balancer process makes the server drop a client, the server tells the balancer', () => {
   const { beat } = withTwo();
   beat(0, 'earlier');
   expect(beat(0)).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } });
 });
 
-test('a balancer that has never answered is told to send no clients, until it answers', () => {
+test('the server reports itself as not serving to a balancer until that balancer has answered a heartbeat', () => {
   const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
   const lastBeat = () => server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === 1);
   server.pass(3000, 100);

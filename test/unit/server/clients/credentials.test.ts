@@ -1,4 +1,7 @@
-/** What a server sends to each of one person's credentials: alarms about new ones, and what only admins may read. */
+/**
+ * Tests what a server sends to each credential (device or token) of one person. A new credential causes a security notice, which
+ * a thief with a stolen device must not be able to hide. Data for admins must not reach an admin's chat-only token.
+ */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { queryOf } from '../../../../src/chat/api/queries';
@@ -18,7 +21,7 @@ import { ServerHarness, UNLIMITED_QUERIES } from '../harness';
 const [LAPTOP, TABLET, PHONE, TOKEN, LATER, GATEWAY] = [1, 2, 3, 4, 5, 9];
 const room = '@ann';
 
-/** Ann, an admin, has a laptop that has added her tablet and her phone. She has read all notices. */
+/** The admin Ann, who has used her laptop to add a tablet and a phone, and has read the resulting security notices. */
 class Ann {
   readonly server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
     ...OPEN_TO_ALL,
@@ -43,7 +46,7 @@ class Ann {
     return this;
   }
 
-  /** Adds a credential, and connects with it. */
+  /** Uses the credential `maker` to create the credential `added`, and opens a session with the new one. */
   adds(maker: number, added: number, kind: 'device' | 'token' | 'full token' = 'device'): this {
     const [secret, full] = [`secret ${added}`, kind === 'full token'];
     const code = hashOfCode(secret);
@@ -68,7 +71,7 @@ class Ann {
     return all.filter((who) => this.row(who)?.unread);
   }
 
-  /** Acts as the push gateway. @returns the endpoints that get a message now */
+  /** Acts as the push gateway. @returns the names of the endpoints for which a push notification is due */
   pushed(): readonly string[] {
     const ask = () => {
       this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
@@ -81,30 +84,30 @@ class Ann {
   }
 }
 
-describe('the alarm about a new way into an account', () => {
+describe('the security notice about a new credential', () => {
   const ALL = [LAPTOP, TABLET, PHONE, TOKEN];
   const robbed = () => new Ann().adds(PHONE, TOKEN, 'full token');
 
-  test('is unread only on the older devices that did not make it', () => {
+  test('is unread only on devices that existed before the new credential and did not create it', () => {
     expect(robbed().adds(LAPTOP, LATER).alarmed(LAPTOP, LATER)).toEqual([LAPTOP]);
     expect(robbed().alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
 
-  test.each([PHONE, TOKEN])('stays when the thief reads, closes and mutes it with credential %i', (thief) => {
+  test.each([PHONE, TOKEN])('stays unread for the owner when a thief reads, closes and mutes the conversation with credential %i', (thief) => {
     const ann = robbed().readsAll(thief);
     ann.does(thief, { type: 'close-conversation', room, index: 2 }, { type: 'level', room, level: 'muted' });
     ann.does(thief, { type: 'delete', room, index: 2 }, { type: 'remove-device', device: 'token', stolen: false });
     expect(ann.row(LAPTOP)).toMatchObject({ unread: 1, read: 1, closed: false, level: 'all' });
   });
 
-  test('is also raised by an export, and outlasts what the thief reads', () => {
+  test('is also sent for a data export, and stays unread on the other devices when the exporting device reads it', () => {
     const ann = new Ann().readsAll(LAPTOP);
     ann.does(PHONE, { type: 'export-person', who: 'ann' });
     expect(ann.readsAll(PHONE).alarmed(LAPTOP, TABLET, PHONE)).toEqual([LAPTOP, TABLET]);
     expect(ann.readsAll(LAPTOP).alarmed(LAPTOP, TABLET, PHONE)).toEqual([]);
   });
 
-  test('is in the markers and the welcome of such a device, which would otherwise dismiss it unseen', () => {
+  test('is also unread in the read markers and the welcome message of an older device, so that the device does not dismiss it unseen', () => {
     const { server } = robbed().readsAll(PHONE);
     server.request(TABLET, { type: 'query', id: 1, what: 'markers', args: {} });
     expect(server.toldTo(TABLET, 'answer').at(-1)?.rows).toContainEqual({ room, index: 1 });
@@ -114,22 +117,22 @@ describe('the alarm about a new way into an account', () => {
     );
   });
 
-  test.each(['token', 'full token'] as const)('stays when an older %s of the stolen device reads it', (kind) => {
+  test.each(['token', 'full token'] as const)('stays unread when it is read with an older %s that the stolen device has created', (kind) => {
     const ann = new Ann().adds(PHONE, TOKEN, kind).readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
     expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
 
-  test('stays when an older token that only chats reads it', () => {
+  test('stays unread when it is read with an older chat-only token', () => {
     const ann = new Ann().adds(TABLET, TOKEN, 'token').readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
     expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
 
-  test('stays when the thief makes it with a token of the stolen device, and reads it on that device', () => {
+  test('stays unread when a thief creates the credential with a token of the stolen device, and reads the notice on that device', () => {
     const ann = new Ann().adds(PHONE, TOKEN, 'full token').readsAll(LAPTOP).adds(TOKEN, LATER).readsAll(PHONE);
     expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
 
-  test('is replayed to an older IRC client until that has received it, whatever the thief marks as delivered', () => {
+  test('is replayed to an older IRC client until that client has received it, even if a thief marks it as delivered', () => {
     const ann = new Ann().adds(LAPTOP, TOKEN, 'token').readsAll(TABLET).adds(PHONE, LATER);
     const delivered = { type: 'read', room, index: 3, onlyDelivered: true } as const;
     const markers = () => {
@@ -143,12 +146,12 @@ describe('the alarm about a new way into an account', () => {
     expect(ann.alarmed(LAPTOP)).toEqual([LAPTOP]);
   });
 
-  test('ends on all devices when one of them reads it', () => {
+  test('is marked read on all devices when an older device that did not create the credential reads it', () => {
     const ann = robbed().readsAll(TABLET);
     expect(ann.alarmed(...ALL)).toEqual([]);
   });
 
-  test('is pushed only to those devices, although the thief is active and pauses notifications', () => {
+  test("is pushed to the owner's other devices only, even if the thief is active and pauses notifications", () => {
     const ann = new Ann().does(TABLET, subscribing('tablet')).does(PHONE, subscribing('phone'));
     ann.does(PHONE, { type: 'pause', minutes: 60 }).adds(PHONE, TOKEN, 'token').readsAll(PHONE);
     ann.server.request(PHONE, { type: 'active', on: true });
@@ -156,7 +159,7 @@ describe('the alarm about a new way into an account', () => {
     expect(ann.pushed()).toEqual(['tablet']);
   });
 
-  test('is pushed although the thief writes many notes after it', () => {
+  test('is still pushed if a thief posts many more messages to the same conversation', () => {
     const ann = new Ann().does(TABLET, subscribing('tablet')).adds(PHONE, TOKEN, 'token');
     for (let note = 0; note <= MAX_NOTIFICATIONS; note++)
       ann.does(PHONE, { type: 'say', room, text: 'note', kind: 'message' });
@@ -164,20 +167,20 @@ describe('the alarm about a new way into an account', () => {
     expect(ann.pushed()).toEqual(['tablet']);
   });
 
-  test('is pushed although the thief raises later ones, and dismisses those on their own new device', () => {
+  test('is still pushed if a thief triggers more security notices, and dismisses them on a newly added device', () => {
     const ann = new Ann().does(TABLET, subscribing('tablet')).adds(PHONE, LATER);
     for (let token = 10; token < 10 + MAX_NOTIFICATIONS_OF_ROOM; token++) ann.adds(PHONE, token, 'token');
     ann.does(PHONE, { type: 'pause', minutes: 60 }).pushed();
     expect(ann.readsAll(LATER).pushed()).toEqual(['tablet']);
   });
 
-  test('is pushed although the thief has filled the push subscriptions', () => {
+  test('is still pushed if a thief has added the maximum number of push subscriptions', () => {
     const many = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => subscribing(`thief${at}`));
     const ann = new Ann().does(TABLET, subscribing('tablet')).does(PHONE, ...many);
     expect(ann.adds(PHONE, TOKEN, 'token').pushed()).toEqual(['tablet']);
   });
 
-  test('is pushed although each new token of the thief subscribes', () => {
+  test('is still pushed if a thief creates many tokens, and adds a push subscription with each', () => {
     const ann = new Ann().does(TABLET, subscribing('tablet'));
     for (let token = 10; token < 10 + MAX_SUBSCRIPTIONS_OF_ONE; token++)
       ann.adds(PHONE, token, 'token').does(token, subscribing(`thief${token}`));
@@ -185,7 +188,7 @@ describe('the alarm about a new way into an account', () => {
   });
 });
 
-describe("of an admin's credentials, one that only chats", () => {
+describe("an admin's chat-only token", () => {
   const ann = new Ann().adds(LAPTOP, TOKEN, 'token');
   const { server } = ann;
   const after = server.core.status().position;
@@ -200,7 +203,7 @@ describe("of an admin's credentials, one that only chats", () => {
     ['the history of the health notices', /disk/, { type: 'history', room: '@_synod', ...page }],
     ['a search for a health notice', /disk/, searchRequest('disk')],
     ['a replay of the health notices', /disk/, { type: 'read', after }],
-  ])('does not get %s', (_, wanted, request) => {
+  ])('is not given %s', (_, wanted, request) => {
     const isShownTo = (who: number) => {
       const before = server.told.length;
       server.request(who, request);
@@ -212,7 +215,7 @@ describe("of an admin's credentials, one that only chats", () => {
     expect([LAPTOP, TOKEN].filter(isShownTo)).toEqual([LAPTOP]);
   });
 
-  test('shares no subscription with a device, and does not drop what that has saved from the audit room', () => {
+  test("does not see a reminder that the admin's device has saved from the audit room, and does not cause its removal", () => {
     ann.does(LAPTOP, { type: 'later', room: '!audit', index: 1, at: 0, on: true });
     for (const who of [LAPTOP, TOKEN])
       server.request(who, { type: 'sync', id: 1, subscriptions: [{ call: queryOf('reminders'), digest: 0 }] });
@@ -224,7 +227,7 @@ describe("of an admin's credentials, one that only chats", () => {
     expect(server.toldTo(LAPTOP, 'answer').at(-1)?.rows).toHaveLength(2);
   });
 
-  test('gets no health notice live, in its sidebar or as a push', () => {
+  test('receives no cluster health notice, whether as a live message, in its sidebar or as a push notification', () => {
     const isDelivered = (who: number) => server.toldTo(who, 'deliver').some(({ runs }) => runs[0]?.room === '@_synod');
     expect([LAPTOP, TOKEN].filter(isDelivered)).toEqual([LAPTOP]);
     expect([LAPTOP, TOKEN].filter((who) => ann.row(who, '@_synod'))).toEqual([LAPTOP]);
@@ -235,7 +238,7 @@ describe("of an admin's credentials, one that only chats", () => {
 test.each([
   ['additions', {}],
   ['made-with', { device: '*' }],
-] as const)('a token that only chats is refused the query %s, which names invited people', (what, args) => {
+] as const)('a chat-only token may not run the query %s, because the result names invited people', (what, args) => {
   const { server } = new Ann().adds(LAPTOP, TOKEN, 'token');
   for (const who of [LAPTOP, TOKEN]) server.request(who, { type: 'query', id: 1, what, args } as ClientRequest);
   expect([LAPTOP, TOKEN].map((who) => server.toldTo(who, 'answer').length)).toEqual([1, 0]);

@@ -1,4 +1,4 @@
-/** Who gets a file or a picture from a server. */
+/** Tests who is allowed to download a file or a picture from a server. */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
@@ -17,7 +17,7 @@ function scene() {
   const access = { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) };
   const server = new ServerHarness({}, undefined, access);
   const sent = new Map<number, number>();
-  /** @returns the code of the refusal, if any */
+  /** Submits a command as `who`. @returns the error code if the command was refused */
   const does = (who: number, command: Command) => {
     const seq = (sent.get(who) ?? 0) + 1;
     sent.set(who, seq);
@@ -36,7 +36,7 @@ function scene() {
     server.pass(20);
     return file;
   };
-  /** @returns the content, or the code of the error */
+  /** Downloads a file as a gateway would. @returns the file's content, or the error code */
   const get = (file: string, ticket?: string) => {
     const part = { id: 1, file, isPreview: false, offset: 0, length: 99 };
     server.request(GATEWAY, { type: 'content', ...part, ticket });
@@ -117,7 +117,7 @@ test('a guest gets only the photos of the people in their rooms', () => {
   expect(get(file, cookie(NEW))).toBe('no-such-file');
 });
 
-test("the chat's name and icon reach all clients, need no login, and outlast the admin who chose them", () => {
+test("the chat's name and icon are sent to all clients, can be fetched without a login, and remain after the admin who set them is erased", () => {
   const { server, open, does, upload, get } = scene();
   does(ANN, { type: 'role', who: 'bob', role: 'admin' });
   const icon = upload(BOB, PNG);

@@ -1,4 +1,4 @@
-/** What an export of one person contains, and who may read it. */
+/** Tests what the data export of one person contains, and who may read it. */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { MAX_EXPORTS } from '../../../../src/chat/features/accounts/exports';
@@ -20,7 +20,7 @@ import { ServerHarness, say, UNLIMITED_QUERIES } from '../harness';
 const [ANN, BOB, CAT, OTHER_DEVICE] = [1, 2, 3, 4];
 const HOUR_MS = 3_600_000;
 
-/** Ann is an admin. She, Bob and Cat are in the lobby and in the private room #staff. */
+/** A server on which the admin Ann and the members Bob and Cat are all in the lobby and in the private room #staff. */
 class Scene {
   readonly server: ServerHarness;
   private readonly sent = new Map<number, number>();
@@ -41,7 +41,7 @@ class Scene {
     this.server.request(who, { type: 'read', after: this.server.core.status().position });
   }
 
-  /** @returns the code of the refusal, if any */
+  /** Submits a command as `who`. @returns the error code if the command was refused */
   tries(who: number, command: Command): string | undefined {
     const seq = (this.sent.get(who) ?? 0) + 1;
     this.sent.set(who, seq);
@@ -84,7 +84,7 @@ class Scene {
     return Object(this.ask(who, { type: 'content', file, isPreview: false, offset: 0, length: 99 })).bytes;
   }
 
-  /** The copy's texts by path. @param onEntry runs before each entry is read */
+  /** Downloads an export, and returns the content of each file by its path. @param onEntry is called before each file is read */
   async copy(who: number, grant: number, onEntry = (_: string) => {}): Promise<Record<string, string>> {
     const download = (file: string) => this.download(who, file);
     const transfers = {
@@ -116,7 +116,7 @@ afterEach(() => jest.restoreAllMocks());
 test.each([
   ['the person', BOB],
   ['an admin, after a removal,', ANN],
-])('%s gets the present messages and files of the person, and nothing else', async (_, who) => {
+])("an export requested by %s contains the person's current messages and files, and nothing else", async (_, who) => {
   const scene = new Scene();
   scene.does(CAT, say('hidden: by cat'), say('hidden: to bob', '@bob'));
   scene.does(BOB, { ...say('an answer'), target: 1 } as Command, say('hidden: deleted'), say('hidden: replaced'));
@@ -146,7 +146,7 @@ test.each([
   expect(JSON.stringify(copy)).not.toContain('hidden');
 });
 
-test('the notices that servers write in the name of a person are not exported', async () => {
+test("an export omits the notices that the server has posted in the person's name", async () => {
   const scene = new Scene();
   scene.does(BOB, { type: 'add-bot', nick: 'helper', room: 'lobby', renew: false, code: code('helper') });
   scene.does(ANN, { type: 'remove-person', who: 'bob', text: '' }, { ...say('own'), kind: 'notice' } as Command);
@@ -154,7 +154,7 @@ test('the notices that servers write in the name of a person are not exported', 
   expect(textsIn(await scene.copy(ANN, scene.grant(ANN, 'ann')))).toEqual(['own']);
 });
 
-test('an imported message does not name a private room that its author has left, because the name may be newer', () => {
+test('the export of an imported message hides the current name of a private room that the author has left', () => {
   const world = new World();
   world.open(id(ANN), 'ann');
   world.open(id(BOB), 'bob');
@@ -167,7 +167,7 @@ test('an imported message does not name a private room that its author has left,
   expect(name()).toMatch(/^private-room-\d+$/);
 });
 
-test('small pages over many rooms give each message once, and none that is later than the command', async () => {
+test('an export in small pages over many rooms contains each message once, and none that was posted after the export began', async () => {
   const scene = new Scene({ pageEvents: 50, pageBytes: 20_000 });
   const written = Array.from({ length: 300 }, (_, at) => `line ${at}`);
   for (const text of written) scene.does(BOB, say(text));
@@ -178,7 +178,7 @@ test('small pages over many rooms give each message once, and none that is later
   expect(textsIn(await scene.copy(ANN, grant))).toEqual([...written, 'last']);
 });
 
-test('the pages of an export are the same, however many and large the rooms of others are', async () => {
+test('the paging of an export does not reveal the number or size of rooms that the person is not in', async () => {
   const pagesWith = async (rooms: number, messages: number) => {
     const scene = new Scene();
     scene.does(BOB, say('first'), { type: 'join', room: 'early' });
@@ -192,7 +192,7 @@ test('the pages of an export are the same, however many and large the rooms of o
   expect(await pagesWith(70, 250)).toEqual(await pagesWith(0, 0));
 });
 
-test('a slow scan answers with empty pages that keep the cursor, and goes on where it was when requests are repeated', () => {
+test('a slow export scan returns empty pages with an unchanged cursor, and resumes its progress when the request is repeated', () => {
   const scene = new Scene();
   for (let room = 0; room < 4; room += 1)
     for (let at = 0; at < 70; at += 1)
@@ -225,13 +225,13 @@ test.each([
   expect(scene.tries(who, { type: 'export-person', who: 'bob' })).toBeUndefined();
 });
 
-test('a person with one device is told of their own export', () => {
+test('a person who exports their own data gets a notice about it, even with only one device', () => {
   const scene = new Scene();
   scene.grant(BOB, 'bob');
   expect(scene.history(BOB, '@bob')).toEqual([expect.stringMatching(/^_synod: You have exported your/)]);
 });
 
-test('an export is audited, and tells the person with a notice that the admin has not authored', () => {
+test('an export by an admin is recorded in the audit room, and the exported person gets a notice from the system account', () => {
   const scene = new Scene();
   scene.grant(ANN, 'bob');
   expect(scene.history(ANN, '!audit')).toContain('ann: exported the messages and files of bob');
@@ -242,7 +242,7 @@ test.each<[string, (scene: Scene) => unknown]>([
   ['four hours have passed', (scene) => Object.assign(scene.server, { nowMs: scene.server.nowMs + 4 * HOUR_MS })],
   ['the admin has become a member', (scene) => scene.does(ANN, { type: 'role', who: 'cat', role: 'member' })],
   ['the admin has exported somebody else', (scene) => scene.grant(CAT, 'ann')],
-])('messages and files cannot be read once %s', async (_, change) => {
+])('the messages and files of an export can no longer be read once %s', async (_, change) => {
   const scene = new Scene();
   const file = scene.share(BOB, '@ann', 'a', 'private');
   scene.does(ANN, { type: 'role', who: 'cat', role: 'admin' });
@@ -255,7 +255,7 @@ test.each<[string, (scene: Scene) => unknown]>([
   expect(() => scene.download(CAT, file)).toThrow('no such file');
 });
 
-test('a grant opens no later, unposted or foreign file, and serves no other account or credential', async () => {
+test("an export grant does not cover later, unposted or other people's files, and works only for the credential that requested it", async () => {
   const scene = new Scene();
   const files = [scene.upload(BOB, 'unposted'), scene.share(CAT, '@bob', 'a', 'of cat')];
   const grant = scene.grant(ANN, 'bob');
@@ -266,7 +266,7 @@ test('a grant opens no later, unposted or foreign file, and serves no other acco
   for (const who of [CAT, OTHER_DEVICE]) await expect(scene.copy(who, grant)).rejects.toThrow('has expired');
 });
 
-test('a token that only chats cannot export', () => {
+test('a chat-only token cannot start an export', () => {
   const scene = new Scene();
   const own = { type: 'export-person', who: 'bob' } as const;
   scene.does(BOB, { type: 'add-token', name: '', code: code('token') });
@@ -274,7 +274,7 @@ test('a token that only chats cannot export', () => {
   expect(scene.tries(OTHER_DEVICE, own)).toBe('not-allowed');
 });
 
-test('an export goes on without a missing file or message, and says that it is incomplete', async () => {
+test('an export skips a missing file or message, and reports that it is incomplete', async () => {
   const scene = new Scene();
   scene.share(BOB, 'lobby', 'a.txt', 'content');
   const grant = scene.grant(BOB, 'bob');

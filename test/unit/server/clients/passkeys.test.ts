@@ -1,4 +1,4 @@
-/** The server itself verifies a passkey. */
+/** Tests how a server verifies a passkey when a new device signs in. */
 
 import { generateKeyPairSync, sign } from 'node:crypto';
 import type { Command } from '../../../../src/chat/api/commands';
@@ -15,7 +15,10 @@ const [PASSKEY, DEVICE] = [9, 2];
 const { key } = person(DEVICE);
 const proof = (how?: Parameters<typeof passkeyProof>[3]) => passkeyProof(PASSKEY, key, NOW, how);
 
-/** Alice registers a passkey, and a new device presents a proof or a code. @returns whom it is signed in as, or the refusal's code */
+/**
+ * Alice registers a passkey, and then a new device tries to sign in with a passkey proof or a code.
+ * @returns the username under which the device is signed in, or the error code
+ */
 function outcomeOf(shown: PasskeyProof | string, registered: Command = addPasskey(PASSKEY), urls = {}) {
   const server = new ServerHarness();
   Object.assign(Reflect.get(server.core, 'options'), urls);
@@ -81,7 +84,7 @@ test.each([
   ['add-token', 'bad-code'],
   ['add-password', 'bad-code'],
   ['invite', 'alice'],
-] as const)("the secret of %s, shown with a terminal's own key, gives %s", (type, outcome) => {
+] as const)("signing in from a terminal's own key with the secret of an %s command has the outcome %s", (type, outcome) => {
   const secret = newCode(type, thisMachine);
   expect(outcomeOf(secret, { type, name: '', code: hashOfCode(secret) } as Command)).toBe(outcome);
 });

@@ -22,7 +22,7 @@ function bytes(text: string, length = 1): Uint8Array {
   return Uint8Array.from(Buffer.from(text.padEnd(length)));
 }
 
-/** The groups that are proposed within `maxBytes`. */
+/** Takes the next command groups to propose, up to `maxBytes`, and returns them as texts. */
 function taken(pending: Pending, maxBytes = 1000, nowMs = 0): readonly string[] {
   return pending.take(maxBytes, nowMs).map((group) => Buffer.from(group).toString().trim());
 }
@@ -58,7 +58,7 @@ test('a command group after a gap in sequence numbers is refused, and accepted o
   expect(taken(pending)).toEqual(['next', 'both']);
 });
 
-test('if later commands overtook earlier ones, all are proposed again, but only once', () => {
+test("when a session's commands reach the log out of order, its pending commands are proposed again, but not repeatedly", () => {
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 0, 1, 1, bytes('one'));
   pending.add('a', 0, 2, 1, bytes('two'));
@@ -127,7 +127,10 @@ test('a command group that is not committed is proposed again, with exponential 
 });
 
 describe('a session that posts too fast', () => {
-  /** Two per second, four at once. The session `free` is not limited. Others belong to the person of their first letter. */
+  /**
+   * Creates a queue that allows two commands per second, in bursts of four. The session `free` has no rate limit.
+   * Sessions whose names begin with the same letter belong to the same person.
+   */
   function paced(limits: Partial<PendingLimits> = { slowedBytes: 1e4, slowedBytesOfAll: 1e4 }) {
     const slowed: string[] = [];
     const rateLimiter = new RateLimiter(
@@ -138,7 +141,7 @@ describe('a session that posts too fast', () => {
     return { pending: new Pending({ ...LIMITS, pendingCommands: 100, ...limits }, rateLimiter), rateLimiter, slowed };
   }
 
-  /** All groups that the rate limit lets through at `nowMs`. */
+  /** Returns all command groups that the rate limit allows to be proposed at `nowMs`. */
   function proposed(pending: Pending, nowMs: number): readonly string[] {
     const groups: string[] = [];
     pending.proposeTo(
@@ -153,7 +156,7 @@ describe('a session that posts too fast', () => {
     for (let seq = from; seq <= to; seq += 1) pending.add(session, from - 1, seq, 1, bytes(`${session}${seq}`));
   }
 
-  test('has to wait and loses nothing; others do not wait for it', () => {
+  test('is delayed without losing commands, and does not delay other sessions', () => {
     const { pending, slowed } = paced();
     say(pending, 'a', 1, 7);
     say(pending, 'b', 1, 1);
@@ -219,7 +222,7 @@ describe('a session that posts too fast', () => {
     expect(more('c', 6, 18)).toBe(true);
   });
 
-  test("cannot evade its person's rate limit by opening more sessions", () => {
+  test('cannot evade the per-person rate limit by opening more sessions', () => {
     const { pending } = paced({ pendingBytes: 1000, pendingBytesOfAll: 1000 });
     for (let number = 0; number < 20; number += 1) say(pending, `a${number}.`, 1, 4);
     say(pending, 'b', 1, 4);

@@ -8,7 +8,7 @@ import { VirtualCluster } from '../virtual';
 
 const NICKS = ['ann', 'neighbour', 'partner', 'watcher', 'stranger'];
 
-/** Five people, each on the assignment with their number. Only the neighbour shares a room with Ann. */
+/** Connects five people, with assignment numbers 1 to 5. Only the one named `neighbour` shares a room with Ann. */
 function withFive(): ServerHarness {
   const server = new ServerHarness();
   for (const [at, nick] of NICKS.entries()) server.enter(at + 1, at + 1, nick);
@@ -29,7 +29,7 @@ function toldOf(server: ServerHarness, nick: string): readonly string[] {
   return told;
 }
 
-test('a presence change reaches the person, their rooms and conversations, and explicit watchers', () => {
+test('a presence change is sent to the person, to those who share a room or a direct conversation with them, and to explicit watchers', () => {
   const server = withFive();
   server.submit(1, 1, 2, [{ type: 'away', text: 'lunch' }]);
   expect(toldOf(server, 'ann')).toEqual(['ann', 'neighbour', 'partner', 'watcher']);
@@ -37,7 +37,7 @@ test('a presence change reaches the person, their rooms and conversations, and e
   expect(toldOf(server, 'stranger')).toEqual(['stranger']);
 });
 
-test('a guest can watch only people whom they may see', () => {
+test('a guest gets no presence updates for a watched person who shares no room with the guest', () => {
   const server = withFive();
   server.propose(encodeEntry({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: personKey(1) } }));
   server.submit(1, 1, 2, [
@@ -47,7 +47,7 @@ test('a guest can watch only people whom they may see', () => {
   expect(toldOf(server, 'ann')).toEqual(['ann', 'neighbour', 'partner']);
 });
 
-test('a room learns that somebody who joins it is away', () => {
+test('when a person who is away joins a room, its members are told the away status', () => {
   const server = withFive();
   server.submit(5, 5, 3, [{ type: 'away', text: 'lunch' }]);
   server.pass(1000);
@@ -101,7 +101,7 @@ describe('in a cluster', () => {
     expect(cluster.core(other).tickMs).toBe(10);
   });
 
-  test.each(['stays away', 'returns with other clients'])('the clients of a server that %s go offline', async (how) => {
+  test.each(['stays away', 'returns with other clients'])('after a server crashes and %s, its former clients are marked offline', async (how) => {
     const { cluster, other, here } = await withTwo();
     cluster.kill(other);
     if (how !== 'stays away') {

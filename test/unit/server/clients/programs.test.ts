@@ -1,4 +1,4 @@
-/** What a server tells bots and webhooks, and how it confirms the answers of a consumer. */
+/** Tests what a server sends to bots and webhooks, and how it acknowledges the replies of an event consumer. */
 import type { AnswerCommand, Command } from '../../../../src/chat/api/commands';
 import { eventsOf } from '../../../../src/chat/values/events';
 import type { ClientRequest } from '../../../../src/protocol/wire/client';
@@ -8,7 +8,10 @@ import { ServerHarness, say } from '../harness';
 
 const [ANN, PROGRAM] = [1, 2];
 
-/** Ann is in the lobby and in the garden. Her program is in the lobby, watches her, and has read from the beginning. */
+/**
+ * Ann is in the rooms #lobby and #garden. Her bot or webhook is only in #lobby. It watches Ann's presence, and has requested all
+ * events from the start of the log.
+ */
 function scene(type: 'add-bot' | 'add-webhook'): ServerHarness {
   const server = new ServerHarness();
   const code = hashOfCode('token');
@@ -65,7 +68,7 @@ test('a webhook is told the outcomes of its posts, and nothing else', () => {
   expect(server.toldTo(PROGRAM, 'page')).toMatchObject([{ live: true, runs: [] }]);
 });
 
-test('a bot gets nothing of a room that it is not in', () => {
+test('a bot receives no messages, typing notices or query results from a room that it is not in', () => {
   const server = scene('add-bot');
   talk(server);
   for (const query of queriesAbout('garden')) server.request(PROGRAM, query);
@@ -90,7 +93,7 @@ describe("an event consumer's replies", () => {
     return { server, step };
   }
 
-  test('cause no acknowledgement of sequence numbers that the client has not sent', () => {
+  test('do not make the server acknowledge sequence numbers that the client has not sent', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, [step(0, say('a'), say('b')), step(1)]);
     const confirmed = server
@@ -99,7 +102,7 @@ describe("an event consumer's replies", () => {
     expect(new Set(confirmed)).toEqual(new Set([1, 2, 3]));
   });
 
-  test('are delivered only after the error, if one of them was refused', () => {
+  test('are delivered after the error message if one of the replies was refused', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, [step(0, say('a'), say('b', 'garden'))]);
     expect(toProgram(server).slice(-2)).toMatchObject([

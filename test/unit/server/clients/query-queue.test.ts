@@ -111,7 +111,7 @@ test("a person's sessions share one byte budget, and take turns", () => {
   expect(answered.slice(2)).toEqual(['a1', 'a2', 'a1']);
 });
 
-test('connections that share a budget, as file links do, cannot create unbounded queues', () => {
+test('connections that share one query budget, such as downloads by link, can create only a limited number of queues', () => {
   const queue = new QueryQueue(LIMITS);
   const enqueue = (connection: number, key: string) => queue.enqueue(`content ${connection}`, () => {}, key);
   for (let connection = 0; connection < MAX_QUEUES_PER_PERSON; connection += 1) enqueue(connection, 'links');
@@ -152,7 +152,7 @@ describe('many people who send queries at once', () => {
     expect(answered).toContain(4);
   });
 
-  test('take turns, although the first ones keep asking', () => {
+  test('are all answered in turn, even if the first few keep sending new queries', () => {
     const { queue, answered, enqueue } = crowd(10);
     for (let tick = 1; tick <= 3; tick += 1) {
       for (const person of [0, 1, 2, 3]) enqueue(person);
@@ -162,7 +162,7 @@ describe('many people who send queries at once', () => {
   });
 });
 
-test('a repeated request takes the place of its waiting copy, even in a full queue', () => {
+test('a repeated request replaces its earlier copy in the queue, even if the queue is full', () => {
   const { queue, started, enqueue, end } = setUp();
   const read = (name: string) =>
     queue.enqueue(

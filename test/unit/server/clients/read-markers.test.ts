@@ -1,8 +1,8 @@
-/** A person reads on one device, and another device learns how far. */
+/** Tests that a read marker which is set on one device can be queried from the person's other devices. */
 import { openRequest, salt } from '../../../support/people';
 import { ServerHarness, say } from '../harness';
 
-test('all sessions of a person, and nobody else, can ask how far that person has read', () => {
+test("a person's read markers can be queried by all of that person's sessions, and by nobody else", () => {
   const server = new ServerHarness();
   server.enter(1, 1, 'alice');
   server.enter(2, 2, 'bob');

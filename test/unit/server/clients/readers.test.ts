@@ -1,4 +1,4 @@
-/** Whatever a client asks, it gets only messages that it may read and that the room still keeps. */
+/** Tests that no kind of request returns messages that the client may not read, or that are past the room's retention. */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
@@ -88,7 +88,7 @@ test('a member who has left a public room still gets its messages in a replay', 
   expect(messagesFor(server, REPLAY)).toEqual([1]);
 });
 
-/** Alice sends these commands while the server reads the disk to answer Bob. */
+/** Bob sends the query. While the server is reading the disk to answer it, Alice submits the given commands. */
 async function duringRead(query: ClientRequest, commands: readonly Command[]): Promise<ServerHarness> {
   const server = withTwo({ snapshotBytes: 4000 });
   server.submit(ALICE, ALICE, 2, [PRIVATE]);
@@ -125,7 +125,7 @@ test.each([HISTORY, THREAD, SEARCH, REPLAY])(
   },
 );
 
-test('a guest finds a former member only by the username in their messages, and can stop ignoring them', () => {
+test("a guest can search for a former member's messages only by the old username, and can still stop ignoring that member", () => {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
   for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
   server.submit(ALICE, ALICE, 2, [{ type: 'make-guest', who: 'bob', until: 0 }]);
@@ -142,7 +142,7 @@ test.each<[string, Command]>([
   ['rude', { type: 'kick', room, who: 'carol', text: 'rude' }],
   ['spam', { type: 'mute', who: 'carol', on: true, text: 'spam' }],
   ['removed', { type: 'remove-person', who: 'carol', text: '' }],
-])('a guest who is added later does not read the reason "%s" in the history, but a member does', (reason, command) => {
+])('the moderation reason "%s" in a room\'s history is visible to members, but hidden from a guest who is added later', (reason, command) => {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
   for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
   server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: 'bye' }]);

@@ -1,4 +1,4 @@
-/** Recovery from a failure causes no false presence changes, and retries add no work. */
+/** Tests that recovering from a failure causes no false presence changes, and that retried requests are not processed twice. */
 
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
 import { encodeEntry } from '../../../../src/protocol/wire/batch';
@@ -10,7 +10,7 @@ import { LIMITS, ServerHarness } from '../harness';
 
 const OBSERVER = 99;
 
-/** An observer shares the lobby with the people 1 to `count`, each on the assignment with their number. */
+/** Connects an observer and `count` people to the lobby. Person n uses assignment number n. */
 function withPeople(count: number) {
   const server = new ServerHarness();
   const people = Array.from({ length: count }, (_, at) => at + 1);
@@ -28,7 +28,7 @@ function withPeople(count: number) {
   return { server, people, resume, shownOffline };
 }
 
-test('somebody who leaves is offline within 3 s, and somebody who has lost their gateway only if they do not return', () => {
+test('a client that disconnects is shown offline within 3 s, but one whose gateway failed only if it does not reconnect in time', () => {
   const { server, resume, shownOffline } = withPeople(3);
   server.gone(1);
   server.gone(2, false);
@@ -41,7 +41,7 @@ test('somebody who leaves is offline within 3 s, and somebody who has lost their
   expect(shownOffline()).toEqual(['u1', 'u3']);
 });
 
-test('the clients of a restarted balancer cause no log entry while they are away', () => {
+test('after a balancer restarts, the server writes nothing to the log while it waits for the clients to reconnect', () => {
   const { server } = withPeople(3);
   const { committed } = server.core.status();
   for (const instance of ['first', 'second']) server.perform(server.core.onBalancer({ type: 'beat', instance }));
@@ -49,7 +49,7 @@ test('the clients of a restarted balancer cause no log entry while they are away
   expect(server.core.status().committed).toBe(committed);
 });
 
-test('while people keep returning, the others stay online, but for at most two minutes', () => {
+test('after a mass disconnect, absent people stay online as long as others keep reconnecting, for at most two minutes', () => {
   const { server, people, resume, shownOffline } = withPeople(16);
   for (const one of people) server.gone(one, false);
   for (const one of people.slice(0, 15)) {
@@ -87,7 +87,7 @@ test('a client that retries while its `open` waits for the log gets no second ch
   expect([server.toldTo(1, 'challenge').length, server.toldTo(1, 'welcome').length]).toEqual([1, 1]);
 });
 
-test('an uncommitted `open` is proposed again after longer and longer pauses, and at once for a new leader', () => {
+test('an uncommitted `open` is proposed again with exponential backoff, and immediately after a leader change', () => {
   const client = { opening: { bytes: new Uint8Array(1), proposedAtMs: 0, retries: 0 } };
   const seconds: number[] = [];
   let nowMs = 0;
@@ -110,7 +110,7 @@ test('a query that is repeated while it waits is answered once, in its original 
   expect(server.toldTo(1, 'error')).toEqual([]);
 });
 
-test('a resent group gets the outcomes of its committed commands, although its last command is already proposed', () => {
+test('a resent command group is acknowledged for its committed commands, even while its last command is still being proposed', () => {
   const { server } = withPeople(1);
   const away = { type: 'away', text: 'lunch' } as const;
   server.submit(1, 1, 2, [away]);

@@ -1,7 +1,7 @@
 import { acceptsLoginAt } from './relayed-login';
 
 test.each(['https://chat.example.org/team/', 'https://old.example.org/team/', 'https://a.example.org/', undefined])(
-  'a login that has signed the configured URL %s, or none, is accepted',
+  "a login is accepted if its signature covers one of the chat's configured URLs, or no URL (signed URL: %s)",
   (url) => expect(acceptsLoginAt(url)).toBe(true),
 );
 
@@ -10,4 +10,4 @@ test.each([
   'https://chat.example.org/',
   'https://chat.example.org:8443/team/',
   'http://localhost:6680/',
-])('a login that is relayed from %s is refused', (url) => expect(acceptsLoginAt(url)).toBe(false));
+])('a login is refused if its signature covers the URL %s, which is not configured for the chat', (url) => expect(acceptsLoginAt(url)).toBe(false));

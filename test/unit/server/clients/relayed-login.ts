@@ -1,4 +1,4 @@
-/** Logins that reach a server through a gateway. */
+/** Helpers for testing logins that a gateway relays to a server. */
 import { loginUrlsOf } from '../../../../src/config/schema';
 import { proofOf } from '../../../../src/protocol/wire/proof';
 import { openRequest, person, sessionId } from '../../../support/people';
@@ -10,7 +10,10 @@ export const CHAT_URLS = loginUrlsOf({
   balancers: [{ id: 1, clients: 'tcp://a:7400', servers: 'tcp://a:7401', url: 'https://a.example.org' }],
 });
 
-/** Whether a server lets a member in whose device has signed this URL. @param dialled undefined for a signature without a URL */
+/**
+ * Returns whether a server accepts a relayed login whose signature covers the given URL.
+ * @param dialled the URL that the device connected to, or undefined for a signature that covers no URL
+ */
 export function acceptsLoginAt(dialled: string | undefined): boolean {
   const server = new ServerHarness();
   Object.assign(Reflect.get(server.core, 'options'), { loginUrls: () => CHAT_URLS });

@@ -1,6 +1,6 @@
 /**
- * To open a session, a client has to prove on this assignment that it owns the key. Checking many proofs is spread over
- * time.
+ * To open a session, a client proves that it owns its key by signing a challenge that is valid only on its current connection
+ * (assignment). When many clients log in at once, the server spreads the signature checks over time.
  */
 import type { ServerMessage } from '../../../../src/protocol/wire/client';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
@@ -24,11 +24,11 @@ test('a session belongs to its key, and cannot be opened with another key or wit
   server.pass(10);
   const nonce = server.nonce(8);
   const mallory = openRequest(2, nonce, { nick: 'alice', logId: server.core.logId, resume: true });
-  // Mallory knows the victim's key, salt and session ID, but signs with her own key.
+  // The attacker knows the victim's public key, salt and session ID, but can only sign with a different key.
   server.request(8, { ...mallory, key: openRequest(1, nonce, { nick: '' }).key, salt: salt(1) });
   server.request(8, { ...openRequest(1, nonce, { nick: 'alice' }), signature: new Uint8Array(64) });
   expect(codes(server, 8)).toEqual([`${sessionId(1)} bad-proof`, `${sessionId(1)} bad-proof`]);
-  // Her own key leads to other session ids.
+  // Presenting the attacker's own key does not help, because the session ID is derived from the key.
   server.request(8, { ...mallory, salt: salt(1) });
   expect(codes(server, 8)[2]).toBe(`${sessionId(2, 1)} bad-proof`);
   expect(server.toldTo(8, 'welcome')).toEqual([]);
@@ -68,7 +68,7 @@ test('a burst of logins is verified gradually, one per connection, in order of a
   const server = assigned(...many);
   const requests = many.map((number) => openRequest(number, server.nonce(number), { nick: `n${number}` }));
   for (const [at, request] of requests.entries()) server.request(many[at] as number, request);
-  // The first client asks again and again, and the others still do not have to wait.
+  // The first client repeats its request many times. This must not delay the other clients.
   for (let again = 0; again < 20; again += 1) server.request(1, requests[0] as (typeof requests)[0]);
   const atOnce = welcomes(server, many);
   expect(atOnce).toBeLessThan(many.length / 2);
@@ -92,7 +92,7 @@ test('while logins are queued, an early request causes no error, and a disconnec
   expect(server.core.status().clients).toBe(99);
 });
 
-/** Sends a login with which client 1 reads, joins the lobby and posts. */
+/** Sends a combined login request, which opens a session for client 1, reads events, joins the lobby and posts a message. */
 function login(server: ServerHarness, signer = 1, after?: number): void {
   server.request(7, { type: 'prelogin' });
   server.request(7, { type: 'greet' });
@@ -110,7 +110,7 @@ function login(server: ServerHarness, signer = 1, after?: number): void {
   server.pass(50);
 }
 
-test('a login gets one challenge, the welcome, one live page and the outcomes of its commands', () => {
+test('a combined login request is answered with one challenge, a welcome, one page of events and the results of its commands', () => {
   const server = assigned(7);
   login(server);
   const counts = (['login-challenge', 'challenge', 'welcome'] as const).map((type) => server.toldTo(7, type).length);
@@ -118,7 +118,7 @@ test('a login gets one challenge, the welcome, one live page and the outcomes of
   expect(server.acked(7, 1).reduce((sum, { count }) => sum + count, 0)).toBeGreaterThanOrEqual(2);
 });
 
-test('the requests of a refused login are dropped, even if a later open succeeds', () => {
+test('the commands and the read in a refused login are discarded, even if the client opens a session afterwards', () => {
   const server = assigned(7);
   login(server, 2);
   server.open(7, 1, 'alice');
@@ -127,7 +127,7 @@ test('the requests of a refused login are dropped, even if a later open succeeds
   expect([server.toldTo(7, 'page'), server.acked(7, 1)]).toEqual([[], []]);
 });
 
-test('the page of a login has nothing of a private room that its person is not in', () => {
+test('the events that are sent with a login include nothing from a private room that the person is not in', () => {
   const server = assigned(7, 8);
   server.open(8, 2, 'bob');
   server.pass(50);
@@ -146,7 +146,7 @@ test.each([
   [true, PROTOCOL_VERSION, ['https://chat/']],
   [true, OLDEST_VERSION, ['https://chat/']],
   [false, PROTOCOL_VERSION, []],
-])('a login challenge has bindsLogins: %s at version %d with the URLs %j', (bindsLogins, version, loginUrls) => {
+])('a login challenge has bindsLogins set to %s when the protocol version is %d and the login URLs are %j', (bindsLogins, version, loginUrls) => {
   const server = new ServerHarness({}, undefined, undefined, undefined, version);
   Object.assign(server.options, { loginUrls: () => loginUrls });
   server.assign(7);

@@ -1,4 +1,4 @@
-/** The server's unread counts, and whom it tells when they change. */
+/** Tests the unread counts that a server computes for the sidebar, and which clients it notifies when they change. */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { MAX_COUNTED, withCounts } from '../../../../src/chat/values/sidebar-row';
@@ -26,7 +26,7 @@ function team(limits = {}) {
   return { server, does, page, row: (room = 'lobby') => page({ room })?.rows.map(withCounts)[0] };
 }
 
-test('own, deleted and ignored messages are not unread, nor are events and replies in threads that one does not follow', () => {
+test('the unread count excludes own, deleted and ignored messages, room events, and replies in threads that are not followed', () => {
   const { does, row } = team();
   does(ALICE, say('own'), { type: 'ignore', nick: 'cleo', on: true });
   does(CLEO, say('ignored'));
@@ -39,7 +39,7 @@ test('own, deleted and ignored messages are not unread, nor are events and repli
   expect(row()).toMatchObject({ read: 4, unread: 2, mentions: 2 });
 });
 
-test('the unread count starts at the join, and reports when it is incomplete', () => {
+test('the unread count covers only messages posted after the person joined, and is flagged as capped above its maximum', () => {
   const { does, row } = team();
   does(BOB, { type: 'join', room: 'dev' }, say('before', 'dev'));
   does(ALICE, { type: 'join', room: 'dev' });

@@ -1,4 +1,4 @@
-/** The sync stream, between a real server and real row stores. */
+/** Tests subscriptions to queries (the sync stream), with a real server and the row stores that real clients use. */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { QUERIES, type QueryCall, queryOf } from '../../../../src/chat/api/queries';
@@ -21,7 +21,7 @@ const away = (text: string): Command => ({ type: 'away', text });
 const KICK_BOB: Command = { type: 'kick', room: 'lobby', who: 'bob', text: '' };
 const codec = createClientCodec('test');
 
-/** Ann, who is the admin, Bob and Cat are in the lobby. */
+/** A server on which the admin Ann and the members Bob and Cat are in the lobby. */
 class Scene extends ServerHarness {
   private readonly sent = new Map<number, number>();
 
@@ -54,7 +54,7 @@ class Subscriber {
     new EffectQueue(),
   );
   requests = 0;
-  /** How many of the server's messages have arrived or were lost. */
+  /** The number of sync messages that this subscriber has processed. A test increments it to simulate a lost message. */
   received = 0;
 
   constructor(
@@ -79,7 +79,7 @@ class Subscriber {
     return this.store.get(call)?.rows;
   }
 
-  /** Resumes the session on a new assignment. @returns the kinds of query whose rows were sent again */
+  /** Disconnects, runs `meanwhile`, and resumes the session. @returns the kinds of query whose rows the server sent again */
   sleep(meanwhile: () => void): readonly string[] {
     const { scene, assignment: who } = this;
     scene.gone(who);
@@ -97,7 +97,7 @@ afterEach(() => jest.restoreAllMocks());
 const spyOnAnswers = (what: QueryCall['what']) =>
   jest.spyOn(QUERIES.get(what) as { answer(...args: never[]): unknown }, 'answer');
 
-test('the list of paused people is answered once for all members, and follows the clock', () => {
+test('the list of people with paused notifications is computed once for all subscribers, and is updated when a pause expires', () => {
   const [scene, call] = [new Scene(), queryOf('paused')];
   const subscribers = [ANN, CAT].map((who) => new Subscriber(scene, who, call));
   scene.does(BOB, { type: 'pause', minutes: 1 });
@@ -107,7 +107,7 @@ test('the list of paused people is answered once for all members, and follows th
   expect([subscribers.map((one) => one.rows(call)), answers.mock.calls.length]).toEqual([[[], []], 5]);
 });
 
-test('a call reaches its subscriber in the next batch, and so does its end by a plain direct message', () => {
+test("an urgent direct message appears in the recipient's subscription with the next batch, and disappears when the recipient replies", () => {
   const [scene, call] = [new Scene(), queryOf('urgent-messages')];
   const bob = new Subscriber(scene, BOB, call);
   scene.does(ANN, { type: 'say', room: '@bob', text: 'wake up', kind: 'urgent' });
@@ -116,7 +116,7 @@ test('a call reaches its subscriber in the next batch, and so does its end by a 
   expect(bob.rows(call)).toEqual([]);
 });
 
-test('a change of one member is sent as one row, in one message for all subscribers', () => {
+test('a change to one room member is sent as a single row, in one message that is shared by all subscribers', () => {
   const scene = new Scene();
   const subscribers = [ANN, CAT].map((who) => new Subscriber(scene, who, NAMES));
   scene.does(BOB, away('lunch'));
@@ -134,7 +134,7 @@ test('a member who leaves and returns within one batch moves to the end of the l
   expect(ann.rows(NAMES)).toMatchObject([{ name: 'ann' }, { name: 'cat' }, { name: 'bob' }]);
 });
 
-test('no query is answered again after plain posts and read markers, or once its subscribers are gone', () => {
+test('a subscribed member list is not recomputed after ordinary posts or read markers, or once it has no subscribers', () => {
   const scene = new Scene();
   const [ann] = [ANN, CAT].map((who) => new Subscriber(scene, who, NAMES));
   const answers = spyOnAnswers('names');
@@ -146,7 +146,7 @@ test('no query is answered again after plain posts and read markers, or once its
   expect(answers).not.toHaveBeenCalled();
 });
 
-test('a subscribed query that depends on read markers is answered again within five seconds', () => {
+test('a subscribed query that depends on read markers is updated within five seconds', () => {
   const scene = new Scene();
   const markers = queryOf('markers');
   const ann = new Subscriber(scene, ANN, markers);
@@ -163,7 +163,7 @@ test('after a reconnect, only the queries whose rows differ are sent again', () 
   expect(bob.rows(profileOf('cat'))).toMatchObject([{ name: 'Cat Lee' }]);
 });
 
-test('a change that follows a lost one is not applied, and the rows are fetched again', () => {
+test('after a lost update, the client does not apply the next update, and fetches all rows again', () => {
   const scene = new Scene();
   const ann = new Subscriber(scene, ANN, NAMES);
   scene.does(BOB, away('lunch'));
@@ -212,7 +212,7 @@ test.each(['connected', 'asleep'])(
   },
 );
 
-test('subscribers get a profile again when others change it indirectly, such as by taking a lookalike nick', () => {
+test("a subscribed profile is updated when another person's action changes it, such as taking a lookalike username", () => {
   const scene = new Scene();
   scene.does(BOB, { type: 'set-profile', who: '', name: 'Bob Lee' });
   const ann = new Subscriber(scene, ANN, profileOf('bob'));
@@ -232,12 +232,12 @@ test('subscribers get a profile again when others change it indirectly, such as 
 test('a client with the maximum number of subscriptions gets all their results within two requests', () => {
   const calls = Array.from({ length: MAX_SUBSCRIBED }, (_, at) => profileOf(`nobody${at}`));
   const ann = new Subscriber(new Scene(), ANN, ...calls);
-  // Three subscriptions are the standard ones.
+  // Every client has three built-in subscriptions, which count toward the maximum.
   expect(calls.filter((call) => ann.rows(call))).toHaveLength(MAX_SUBSCRIBED - 3);
   expect(ann.requests).toBe(2);
 });
 
-test("many subscriptions of one person are answered again at the rate of the person's query budget", () => {
+test("updates to one person's many subscriptions are throttled by that person's query budget", () => {
   const scene = new Scene();
   for (const who of openSessions(scene, 3)) {
     subscribeAll(scene, who, (at) => queryOf('pins', { room: `${at}`.padEnd(120, 'x') }));
@@ -251,7 +251,7 @@ test("many subscriptions of one person are answered again at the rate of the per
   expect(answers).toHaveBeenCalledTimes(1200);
 });
 
-test("in a burst of one person's commands, their queries are answered again only for the first ones, and after the last", () => {
+test('during a burst of commands by one person, their subscriptions are recomputed only for the first few commands and after the last', () => {
   const scene = new Scene();
   const bob = new Subscriber(scene, BOB, queryOf('threads'));
   const answers = spyOnAnswers('threads');
@@ -317,7 +317,7 @@ test("subscriptions beyond one person's memory limit are refused until another o
   expect(isRefused(BOB, 2)).toBe(false);
 });
 
-test("a client's feeds are freed when it disconnects, without waiting for a sweep", () => {
+test("the server frees a client's subscriptions as soon as it disconnects, without waiting for the periodic cleanup", () => {
   const requests = jest.spyOn(Sync.prototype, 'onRequest');
   const scene = new Scene();
   new Subscriber(scene, BOB, NAMES, queryOf('devices'));
@@ -325,7 +325,7 @@ test("a client's feeds are freed when it disconnects, without waiting for a swee
   expect(requests.mock.contexts[0]).toHaveProperty('feeds.size', 0);
 });
 
-test("after a room is renamed, its members are listed under the old name only within each subscriber's query budget", () => {
+test("after a room is renamed, recomputing a subscription to its old name counts against each subscriber's query budget", () => {
   const scene = new Scene();
   scene.does(ANN, { type: 'join', room: 'dev' });
   for (const who of [BOB, CAT]) new Subscriber(scene, who, queryOf('names', { room: 'dev' }));

@@ -1,4 +1,4 @@
-/** The first login of a token that the log knows only by the hash of its secret (ADR 97). */
+/** Tests the first login of a token, of which the log stores only the hash of its secret (ADR 97). */
 import { hashOfCode } from '../../../../src/chat/values/codes';
 import { identityOfToken } from '../../../../src/config/keys/token';
 import { proofOf, sessionOf } from '../../../../src/protocol/wire/proof';
@@ -8,10 +8,10 @@ import { ServerHarness } from '../harness';
 describe.each([
   ['0.5.0', 'abcdefghjkmnpqrstuvwxyz234'],
   ['0.3.0', 'abcdefghjkmnpqrstuvwxyz2'],
-])('an unused token of %s', (_, secret) => {
+])('a never-used token that was issued by version %s', (_, secret) => {
   const token = identityOfToken(secret);
 
-  /** @returns the nick with which the server welcomes this login, or the code of its refusal */
+  /** Attempts a login. @returns the username under which the server accepts it, or the error code */
   function logIn(signer: typeof token.signer, code: string): string | undefined {
     const server = new ServerHarness();
     server.enter(1, 1, 'alice');
@@ -40,7 +40,7 @@ describe.each([
     expect(logIn(token.signer, secret)).toBe('alice');
   });
 
-  test('does not let in another key that repeats its code, or that knows the stored hash', () => {
+  test('cannot be claimed by another key that replays its login code or presents the stored hash', () => {
     expect([logIn(person(2), token.code), logIn(person(2), hashOfCode(secret))]).toEqual(['bad-code', 'bad-code']);
   });
 });

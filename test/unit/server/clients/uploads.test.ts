@@ -1,4 +1,4 @@
-/** Chunks of files at a server. */
+/** Tests how a server accepts, throttles and serves the chunks of uploaded files. */
 import { idOfSecret } from '../../../../src/chat/values/attachments';
 import { UPLOAD_BURST_MS, UPLOAD_MS_PER_SEC } from '../../../../src/server/clients/uploads';
 import { LIMITS, ServerHarness, say } from '../harness';
@@ -76,7 +76,7 @@ test('a server with a nearly full disk refuses an upload before its first byte, 
   expect(server.acked(1, 1).at(-1)).toMatchObject({ firstSeq: 3 });
 });
 
-/** Person 1 has begun a long file, and person 2 another. The disk syncs only in `step`. */
+/** Persons 1 and 2 have each started to upload a large file. Disk writes complete only when the test calls `step`. */
 function longUploads({ chunkBytes = 64, limits = {} } = {}) {
   const server = uploading([1, 2], { ...LIMITS.chat, fileChunkBytes: chunkBytes, fileBytes: 1000 * CHUNK }, limits);
   server.core.onBalancer({ type: 'beat', instance: 'b' });
@@ -178,7 +178,7 @@ test.each([
         fill(8);
         if (isTalking && passed % 800 === 0) server.submit(2, 2, 4 + posts++, [say('hello')]);
         step(roundMs);
-        // `stored` scans all recorded messages.
+        // Discard old messages to keep the test fast, because `stored` scans all recorded messages.
         server.told.splice(0, server.told.length - 20);
       }
       return (1000 * (stored(1) - before)) / ms;

@@ -1,4 +1,4 @@
-/** Snapshots and segments follow from the log alone, however late a server writes them. */
+/** Tests that the contents of snapshots and history segments depend only on the log, and not on when a server writes them. */
 
 import fc from 'fast-check';
 import { SnapshotReader } from '../../../../src/chat/snapshot';
@@ -15,9 +15,9 @@ import { ServerHarness, say } from '../harness';
 const ROOMS = ['lobby', 'yard', 'attic'];
 const LIMITS = { snapshotBytes: 3000, touchMs: 100, erasePauseMs: 1e9 };
 
-/** A server that has rooms of which only a few messages are kept. */
+/** A server whose rooms have a very short retention, so that they keep only a few messages. */
 class Server extends ServerHarness {
-  /** The names of all snapshots that it wrote, by their place in the log. */
+  /** The names of all snapshots that this server has written, keyed by their log round. */
   readonly snapshots = new Map<string, string>();
   seq = 2;
 
@@ -46,7 +46,7 @@ class Server extends ServerHarness {
   }
 }
 
-/** No segment can be read, and no peer answers. */
+/** Makes every read of a segment fail as damaged, and prevents any repair from a peer. */
 function damageSegments(server: Server) {
   const context = server.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
   const requested = jest.spyOn(context.restoring, 'repair').mockReturnValue(undefined);

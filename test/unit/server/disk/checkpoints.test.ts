@@ -1,4 +1,4 @@
-/** The removal of unused files. checkpoints.long.test.ts has whole servers. */
+/** Tests when a checkpoint removes unused files. checkpoints.long.test.ts tests checkpoints on complete servers. */
 
 import { Checkpoints } from '../../../../src/server/disk/checkpoints';
 import type { ServerContext } from '../../../../src/server/state/context';
@@ -12,7 +12,7 @@ test.each([
   ['stays while the server lacks rounds that it had committed, as it may be the last copy', true, false, 1],
   ["stays while a peer's snapshot is fetched, which may list it", false, true, 1],
   ['is removed otherwise', false, false, 0],
-])('a segment that no snapshot lists %s', async (_, hasGaps, isFetching, left) => {
+])('a history segment that no snapshot refers to %s', async (_, hasGaps, isFetching, left) => {
   const storage = memoryStorage();
   await storage.keep('history', 16, [Buffer.from('later messages')]);
   let written = Promise.resolve();

@@ -1,11 +1,11 @@
-/** The only server of a cluster goes on when a file of its history is damaged. It refuses only what is in that file. */
+/** Tests that a single-server cluster keeps running when a history file is damaged, and fails only the reads of that file. */
 import { eventsOf } from '../../../../src/chat/values/events';
 import { ServerHarness, say } from '../harness';
 
 const MESSAGES = 400;
 const CLIENT = 1;
 
-/** A server with three segments and more. */
+/** Creates a server that has written at least three history segments. */
 async function served() {
   const server = new ServerHarness({ snapshotBytes: 40_000, snapshotRounds: 100_000 });
   server.enter(1, CLIENT, 'alice');

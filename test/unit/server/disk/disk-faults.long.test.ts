@@ -1,4 +1,4 @@
-/** The rows of the table of disk faults in docs/explanation/safety.md that servers handle by themselves. */
+/** Tests the disk faults that servers handle without an operator. They are listed in a table in docs/explanation/safety.md. */
 import { encodeIncident, lastCopyIncident } from '../../../../src/chat/values/incidents';
 import { PERMIT, readNote, writeNote } from '../../../../src/store/journal/folder';
 import { VirtualCluster } from '../virtual';
@@ -6,7 +6,7 @@ import { VirtualCluster } from '../virtual';
 const SCRUB_MS = 4000;
 const MESSAGES = 11_000;
 
-/** A cluster with several segments of several chunks each, and a journal that has later rounds. */
+/** Starts a cluster and fills it with several history segments of several chunks each. The newest rounds are in the journal. */
 async function filled(servers: number, snapshotBytes = 50_000, scrubMs = SCRUB_MS): Promise<VirtualCluster> {
   const cluster = await VirtualCluster.start({ servers, scrubMs, limits: { snapshotBytes } });
   await cluster.enter(1, 1);
@@ -19,7 +19,7 @@ async function fileOf(cluster: VirtualCluster, id: number, folder: string, at = 
   const name = `${folder}/${(await cluster.disk(id).list(folder)).at(at)}`;
   const file = await cluster.disk(id).open(name, false);
   const bytes = await file.read(0, await file.size());
-  /** @param where a text, or a share of the file's length */
+  /** Corrupts one byte of the file. @param where a text to find in the file, or an offset as a fraction of the file's length */
   const spoil = (where: string | number) => {
     const offset = typeof where === 'string' ? bytes.indexOf(where) : Math.floor(where * bytes.length);
     return file.write(offset, [Uint8Array.of(~(bytes[offset] as number))]);
@@ -33,14 +33,14 @@ const votes = (cluster: VirtualCluster, id: number) => ['follower', 'leader'].in
 const untilAllVote = (cluster: VirtualCluster) =>
   cluster.until('all vote', () => cluster.ids.every((id) => votes(cluster, id)) && cluster.equal());
 
-/** Stops all servers, lets `harm` work on each disk, and starts them again. */
+/** Stops all servers, calls `harm` with the ID of each, and starts them again. */
 async function whileStopped(cluster: VirtualCluster, harm: (id: number) => unknown): Promise<void> {
   for (const id of cluster.ids) cluster.kill(id);
   for (const id of cluster.ids) await harm(id);
   for (const id of cluster.ids) await cluster.startServer(id);
 }
 
-test('servers whose folders are all empty begin no new chat, and say what to do', async () => {
+test('servers whose data folders have all been wiped do not bootstrap a new cluster, and log what the operator should do', async () => {
   const cluster = await filled(3);
   expect(await readNote(cluster.disk(1), PERMIT)).toBeUndefined();
   await whileStopped(cluster, (id) => cluster.wipe(id));
@@ -49,7 +49,7 @@ test('servers whose folders are all empty begin no new chat, and say what to do'
   expect(cluster.logged.at(-1)).toMatch(/has no data.*mount the volume/);
 });
 
-test('one empty server catches up without a permit, and that is reported as a repair', async () => {
+test('a single wiped server catches up from its peers without a bootstrap permit, and this is reported as a repair', async () => {
   const cluster = await filled(3);
   await whileStopped(cluster, (id) => id === 2 && cluster.wipe(id));
   await untilAllVote(cluster);
@@ -59,7 +59,7 @@ test('one empty server catches up without a permit, and that is reported as a re
   ]);
 });
 
-test('a history file that is damaged at different places on all servers becomes whole on all, though nobody reads it', async () => {
+test('the scrubber repairs a history file that is damaged at a different offset on each server, without any client reading it', async () => {
   const cluster = await filled(3);
   const { bytes } = await fileOf(cluster, 1, 'history');
   for (const id of cluster.ids)
@@ -70,7 +70,7 @@ test('a history file that is damaged at different places on all servers becomes 
 });
 
 test.each([1, 3])(
-  'a block that is damaged on all %d servers is reported once, with its messages, until it is acknowledged',
+  'a block that is damaged on all %d servers is reported as one data loss with its message count, until an admin acknowledges it',
   async (servers) => {
     const cluster = await filled(servers);
     for (const id of cluster.ids) await (await fileOf(cluster, id, 'history')).spoil('line 9line');
@@ -96,14 +96,14 @@ test('further damage in a file whose loss was acknowledged is reported too', asy
   }
 });
 
-test('a single server whose snapshots are deleted writes a new one within seconds, long before the scrubber comes by', async () => {
+test('a single server whose snapshots are deleted writes a new one within seconds, without waiting for the scrubber', async () => {
   const cluster = await filled(1, 50_000, 1e9);
   await cluster.disk(1).remove('snapshots');
   await cluster.pass(2000);
   expect(await cluster.disk(1).list('snapshots')).toHaveLength(1);
 });
 
-test('a wiped server catches up although a block is lost everywhere, and gets the rest of that file', async () => {
+test('a wiped server catches up even if one history block is damaged on all peers, and receives the rest of that file', async () => {
   const cluster = await filled(3);
   await whileStopped(cluster, async (id) =>
     id === 3 ? cluster.wipe(id) : (await fileOf(cluster, id, 'history')).spoil(0.01),
@@ -112,7 +112,7 @@ test('a wiped server catches up although a block is lost everywhere, and gets th
   expect((await fileOf(cluster, 3, 'history')).bytes).toEqual((await fileOf(cluster, 1, 'history')).bytes);
 });
 
-test('journals that are damaged in different old writes on all servers fill each other', async () => {
+test('servers whose journals are each damaged in a different record repair them from each other without losing data', async () => {
   const cluster = await filled(3, 1e7);
   const { position } = cluster.core(1).status();
   await whileStopped(cluster, async (id) => (await fileOf(cluster, id, 'journal')).spoil(`line ${1000 * id}`));
@@ -122,7 +122,7 @@ test('journals that are damaged in different old writes on all servers fill each
   expect(cluster.logged.join()).not.toContain('has lost its data');
 });
 
-test('if the same write is damaged in all journals, nobody votes, and the log names the way out', async () => {
+test('if the same record is damaged in all journals, no leader is elected, and the server log names the recovery command', async () => {
   const cluster = await filled(3, 1e7);
   await whileStopped(cluster, async (id) => (await fileOf(cluster, id, 'journal')).spoil('line 1000'));
   await cluster.pass(20_000);
@@ -147,7 +147,7 @@ test.each([1, 3])('a snapshot that is damaged on all %d running servers is repla
 });
 
 test.each([1, 3])(
-  'journals that are deleted on all %d running servers are written anew within seconds',
+  'journals that are deleted on all %d running servers are rewritten within seconds',
   async (servers) => {
     const cluster = await filled(servers, 1e7);
     const { position } = cluster.core(1).status();
@@ -159,7 +159,7 @@ test.each([1, 3])(
   },
 );
 
-test('one reverted disk is reported, and its server gets what it lacks', async () => {
+test('a server whose disk was rolled back to an older state catches up, and the rollback is reported', async () => {
   const cluster = await filled(3);
   const revert = await cluster.save(2);
   await cluster.say(1, 1, MESSAGES + 2, 100);
@@ -173,7 +173,7 @@ test('one reverted disk is reported, and its server gets what it lacks', async (
 });
 
 test.each([1, 3])(
-  'a client that has seen more than all %d servers have reveals their revert; a stranger does not',
+  "a rollback of all %d servers is reported when a member's client has seen a later position, but not when an unknown client claims one",
   async (servers) => {
     const cluster = await filled(servers);
     await whileStopped(cluster, () => {});
@@ -187,7 +187,7 @@ test.each([1, 3])(
   },
 );
 
-test('the scrubber goes on after a restart with the file after the last one', async () => {
+test('after a restart, the scrubber resumes with the file that follows the last one it checked', async () => {
   const cluster = await filled(1);
   const { name } = await fileOf(cluster, 1, 'history');
   while ((await readNote(cluster.disk(1), 'scrubbed')) !== name) await cluster.pass(10);
@@ -196,7 +196,7 @@ test('the scrubber goes on after a restart with the file after the last one', as
   expect(await readNote(cluster.disk(1), 'scrubbed')).toBe((await fileOf(cluster, 1, 'history', 1)).name);
 });
 
-test('data that were set aside as a last copy outlive erasures and restarts, until their incident is acknowledged', async () => {
+test('data that was set aside as a possible last copy survives erasures and restarts until an admin acknowledges the disk event', async () => {
   const cluster = await VirtualCluster.start({ servers: 1, limits: { erasePauseMs: 100 } });
   await cluster.enter(1, 1);
   await cluster.say(1, 1, 2, 10);

@@ -1,4 +1,4 @@
-/** After an erasure, no file of a data folder has the person's e-mail address, however it got into the chat (ADR 98). */
+/** Tests that erasing a person removes their e-mail address from all files, no matter how the address was entered (ADR 98). */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { hashOfCode } from '../../../../src/chat/values/codes';
@@ -54,7 +54,7 @@ class Story {
     expect(this.cluster.told.filter(({ message }) => message.type === 'failed')).toEqual([]);
   }
 
-  /** Acts as the gateway for the one mail that is due. */
+  /** Acts as the mail gateway: reports that the one pending mail was sent, with the given code in it. */
   async mail(code: string): Promise<void> {
     const request = { type: 'mails', id: 1, after: 0, busy: new Uint8Array(), mailing: [] } as const;
     const { mails } = await this.cluster.sendQuery(1, GATEWAY, request, 'mails');
@@ -73,7 +73,7 @@ class Story {
     await this.open(EVE, { code: 'link' });
   }
 
-  /** The files that have this text once the server has had time to erase. */
+  /** Gives the server time to finish erasing, and then returns the files that still contain the text. */
   async filesWith(text: string): Promise<readonly string[]> {
     await this.cluster.pass(3000);
     return filesWith(this.cluster.disk(1), text);
@@ -114,7 +114,7 @@ const WAYS_IN: Record<string, (story: Story) => Promise<void>> = {
   },
 };
 
-test.each(Object.entries(WAYS_IN))('erasing a person erases the address of %s', async (_, enter) => {
+test.each(Object.entries(WAYS_IN))('erasing a person erases the e-mail address that was stored for %s', async (_, enter) => {
   const story = await Story.start();
   await enter(story);
   expect(await story.filesWith(ADDRESS)).not.toEqual([]);
@@ -126,14 +126,14 @@ test.each<[string, (story: Story) => Promise<unknown>]>([
   ['is withdrawn', (story) => story.does(ADMIN, { type: 'uninvite', nick: 'eve' })],
   ['is ended by a removal', (story) => story.does(ADMIN, { type: 'remove-person', who: 'eve', text: '' })],
   ['expires', async ({ cluster }) => (cluster.nowMs += 8 * DAY_MS)],
-])('the address is erased when an invitation %s, since no account is left to erase', async (_, end) => {
+])("an invitee's e-mail address is erased when the invitation %s, because there is no account to erase later", async (_, end) => {
   const story = await Story.start();
   await story.invite();
   await end(story);
   expect(await story.filesWith(ADDRESS)).toEqual([]);
 });
 
-test("an erasure keeps the address of somebody else's invitation, which has yet to be sent", async () => {
+test("erasing a person keeps the e-mail address in another person's unsent invitation", async () => {
   const story = await Story.start();
   await story.invite();
   await story.does(ADMIN, { type: 'invite-by-mail', nick: 'finn', email: 'finn@example.org' });

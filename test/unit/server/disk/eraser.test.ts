@@ -1,4 +1,4 @@
-/** The marker of a finished erasure, which tells a starting server whether it must clean up. */
+/** Tests the marker file that records a finished erasure. A starting server uses it to decide whether it must erase again. */
 
 import type { Checkpoints } from '../../../../src/server/disk/checkpoints';
 import { Eraser } from '../../../../src/server/disk/eraser';
@@ -14,7 +14,7 @@ import { LIMITS } from '../harness';
 test.each([
   ['stays while no deleted text is on disk', false, '7 1000\n'],
   ["is withdrawn when a peer's files bring deleted text back", true, undefined],
-])('the marker of a finished erasure %s', async (_, hasUnerased, expected) => {
+])('the marker file of a finished erasure %s', async (_, hasUnerased, expected) => {
   const [storage, erased] = [memoryStorage(), '7 1000\n'];
   await storage.writeNote('erased', erased);
   const effects: ServerEffect[] = [];

@@ -87,7 +87,7 @@ test('reads that waited for the same file restart a few at a time', () => {
   expect(done).toEqual(['one', 'two', 'three', 'four']);
 });
 
-test('reads of a file that no server has fail without waiting, until the file is repaired', () => {
+test('reads of a file that is lost on all servers fail immediately, until the file is repaired', () => {
   const { files, requested, done, damaged, start } = setUp();
   for (const name of ['one', 'two']) start(name, 1);
   files.onDamagedFile(requested[0] as number, DAMAGE);

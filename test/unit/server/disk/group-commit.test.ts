@@ -77,7 +77,7 @@ test('a write counts toward the backlog limit until it is durable', async () => 
   commit.add(put(40 * MIB), [numbered(1)]);
   commit.add(put(20 * MIB), [numbered(2)]);
   await storage.finish();
-  // When the first write is done, there is room again.
+  // The first write has completed, so the backlog has room for another one.
   commit.add(put(40 * MIB), [numbered(3)]);
   expect(failures).toEqual([]);
   await storage.finish();

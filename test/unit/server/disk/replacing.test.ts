@@ -1,10 +1,10 @@
-/** A server keeps each segment until it holds the one that replaces it, wherever it is killed. */
+/** Tests that a server keeps each history segment until it has the replacement, even if it is killed during the repair. */
 import type { ServerContext } from '../../../../src/server/state/context';
 import { loadStored } from '../../../../src/store/data-folder/load';
 import { VirtualCluster } from '../virtual';
 
 const MESSAGES = 800;
-/** One message in each of the first two segments. Message n has the index n - 1. */
+/** The numbers of the messages to delete, one in each of the first two segments. Message n has the index n - 1. */
 const DELETED = [11, 491];
 
 const startOf = (name: string) => name.split('-')[0];
@@ -21,8 +21,8 @@ async function hasDeletedText(cluster: VirtualCluster, server: number): Promise<
 }
 
 /**
- * A follower loses its first segment. Its peers then rewrite that one and the next, so it needs their snapshot.
- * @returns a copy of its folder after each change during the repair
+ * Makes a follower lose its first segment. Its peers then rewrite the first two segments, so it must repair from their snapshot.
+ * @returns the cluster, and copies of the follower's data folder taken after each change during the repair
  */
 async function repaired() {
   let [own, isCutOff] = [0, false];
@@ -63,7 +63,7 @@ async function repaired() {
 test('a server killed at any step of a repair keeps its intact segments when it restarts alone', async () => {
   const { cluster, own, lost, intact, copies } = await repaired();
   expect(copies.length).toBeGreaterThan(3);
-  /** The original segments of which the follower has some version. */
+  /** Lists the segments that the follower still has, in their original or their rewritten version. */
   const starts = async () => {
     const names = (await cluster.disk(own).list('history')).filter((name) => !name.endsWith('.part'));
     return [lost, ...intact].map(startOf).filter((start) => names.map(startOf).includes(start));
@@ -111,7 +111,7 @@ test.each(['missing', 'damaged'])(
   },
 );
 
-test('a segment with one damaged chunk stays until a peer has sent a whole copy', async () => {
+test('a segment with one damaged chunk is kept on disk until a peer has sent an intact copy', async () => {
   let isCutOff = true;
   const cluster = await VirtualCluster.start({
     limits: { snapshotBytes: 4000 },

@@ -70,7 +70,7 @@ test.each(['a follower', 'the leader'] as const)(
       client.post({ type: 'say', room: 'lobby', text: `line ${number}`, kind: 'message' }, String(number));
       await ack;
     }
-    // Each post was confirmed. If anybody waited for this disk, the first one would not be.
+    // All posts were confirmed. If the cluster waited for the stuck disk, not even the first post would have been.
     disk.goOn();
     await cluster.until('three equal servers', (report) => {
       const states = report.servers.map((server) => ('digest' in server ? `${server.applied} ${server.digest}` : ''));

@@ -1,8 +1,8 @@
-/** Servers compare their states while they run. One that differs from the majority gets everything again. */
+/** Running servers compare their states. A server that differs from the majority stops, and must fetch all data again. */
 import type { ChatMachine } from '../../../../src/chat/machine';
 import { VirtualCluster } from '../virtual';
 
-/** Changes the state of these servers, as a wrong log would. Two servers with the same mark have the same state. */
+/** Corrupts the state hash of the given servers, as a divergent log would. Servers with the same mark get the same hash. */
 function spoil(cluster: VirtualCluster, marks: Readonly<Record<number, string>>): void {
   for (const [id, mark] of Object.entries(marks)) {
     const { context } = cluster.core(Number(id)) as unknown as { readonly context: { readonly chat: ChatMachine } };
@@ -49,7 +49,7 @@ test('a server that committed a different message text stops, although the state
   expect([...cluster.damaged.keys()]).toEqual([odd]);
 });
 
-test('if there is no majority with the same state, nobody stops, and all report who differs', async () => {
+test('if no majority of servers has the same state, no server stops, and each reports the peers that differ from it', async () => {
   const cluster = await talking();
   spoil(cluster, { 1: 'a', 2: 'b' });
   await cluster.say(cluster.leader(), 1, 2, 10);

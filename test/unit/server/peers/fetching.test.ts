@@ -22,7 +22,7 @@ function fileOf(number: number, bytes: number): PeerFile {
   return { name: `history/${String(number).padStart(15, '0')}-${hash}`, bytes, content };
 }
 
-/** How a peer answers; undefined: it is silent. */
+/** A simulated peer, which returns its response to a chunk request, or undefined if it does not respond. */
 type Peer = (requested: FetchChunk, file: PeerFile) => Partial<FileChunk> | undefined;
 
 const honest: Peer = ({ offset }, { content }) => ({ bytes: content.slice(offset, offset + TRANSFER_CHUNK_BYTES) });
@@ -47,7 +47,7 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
   } as unknown as ServerContext;
   const fetched: string[] = [];
   const gone: string[] = [];
-  /** Who was asked for what, in order. */
+  /** The chunk requests that were sent to peers, in order. */
   const requested: { readonly to: number; readonly name: string; readonly offset: number }[] = [];
   const logs: string[] = [];
   const sources = new Sources(peers.map((_, at) => at + 1));
@@ -116,7 +116,7 @@ test.each([
   expect(logs.some((text) => text.startsWith('server 1 sent a damaged file'))).toBe(peer === lying);
 });
 
-test('the only copy of a file is fetched again if it got damaged on its way', async () => {
+test('a file that only one peer has is fetched from that peer again if it was corrupted in transit', async () => {
   let chunks = 0;
   const unlucky: Peer = (requested, file) => (++chunks === 2 ? lying : honest)(requested, file);
   const { fetched, gone, pass } = await setUp(FILES.slice(0, 1), [unlucky, without]);

@@ -8,7 +8,7 @@ import { LIMITS, ServerHarness, say } from '../harness';
 const TRANSFER_CHUNK_BYTES = 3000;
 const { restoreCreditMs, restorePauseMs, restorePauseEvents } = LIMITS.server;
 
-/** A server with a file of history that has several chunks. */
+/** Creates a server with a history file that is large enough to be sent in several chunks. */
 async function setUp(limits: { readonly restoreShare?: number } = {}) {
   const server = new ServerHarness({ transferChunkBytes: TRANSFER_CHUNK_BYTES, snapshotBytes: 20_000, ...limits });
   server.enter(7, 1, 'alice');
@@ -40,7 +40,7 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   return { server, file, post, sendRequest, answered };
 }
 
-test('a chunk request during another read is answered at once with a time to wait', async () => {
+test('a chunk request that arrives while another chunk is being read is answered at once with a retry delay', async () => {
   const { server, sendRequest, answered } = await setUp();
   const reading = sendRequest(1);
   expect(reading).toMatchObject([{ type: 'files' }]);
@@ -76,7 +76,7 @@ test('a file transfer is throttled while people post, but not under very heavy l
     server.pass(1000);
     return [bytes.length, waitMs];
   };
-  // Messages from before the first request count too.
+  // Ignore the first reply, which is throttled because of the messages that the setup has posted.
   await given();
   expect(await given()).toEqual([TRANSFER_CHUNK_BYTES, 0]);
   post(1);

@@ -1,4 +1,4 @@
-/** When a server probes its links for large packets. */
+/** Tests when a server probes whether its links to other servers can carry large packets. */
 import { DEFAULT_LIMITS, limitsOf } from '../../../../src/config/limits';
 import { LinkProbes } from '../../../../src/server/peers/link-probes';
 import type { ServerContext } from '../../../../src/server/state/context';
@@ -9,7 +9,7 @@ function server({ electionTimeoutMs = 400 } = {}) {
   const options = { limits: limitsOf({ electionTimeoutMs }, DEFAULT_LIMITS) };
   const context = { nowMs: () => nowMs, send, options };
   const probes = new LinkProbes(context as unknown as ServerContext);
-  /** @returns in how many of these seconds links were probed, and how often that was announced */
+  /** Advances the clock. @returns the number of seconds in which the server probed, and how often it announced a probe to peers */
   const pass = (seconds: number, isServing = true) => {
     send.mockClear();
     let probed = 0;
@@ -27,7 +27,7 @@ test('an idle server probes its links for two seconds after each minute', () => 
   expect(server().pass(620)).toEqual({ probed: 20, announced: 10 });
 });
 
-test("a server announces its own reason for a probe, but does not echo a peer's", () => {
+test('a server announces a link probe that it starts itself, but does not re-announce one that a peer started', () => {
   const { probes, pass } = server();
   probes.onOwnReason();
   expect(pass(10)).toEqual({ probed: 2, announced: 1 });
@@ -35,7 +35,7 @@ test("a server announces its own reason for a probe, but does not echo a peer's"
   expect(pass(10)).toEqual({ probed: 2, announced: 0 });
 });
 
-test('a server that cannot serve keeps all servers probing', () => {
+test('a server that cannot serve clients probes its links continuously, and keeps asking its peers to do the same', () => {
   expect(server().pass(10, false)).toEqual({ probed: 10, announced: 10 });
 });
 

@@ -3,7 +3,7 @@ import { ChangeOfMembers } from '../../../../src/server/peers/member-change';
 
 const ticketOf = (id: number) => ({ id, disk: `disk ${id}`, process: `process ${id}` });
 
-/** The members are 2, 3 and 4, and 2 leads. Server 1 was removed. */
+/** Returns status reports for a cluster with the members 2, 3 and 4. Server 2 is the leader, and server 1 was removed earlier. */
 function reports(ids: readonly number[], others: Partial<MemberReport> = {}): MemberReport[] {
   const common = { speaks: 14, version: 14, logId: 'a', generation: 1, members: [2, 3, 4], used: [1, 2, 3, 4] };
   return ids.map((id) => {

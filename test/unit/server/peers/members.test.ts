@@ -14,7 +14,7 @@ jest.mock('../../../../src/chat/features/messages/pins', () => {
 
 const NEXT_VERSION = OLDEST_VERSION + 1;
 
-/** Server 1 leads 1, 2 and 3. */
+/** Mocks server 1 as the leader of a cluster of servers 1, 2 and 3. */
 function leader(version: number, generation?: number) {
   const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
   const context = {
@@ -40,7 +40,7 @@ test('a protocol version is proposed once all members support it on their curren
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
 });
 
-test('a log from before the oldest supported version gets that version, although a member is absent', () => {
+test('a log at a version below the oldest supported one is upgraded to that oldest version, even if a member is absent', () => {
   const { members, propose } = leader(OLDEST_VERSION - 1);
   members.onPeerVersion(2, NEXT_VERSION);
   members.tick(0);
@@ -99,7 +99,7 @@ test('a command of a newer protocol version is not proposed while the log is at 
   expect(server.toldTo(1, 'failed')).toEqual([]);
 });
 
-test('a server consents to membership changes only once, and proposes none that skips a generation number', () => {
+test('a server issues its consent ticket for membership changes only once, and does not propose a change that skips a generation', () => {
   const { members, propose, issueTicket } = leader(OLDEST_VERSION);
   for (const generation of [1, 2]) {
     members.tick(0);

@@ -1,4 +1,4 @@
-/** Restores, and servers that are left over from an earlier log. */
+/** Tests restoring a cluster from a backup, and how it treats servers that still have the log from before the restore. */
 
 import { ChatMachine } from '../../../../src/chat/machine';
 import { areSameLog, hasLogId } from '../../../../src/chat/values/log-id';
@@ -53,7 +53,7 @@ async function talk(cluster: VirtualCluster, client: number, messages: number): 
   await cluster.pass(100);
 }
 
-/** A cluster that was restored, and has gone on for a long time. */
+/** Returns a cluster that was restored from a backup, and has committed many rounds since. */
 async function afterFirstRestore(servers = 3): Promise<VirtualCluster> {
   const cluster = new VirtualCluster({ limits: LIMITS, servers });
   await restore(cluster, cluster.ids);
@@ -99,7 +99,7 @@ test('a restored server ignores a peer from an earlier restore, and waits for a 
   expect(factsOf(cluster, 1).logId).not.toBe(first.logId);
 });
 
-test('a restored server whose journal has lost the founding round helps to found no second log', async () => {
+test('a restored server whose journal has lost the round that created the log ID does not help to bootstrap a second log', async () => {
   const cluster = new VirtualCluster({ limits: {} });
   await restore(cluster, cluster.ids);
   await start(cluster, [2, 3]);
@@ -208,7 +208,7 @@ test('two states count as the same log only if their log IDs and their overlappi
   for (const [other, is] of others) expect([areSameLog(own, other), areSameLog(other, own)]).toEqual([is, is]);
 });
 
-test('a founding server that missed the first round gets the log from the only other running server', async () => {
+test('a server that missed the first round of a new cluster gets the log from the only other running server', async () => {
   let hasWriteFailed = true;
   const loses = (_: number, to: number, { type }: { type: string }) =>
     hasWriteFailed && to === 3 && !/Recover/.test(type);

@@ -1,7 +1,7 @@
 import type { Timers } from '../../../../src/lib/machine';
 import { NO_ANSWER, PeerRequests } from '../../../../src/server/peers/peer-requests';
 
-/** Timers that end when the test says so. */
+/** Fake timers that fire only when the test calls `pass`. */
 class HandTimers implements Timers {
   private due = new Set<() => void>();
 

@@ -34,7 +34,7 @@ const config: ClusterConfig = {
 };
 
 let server: RunningServer | undefined;
-// Time passes in steps of 5 ms, with a turn of the event loop for each. So no request times out because the machine stalls.
+// Fake time advances by 5 ms per turn of the event loop, so a stalled test machine cannot make a request time out.
 beforeEach(() => jest.useFakeTimers({ advanceTimers: 5, doNotFake: ['setImmediate', 'nextTick'] }));
 afterEach(async () => {
   await server?.close();
@@ -42,10 +42,10 @@ afterEach(async () => {
 });
 
 /**
- * Server 1 with two peers that answer its requests.
- * @param as the server in whose name they answer
- * @param limits those of server 1
- * @returns the numbers of its requests, and its log
+ * Starts server 1 with two fake peers that answer its requests.
+ * @param as maps a peer's ID to the sender ID that the peer claims in its responses
+ * @param limits the limits of server 1
+ * @returns the request numbers that server 1 has used, and its log lines
  */
 async function withPeers(answerTo: (number: number) => number, as = (id: number) => id, limits = config.limits) {
   const network = new MemoryNetwork();
@@ -79,7 +79,7 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
 }
 
 test('each request to a peer has a unique number, and a response with that number is accepted', async () => {
-  // A request that times out is repeated under its number, so the peers get enough time to answer.
+  // A timed-out request would be repeated with the same number, so this test uses the longer default timeout.
   const { numbers, logged } = await withPeers((number) => number, undefined, LIMITS);
   expect(numbers.every((number) => number > 0)).toBe(true);
   expect(new Set(numbers).size).toBe(numbers.length);
@@ -134,7 +134,7 @@ test('a vote from a server that assumes a different cluster size is dropped and 
     const message = { type: 'Accepted', ballot, rounds: [], vector, votes: 0 } as const;
     publisher.publish(codec.encodePeer({ from: 2, logId: '', requestId: 0, wallMs: 0, message }));
   };
-  // Messages that are published before anybody subscribes reach nobody.
+  // Publish repeatedly, because a message that is published before the server has subscribed is lost.
   await until('it is logged', () => {
     if (logged.length === 0) for (const members of [3, 5]) vote(members);
     return logged.length > 0;
@@ -152,7 +152,7 @@ test("a peer's response that claims to come from another server is dropped", asy
   expect(logged[0]).toMatch(/dropped a message from REP of server \d: it claims to be server \d/);
 });
 
-/** Server 1 alone. @returns its log, and its network, so that the test can add others */
+/** Starts server 1 without peers. @returns its log lines, and a transport on which the test can act as a peer or a balancer */
 async function alone() {
   const network = new MemoryNetwork();
   const logged: string[] = [];
@@ -175,7 +175,7 @@ test('a response carries the number of its request, and a request from an unknow
   const { logged, others } = await alone();
   const requester = others.connectRequester('tcp://r:1');
   const sendRequest = (from: number, requestId: number) => {
-    // Not a request that `synod backup` may ask.
+    // Use a PreVote, because the requests that `synod backup` sends are also accepted from senders that are not peers.
     const message = { type: 'PreVote', ballot: { counter: 1, server: from }, committed: 0 } as const;
     return requester.sendRequest(codec.encodePeer({ from, logId: '', requestId, wallMs: 0, message }), PATIENCE_MS);
   };

@@ -1,4 +1,4 @@
-/** Servers that were away, or lost everything or a file, get what they lack from peers that have cut their logs. */
+/** Tests that a server which was down, was wiped or lost a file recovers from peers that have already truncated their logs. */
 
 import { eventsOf } from '../../../../src/chat/values/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../../src/config/limits';
@@ -154,7 +154,7 @@ test('lost chunks are requested again, from another peer if necessary', async ()
     loses: (from, _, { type }) => {
       if (!lost.includes(type)) return false;
       if (type === 'FileChunk') giver ||= from;
-      // The peer that answered first finally falls silent.
+      // The first peer that sends a chunk then loses most of its messages, which forces a switch to another peer.
       return from === giver ? random.next() < 0.9 : random.next() < 0.3;
     },
   });
@@ -168,7 +168,7 @@ test('lost chunks are requested again, from another peer if necessary', async ()
   await everyMessageOf(cluster, away, 2, MESSAGES);
 });
 
-test('a server that is stopped at any moment while it gets a snapshot starts again, and finishes in the end', async () => {
+test('a server that is killed repeatedly while it fetches a snapshot restarts each time, and eventually catches up', async () => {
   const { cluster, server } = await started();
   await cluster.until('equal servers', () => cluster.equal());
   const [away] = followers(cluster);
@@ -234,7 +234,7 @@ test("a restoring server takes only a share of its peers' time, and they keep se
   await cluster.until('equal servers', () => cluster.equal());
 });
 
-test('a server that is slow to remove old files keeps those that it gets meanwhile', async () => {
+test('a server that is slow to remove old files does not remove the files that it fetches in the meantime', async () => {
   let [slow, away] = [0, 0];
   const { cluster, server } = await started({
     loses: (from, to) => from === away || to === away,
@@ -253,7 +253,7 @@ test('a server that is slow to remove old files keeps those that it gets meanwhi
   expect([snapshot !== undefined, missing]).toEqual([true, []]);
 });
 
-/** Limits the room so that its first messages leave the disks, and posts more. */
+/** Sets a short retention on the lobby and posts more messages, so that the servers delete the oldest messages from disk. */
 async function deleteOldMessages(cluster: VirtualCluster, server: number): Promise<void> {
   const retain = { type: 'retain', room: 'lobby', ageMs: 5000, confirmed: true } as const;
   await cluster.do(server, 1, MESSAGES + 2, retain);
@@ -262,7 +262,7 @@ async function deleteOldMessages(cluster: VirtualCluster, server: number): Promi
   await cluster.pass(1000);
 }
 
-test('a server that comes back without a file that the others no longer have continues from a snapshot', async () => {
+test("a server that restarts with a missing file which its peers have since deleted recovers from a peer's snapshot", async () => {
   const { cluster, server } = await started();
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);
@@ -395,7 +395,7 @@ test('a server fetches missing history segments from a peer, and then answers al
   for (const name of segments) expect([name, after.get(name)]).toEqual([name, before.get(name)]);
 });
 
-test('servers have the same files, wherever they joined and however often they restarted', async () => {
+test('all servers end up with the same files, even if one restarts repeatedly and another catches up from a snapshot', async () => {
   const random = seededRandom(3);
   let away = 0;
   const { cluster, server } = await started({ loses: (from, to) => from === away || to === away });
@@ -407,7 +407,7 @@ test('servers have the same files, wherever they joined and however often they r
     const messages = 50 * Math.ceil(6 * random.next());
     if (time === 4) away = restored;
     if (time === 8) away = 0;
-    // Old messages are deleted now and then.
+    // Let enough time pass for the retention to delete the older messages.
     if (time === 6) await cluster.pass(40_000);
     await cluster.say(server, 1, seq, messages);
     seq += messages;
@@ -416,7 +416,7 @@ test('servers have the same files, wherever they joined and however often they r
     await cluster.until('a majority', () => cluster.core(restarted).status().position >= seq - 1);
   }
   await cluster.until('equal servers', () => cluster.equal());
-  // Enough messages for the log to be truncated twice.
+  // Post enough messages for the log to be truncated twice.
   await cluster.say(server, 1, seq, MESSAGES);
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);

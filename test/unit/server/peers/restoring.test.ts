@@ -1,4 +1,4 @@
-/** A server that continues from a peer's snapshot. restore.test.ts has whole clusters. */
+/** Tests how a server catches up or repairs files from a peer's snapshot. restore.long.test.ts tests this on whole clusters. */
 
 import type { Checkpoints } from '../../../../src/server/disk/checkpoints';
 import { Restoring } from '../../../../src/server/peers/restoring';
@@ -18,16 +18,16 @@ interface Peers {
   readonly files: Storage;
   /** The peers' latest snapshot. */
   readonly file: KeptFile;
-  /** The snapshot of a peer that has another one than the rest. */
+  /** Returns a different snapshot for a peer that does not have the same one as the others. */
   readonly fileOf?: (peer: number) => KeptFile | undefined;
   /** Whether a peer answers that it has no snapshot. */
   readonly isEmpty?: (peer: number) => boolean;
   readonly onComplete?: (name: string) => void;
   readonly onTick?: (restoring: Restoring, nowMs: number) => Promise<void>;
-  /** The files of the server itself. */
+  /** The storage of the server under test. */
   readonly own?: Storage;
   readonly isSilent?: (peer: number, name: string) => boolean;
-  /** The peers from the first request timeout on, if the members change. */
+  /** If the membership changes during the test, the IDs of the peers after the first request timeout. */
   readonly later?: readonly number[];
 }
 
@@ -128,7 +128,7 @@ test.each([
   expect(restored).toHaveBeenCalledTimes(Number(catchesUp));
 });
 
-test('a repair uses the snapshot that it has fetched, although the only peer that had it has lost its data since', async () => {
+test('a repair keeps using a snapshot that it has already fetched, even if the only peer that had it is wiped afterwards', async () => {
   const { chat } = played(roundsOf(9));
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
   const files = memoryStorage();
@@ -161,7 +161,7 @@ test('the retries for a lost segment do not hold up the removal of unused files'
 test.each([
   ['before its first chunk', 0],
   ['after its last chunk', 1],
-])('a damaged segment that an erasure removes %s is not stored again', async (_, lookupsInUse) => {
+])('a repair does not store a segment that an erasure has removed %s', async (_, lookupsInUse) => {
   const [files, own] = [memoryStorage(), memoryStorage()];
   const file = await files.keep('history', 0, [Buffer.from('deleted text')]);
   const answers = new Array<KeptFile>(lookupsInUse).fill(file);
@@ -192,7 +192,7 @@ describe.each(['repair', 'catch-up'])("a %s that fetches the segments of a peer'
   });
 });
 
-test('no file is removed while the directory of a segment is rebuilt, which would bring an erased segment back', async () => {
+test("file cleanup is suspended while a segment's directory is rebuilt, because the rebuild could recreate an erased segment", async () => {
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
   let repairing: Restoring | undefined;
   const begin = (restoring: Restoring) => {
@@ -223,7 +223,7 @@ test('a fetched segment that is lost again before its snapshot is installed is f
   expect(await own.names('history')).toEqual([first.name]);
 });
 
-test('if the peers move on to another snapshot, the segments that have arrived are not hashed again', async () => {
+test('if the peers switch to a newer snapshot during a fetch, the segments that have already arrived are not hashed again', async () => {
   const { chat } = played(roundsOf(9));
   const files = memoryStorage();
   const segment = { ...(await files.keep('history', 0, [Buffer.from('events')])), after: 0, through: chat.position };
@@ -239,15 +239,15 @@ test('if the peers move on to another snapshot, the segments that have arrived a
   const restored = jest.fn();
   await logOf(peers, 1, (restoring) => restoring.start(2), { chat, restored });
   expect(restored).toHaveBeenCalledTimes(1);
-  // Each file is looked for on the disk, and checked when it has arrived.
+  // Each file is checked exactly twice: once to see whether it is already on disk, and once after it has been fetched.
   expect(checked).toEqual([file, file, segment, segment, later, later].map(({ name }) => name));
 });
 
-describe('the members change while a damaged history segment is being fetched', () => {
+describe('when the membership changes while a damaged history segment is being fetched,', () => {
   const isLost = (logs: readonly string[]) => logs.some((text) => text.includes('no other server has it'));
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
 
-  test('the newer file is fetched if the only peer that has not refused the old one leaves', async () => {
+  test('the server switches to a newer snapshot if the last peer that might still have the segment leaves', async () => {
     const { chat } = played(roundsOf(9));
     const files = memoryStorage();
     const head = { round: 5, position: chat.position, size: 0, segments: [] };
@@ -280,7 +280,7 @@ describe('the members change while a damaged history segment is being fetched', 
   });
 });
 
-describe('a server of five catches up, and no peer has a segment that the first snapshot needs', () => {
+describe('when a server in a cluster of five catches up from a snapshot that needs a segment which no peer has,', () => {
   const missing = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
 
   /** @returns the segments of the snapshot from which the server continues */
@@ -303,12 +303,12 @@ describe('a server of five catches up, and no peer has a segment that the first 
     return restored.mock.calls[0]?.[0].segments;
   }
 
-  test.each([3, 4, 5])('it takes the snapshot of peer %i, which has replaced the segment', async (replacedBy) => {
+  test.each([3, 4, 5])('it switches to the snapshot of peer %i, in which the segment has been replaced', async (replacedBy) => {
     expect(await segmentsAfter({ replacedBy })).toEqual([]);
   });
 
   test.each([undefined, 4])(
-    'it goes on without the segment if none has replaced it (empty peer: %s)',
+    'it continues without the segment if no peer has replaced it (peer without a snapshot: %s)',
     async (empty) => {
       expect(await segmentsAfter({ empty })).toEqual([missing]);
     },
