@@ -1,4 +1,4 @@
-/** Passwords: the same key from every gateway, and no quick way to try many. */
+/** Tests password logins: every gateway derives the same key from a password, and guessing passwords is throttled. */
 import { scryptSync } from 'node:crypto';
 import { FailedLogins, keyOfPassword } from '../../../src/gateway/sessions/accounts';
 import { keyOfSeed, signerOfKey } from '../../../src/lib/secret-keys';
@@ -19,7 +19,7 @@ test("an account's key is derived only from its name, its password and the gatew
   for (const other of await Promise.all(others)) expect(other).not.toBe(key);
 });
 
-test('a generated password works under any name, depends on the secret, and does not wait for slow hashes', async () => {
+test("the key of a generated password depends on the gateway's secret but not on the username, and is not queued behind slow hashes", async () => {
   const password = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGGG';
   const slow = keyOfPassword(SECRET, 'alice', 'sesame');
   const key = await Promise.race([slow, keyOfPassword(SECRET, 'alice', password)]);
@@ -74,7 +74,7 @@ test.each([
   },
 );
 
-test('many wrong passwords delay new logins, but not an account at an address that it has used before', async () => {
+test('many wrong passwords delay new logins, but not a login from an address where that account has logged in before', async () => {
   const { attempt, taken } = guessing();
   for (let times = 0; times < 50; times += 1) await attempt('sue', 'home', 'right');
   for (let number = 0; number < 50; number += 1) {
@@ -89,7 +89,7 @@ test('many wrong passwords delay new logins, but not an account at an address th
   expect(taken()).toEqual([]);
 });
 
-test('a password that 0.3.0 generated keeps its key', async () => {
+test('a password that version 0.3.0 generated still yields the same key', async () => {
   const password = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF';
   expect(await keyOfPassword(SECRET, 'bob', password)).toBe(keyOfSeed(scryptSync(password, SECRET, 32)));
 });

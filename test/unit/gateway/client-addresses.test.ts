@@ -126,7 +126,7 @@ describe('with real sockets', () => {
     ['irc', V2, 'NICK a\r\n', '198.51.100.7 NICK a'],
     ['irc', '', 'PASS a\r\n', '127.0.0.1 PASS a'],
     ['web', V1, post(), '198.51.100.7 POST'],
-    // The client has written this header itself.
+    // The client has forged this X-Forwarded-For header, so the address in the PROXY header must win.
     ['web', V2, post('X-Forwarded-For: 192.0.2.9\r\n'), '198.51.100.7 POST'],
     ['web', '', post('X-Forwarded-For: 192.0.2.9\r\n'), '192.0.2.9 POST'],
   ] as const)('the %s port takes the client address from a trusted proxy: %#', async (kind, header, rest, wanted) => {
@@ -156,7 +156,7 @@ describe('with real sockets', () => {
     ]);
   });
 
-  test('a WebSocket that is closed for a message above the limit is logged with its address', async () => {
+  test("when a WebSocket is closed for an oversized message, the client's address is logged", async () => {
     await open('web', []);
     const socket = new WebSocket(`ws://127.0.0.1:${listener.port}/`, 'synod');
     await once(socket, 'open');

@@ -5,7 +5,7 @@ import { systemTimers } from '../../../src/lib/machine';
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
-/** One connection, which has nothing to do for a minute after each tick. */
+/** Creates a single connection whose handler reports after each tick that it will be idle for a minute. */
 function withSleeper() {
   const tick = jest.fn();
   const outputs: Output[] = [];
@@ -30,7 +30,7 @@ function withSleeper() {
   return { handlers, socket, outputs, ticksIn };
 }
 
-test('an idle connection has one timer, and gets no tick until it is due', () => {
+test('an idle connection has a single timer, and is not ticked until its idle time has passed', () => {
   const { ticksIn } = withSleeper();
   expect([ticksIn(1000), ticksIn(50_000), jest.getTimerCount(), ticksIn(11_000)]).toEqual([1, 0, 1, 1]);
 });

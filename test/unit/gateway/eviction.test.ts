@@ -1,11 +1,11 @@
-/** Which connections a port closes when too many have not logged in. */
+/** Tests which connections a listener evicts when too many of them have not logged in yet. */
 import { Server, type Socket } from 'node:net';
 import { Listener, MAX_UNAUTHENTICATED } from '../../../src/gateway/net/listen';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
-/** @returns a function that adds so many unauthenticated connections to one port */
+/** Creates a listener. @returns a function that opens the given number of unauthenticated connections to it */
 function newPort() {
   const listener = new Listener(new Server(), { host: '127.0.0.1', port: 0 }, () => {});
   let remotePort = 0;
@@ -26,7 +26,7 @@ function newPort() {
 
 const stillOpen = (connections: ReturnType<ReturnType<typeof newPort>>) => connections.filter(({ isOpen }) => isOpen());
 
-test('more clients than the limit can log in, although evicted ones reconnect faster than a login takes', () => {
+test('all clients eventually log in when there are more than the limit for unauthenticated connections, even if evicted ones reconnect at once', () => {
   const connect = newPort();
   let outside = 2 * MAX_UNAUTHENTICATED;
   let loggingIn = connect(outside);
@@ -41,7 +41,7 @@ test('more clients than the limit can log in, although evicted ones reconnect fa
   expect(outside).toBe(0);
 });
 
-test('idle connections leave room for 4,096 new ones, and do not evict those that have logged in', () => {
+test('a port that is full of idle unauthenticated connections still accepts 4,096 new ones, and evicts no logged-in client', () => {
   const connect = newPort();
   const members = connect(10);
   for (const { logIn } of members) logIn();

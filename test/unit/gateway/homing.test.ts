@@ -1,4 +1,7 @@
-/** When a gateway returns to its own host. The simulator tests the whole move. */
+/**
+ * A gateway prefers the balancer and the server on its own host, which are called its home. These tests check when it moves back
+ * to them after a failover. The simulator tests the move itself.
+ */
 import type { Balancers } from '../../../src/client/session/balancers';
 import { Homing } from '../../../src/gateway/multiplexer/homing';
 import type { ClientTransport, OnFrames } from '../../../src/protocol/transport/transport';
@@ -17,7 +20,7 @@ function gateway(servers = [1]) {
   const balancers = { transport: { connectDealer }, machine: { clock: { monotonicMs: () => state.nowMs } } };
   const homing = new Homing({ endpoint: 'home', servers }, balancers as Balancers, () => (state.returns += 1));
   const answer = (frame: ToClientFrame) => state.deliver?.([encodeToClient(frame)]);
-  /** Leaves a home that has always been healthy. @returns the seconds until the return */
+  /** Moves the gateway to another host, while its home reports itself healthy. @returns the seconds until the gateway moves back */
   const leave = () => {
     const { returns, nowMs: leftMs } = state;
     for (; state.returns === returns; state.nowMs += 1000) {
@@ -29,14 +32,14 @@ function gateway(servers = [1]) {
   return { state, homing, answer, leave };
 }
 
-test('each failed return doubles the wait up to ten minutes, and one that lasts as long resets it', () => {
+test('the delay before a gateway moves back to its own host doubles after each failed attempt, up to ten minutes, and resets after ten stable minutes', () => {
   const { state, leave } = gateway();
   expect(Array.from({ length: 10 }, leave)).toEqual([3, 6, 12, 24, 48, 96, 192, 384, 600, 600]);
   state.nowMs += 600_000;
   expect([leave(), leave()]).toEqual([3, 6]);
 });
 
-test("a gateway that is away for long answers the balancer's flow control, and waits for its server", () => {
+test("a gateway that has failed over answers its home balancer's checks, and moves back only once its home server has served for long enough", () => {
   const { state, homing, answer } = gateway();
   for (const _ of [1, 2]) homing.onServed('home', 2);
   state.nowMs += 1e6;
@@ -46,7 +49,7 @@ test("a gateway that is away for long answers the balancer's flow control, and w
   expect(state.returns).toBe(0);
 });
 
-test('on a host without a server, a gateway is at home at its balancer with any server', () => {
+test('a gateway on a host without a server stops trying to move back once it uses its own balancer, whichever server it gets', () => {
   const { state, homing } = gateway([]);
   homing.onServed('other', 2);
   expect(state.deliver).toBeDefined();

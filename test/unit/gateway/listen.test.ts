@@ -1,4 +1,4 @@
-/** The sockets of a gateway, with real clients. */
+/** Tests the gateway's listening sockets with real clients. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { devNull } from 'node:os';
@@ -25,7 +25,7 @@ afterEach(async () => {
   await listener?.close();
 });
 
-/** @returns the status of the answer if the gateway refuses */
+/** Opens a WebSocket from the given origin. @returns 'let in', or the HTTP status if the gateway refuses the connection */
 async function visit(port: number, origin: string): Promise<'let in' | number | undefined> {
   const socket = new WebSocket(`ws://127.0.0.1:${port}`, 'text.ircv3.net', { origin });
   const result = await new Promise<'let in' | number | undefined>((resolve) => {
@@ -109,7 +109,7 @@ test('pausing a socket takes effect at the next line, and loses no line', async 
   expect(lines).toEqual(['one', 'two', 'three']);
 });
 
-test('a sender that closes without reading loses no line, though writes to it fail', async () => {
+test('all lines of a client that sends and closes without reading are still processed, although writes to it fail', async () => {
   const sent = Array.from({ length: 800 }, (_, at) => `${at}`.padEnd(100, '.'));
   const [lines, ends] = [[] as string[], [] as string[]];
   let held: ClientSocket | undefined;
@@ -177,7 +177,7 @@ test.each([
 test('connections that arrive together are started in one turn of the event loop', async () => {
   const begun: number[] = [];
   let turn = 0;
-  // The clock stands still, so that a slow machine does not end the wait.
+  // Freeze the clock, so that a slow machine does not end the listener's wait for further connections early.
   const clock = jest.spyOn(performance, 'now').mockReturnValue(0);
   listener = await listenForIrc(
     PLACE,
@@ -210,7 +210,7 @@ test('a connection that is reset while others are being accepted does not leak',
   const { port } = listener;
   const clients = Array.from({ length: 50 }, () => connect(port, PLACE.host));
   await once(clients[0] as Socket, 'connect');
-  // As the health check of a proxy does. The others are still being accepted.
+  // Reset one connection, as a proxy's health check does, while the others are still being accepted.
   await nextTurn();
   await nextTurn();
   clients[0]?.resetAndDestroy();

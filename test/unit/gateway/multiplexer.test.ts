@@ -8,7 +8,7 @@ import { LIMITS } from '../server/harness';
 
 jest.mock('../../../src/gateway/multiplexer/upstream');
 
-test("a hello's request is relayed before the next one, even if the client answers its assignment at once", () => {
+test('the request that is attached to a `hello` is relayed first, even if the client sends another as soon as it is assigned', () => {
   const multiplexer = new Multiplexer({ machine: thisMachine, cluster: 'test' } as UpstreamOptions, LIMITS.balancer);
   multiplexer.upstream.server = 1;
   const connection = multiplexer.open(

@@ -1,6 +1,7 @@
 /**
- * A gateway without sockets on a real cluster, which the importing file gets for itself. Its clock stands still, and its timeouts
- * expire only when the test says so. Only the chat clients of IRC connections run in real time.
+ * A gateway without sockets, connected to a real cluster. Each test file that imports this module gets its own cluster.
+ * The gateway's clock is frozen, and its timeouts expire only when a test calls `fire`. Only the chat clients behind IRC
+ * connections run in real time.
  */
 
 import type { Command } from '../../../src/chat/api/commands';
@@ -24,13 +25,13 @@ import { person, personKey } from '../../support/people';
 import { createTestTransport } from '../protocol/transport/limits';
 import { LocalCluster } from '../server/local-cluster';
 
-/** Shorter timers only pace the work, and run in real time. */
+/** Timers shorter than this only pace work, so they run in real time. Longer ones wait for `fire`. */
 const MIN_TIMEOUT_MS = 1000;
 
 const GATEWAY = 99;
 
 let cluster: LocalCluster;
-/** Counts the tests, so that each has its own nicks. */
+/** Counts the tests. The number is appended to nicks and room names, so that tests on the shared cluster do not collide. */
 export let runs = 0;
 
 beforeAll(async () => {
@@ -44,7 +45,7 @@ afterAll(() => cluster.stop());
 export class TestGateway {
   connections!: Connections;
   private readonly transport = createTestTransport();
-  /** The keys with which people come in for the first time, by nick. */
+  /** Keys to use instead of the usual ones when a nick first connects. `register` uses this to give an account a password. */
   readonly keys = new Map<string, string>();
   http!: HttpService;
   /** Whether clients that do not log in request anonymous access, which this cluster refuses. */
@@ -52,17 +53,17 @@ export class TestGateway {
   private kill = () => {};
   private isCut = false;
   private tellConnection: OnConnectionChange = () => {};
-  /** The hosts' own URLs, as the cluster would report them. */
+  /** The URLs of the individual gateways, as the cluster would report them. */
   gateways: readonly string[] = [];
   private skippedMs = 0;
-  /** The timers of the gateway that have neither fired nor were cancelled. */
+  /** The gateway's timers that have neither fired nor been cancelled. */
   private readonly timers = new Set<{ readonly ms: number; readonly act: () => void }>();
 
   constructor() {
     this.start();
   }
 
-  /** As after a crash: its clients hear nothing more. */
+  /** Simulates a crash and a restart. The clients of the old gateway receive nothing more. */
   restart(): void {
     this.kill();
     this.start();
@@ -84,14 +85,14 @@ export class TestGateway {
     this.skippedMs += ms;
   }
 
-  /** Waits until the gateway has a timer with this time, and lets all such timers expire. */
+  /** Waits until the gateway has set a timer with this duration, and then fires all timers with that duration. */
   async fire(ms: number): Promise<void> {
     const find = () => [...this.timers].filter((timer) => timer.ms === ms);
     await until('the timer is set', () => find().length > 0);
     for (const timer of find()) timer.act();
   }
 
-  /** @param isWritten whether the system takes what is sent to the client */
+  /** Connects a fake IRC client. @param isWritten false simulates a client that does not read, so that writes never complete */
   client(isWritten = true, needsLogin = false) {
     const lines: string[] = [];
     const nothing = () => {};
@@ -165,7 +166,7 @@ export class TestGateway {
         soon: (act) => timers.soon(() => isDead || act()),
       },
     };
-    // The connection outlives the gateway, so all that it has sent arrives.
+    // The transport outlives a killed gateway, so everything that the gateway has already sent still arrives.
     const transport: ClientTransport = {
       keyAt: (address) => this.transport.keyAt(address),
       connectDealer: (address, onFrames, onConnectionChange = () => {}, liveness) => {
@@ -199,7 +200,7 @@ export class TestGateway {
       connect: ({ nick, key, anonymous, code = '' }, hooks) => {
         const client = new Client({
           ...fixed,
-          // A client asks again until the servers have erased a message, so its time has to pass.
+          // The client polls until the servers have erased a message, so it needs a clock that advances.
           machine: { ...thisMachine, timers: { ...timers, soon: machine.timers.soon } },
           code,
           ...hooks,
@@ -247,7 +248,7 @@ export async function withGateway(
   }
 }
 
-/** Gives Bob a password, and lets him come and go. @returns the lines with which he logs in */
+/** Creates the account Bob with a password, by connecting once and quitting. @returns the IRC lines that log in as Bob */
 export async function register(
   gateway: TestGateway,
   entering: readonly string[],
@@ -261,7 +262,7 @@ export async function register(
   return ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${nick}\0${password}`)}`];
 }
 
-/** @param story gets a function that lets "op", the admin, give a command */
+/** Runs `story` with a session of the admin "op", and a function that submits a command and expects it to succeed. */
 export async function withAdmin(
   story: (does: (command: Command) => Promise<void>, session: ChatSession) => Promise<void>,
 ) {

@@ -24,7 +24,7 @@ import { until } from '../../../support/harness/until';
 import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 import recorded from '../webhooks/alert-requests.json';
 
-// biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
+// biome-ignore lint/suspicious/noExplicitAny: each test asserts the shape of the JSON that it receives
 type Json = any;
 
 const MIB = 1024 * 1024;
@@ -46,12 +46,12 @@ function formOf(fields: Readonly<Record<string, string | File>>): FormData {
   return form;
 }
 
-/** A token of the right form that belongs to nobody. */
+/** Returns a well-formed token that belongs to no account. */
 function invented(number: number): string {
   return [...String(number).padStart(24, '0')].map((digit) => 'abcdefghij'[Number(digit)]).join('');
 }
 
-/** A room with a bot and a webhook, both of the admin. */
+/** Runs a test in a room that has a bot and a webhook, both owned by the admin. */
 function withPrograms(
   story: (
     scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void>; ask: ChatSession['query'] },
@@ -86,7 +86,7 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
   const texts = async () =>
     (await call(`history?room=${room}`)).messages.flatMap(({ type, text }: Json) => (type === 'message' ? text : []));
   const waiting = (count: number) => until(`${count} requests wait`, () => gateway.http.requests.size === count);
-  /** Sends bytes on a connection of its own. */
+  /** Sends raw bytes on a new TCP connection, and collects the response. */
   const raw = (sent: string) => {
     const client = { socket: connect(port, '127.0.0.1').on('error', () => {}), received: '' };
     client.socket.on('data', (part) => (client.received += part)).write(sent);
@@ -125,7 +125,7 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
   };
 }
 
-/** Lets the bodies of the requests arrive in order, before the gateway converts any of them. */
+/** Sends the requests in order, and keeps the gateway from parsing any of them until all their bodies have arrived. */
 async function sendTogether({ waiting }: Awaited<ReturnType<typeof sceneOf>>, ...senders: (() => Promise<unknown>)[]) {
   const { promise: allArrived, resolve } = deferred();
   const { run } = Pacer.prototype;
@@ -159,7 +159,7 @@ describe('cards and alerts', () => {
       expect((await call(`thread?room=${room}&index=1`)).messages).toMatchObject([{ edited: true }, { cards }]);
     }));
 
-  test('a request with both or neither content, or with an unknown field in a card or an alert, posts nothing', () =>
+  test('a request posts nothing if it has both text and cards, has neither, or has an invalid field in a card or an alert', () =>
     withPrograms(async ({ call, room, texts }) => {
       const answers = await Promise.all([
         call('post', { room }),
@@ -188,7 +188,7 @@ describe('cards and alerts', () => {
     }));
 });
 
-describe('a webhook of a monitor', () => {
+describe('a webhook that receives alerts from a monitoring system', () => {
   const keyed = (key: string) => ({ headers: { 'idempotency-key': key } });
   const stormOf = (count: number, names: number, status = 'firing') => {
     const alertOf = (_: unknown, at: number) => ({
@@ -211,7 +211,7 @@ describe('a webhook of a monitor', () => {
     return { enqueue, open };
   }
 
-  test("keeps one card for the recorded life of Alertmanager's group, although each request comes twice", () =>
+  test('keeps a single card for a recorded Alertmanager group from firing to resolved, even if every request is sent twice', () =>
     withPrograms(async (scene) => {
       const seen = [];
       for (const [name, sent] of Object.entries(recorded).filter(([one]) => one.startsWith('alertmanager-webhook'))) {
@@ -224,21 +224,21 @@ describe('a webhook of a monitor', () => {
       expect((await fetch(scene.url + scene.webhookPath)).status).toBe(405);
     }));
 
-  test('shows that alerts were cut off, even in a report that only repeats the others', () =>
+  test('shows how many alerts the monitor has truncated, even if the rest of the report is unchanged', () =>
     withPrograms(async ({ webhook, texts }) => {
       const report = (truncatedAlerts: number) => JSON.stringify({ ...JSON.parse(stormOf(1, 1)), truncatedAlerts });
       for (const count of [0, 7]) await webhook(report(count));
       expect((await texts())[0]).toContain('✗ 7 more, which the monitor left out');
     }));
 
-  test('has committed all of 5,000 alerts when it answers, on 50 cards and a summary', () =>
+  test('commits all 5,000 alerts of a storm before it responds, and shows them on 50 cards and one summary card', () =>
     withPrograms(async (scene) => {
       expect((await scene.webhook(stormOf(5000, 200), keyed('storm'))).status).toBe(200);
       const cards = await monitorOf(scene).open();
       expect([cards.length, cards.reduce((sum, { firing }) => sum + firing, 0)]).toEqual([51, 5000]);
     }));
 
-  test("mentions and notifies nobody for a label, but pages the webhook's group", () =>
+  test("ignores @mentions in alert labels, but pages the webhook's configured group for a critical alert", () =>
     withPrograms(async ({ webhook, webhookNick: nick, does, call, room }) => {
       const group = `oncall${runs}`;
       await does({ type: 'set-group', group, nicks: ['op'] });
@@ -254,7 +254,7 @@ describe('a webhook of a monitor', () => {
       ]);
     }));
 
-  test('takes the recorded events of the Events API, and makes up a key where none came', () =>
+  test('accepts recorded PagerDuty Events API requests, and generates a dedup key if a request has none', () =>
     withPrograms(async (scene) => {
       const { enqueue, open } = monitorOf(scene);
       const accepted = (dedup_key: unknown) => [202, { status: 'success', message: 'Event processed', dedup_key }];
@@ -271,7 +271,7 @@ describe('a webhook of a monitor', () => {
       expect(counts).toEqual([1, 1, 1, 0, 1]);
     }));
 
-  test('applies a large trigger before its resolve, and ignores a routing key in its details', () =>
+  test('applies a large trigger event before the resolve event that follows it, and ignores a routing key inside its custom details', () =>
     withPrograms(async (scene) => {
       const { enqueue, open } = monitorOf(scene);
       const custom_details = { log: '\\"}'.repeat(5000), routing_key: invented(2) };
@@ -283,7 +283,7 @@ describe('a webhook of a monitor', () => {
       expect([(await scene.texts())[0], await open()]).toEqual([expect.stringContaining('Blip'), []]);
     }));
 
-  test('posts all cards of a storm before a later message', () =>
+  test('posts all cards of an alert storm before a message that was sent after it', () =>
     withPrograms(async (scene) => {
       const { webhook, texts } = scene;
       await webhook('before');
@@ -297,7 +297,7 @@ describe('a webhook of a monitor', () => {
       expect(posted.at(-1)).toBe('later');
     }));
 
-  test('submits a request without waiting for the outcome of the one before', () =>
+  test('submits a request to the cluster without waiting for the result of the previous one', () =>
     withPrograms(async ({ webhook }) => {
       const outcome = deferred<Json>();
       const post = jest.spyOn(Caller.prototype, 'post').mockReturnValueOnce(outcome.promise);
@@ -310,7 +310,7 @@ describe('a webhook of a monitor', () => {
       expect([(await first).status, (await second).status]).toEqual([200, 200]);
     }));
 
-  test("refuses a wrong event in PagerDuty's form", () =>
+  test("refuses an invalid event with an error in PagerDuty's format", () =>
     withPrograms(async (scene) => {
       const { enqueue } = monitorOf(scene);
       const invalid = { status: 'invalid event', message: 'Event object is invalid', errors: [expect.any(String)] };
@@ -327,7 +327,7 @@ describe('a webhook of a monitor', () => {
       expect((await fetch(`${scene.url}/v2/enqueue`)).status).toBe(405);
     }));
 
-  test('takes each request as a heartbeat if it expects one, unless the request only resolves', () =>
+  test('counts each request as a heartbeat if the webhook is configured to expect one, unless the request only resolves alerts', () =>
     withPrograms(async (scene) => {
       const { webhook, webhookNick: nick, does, texts, ask } = scene;
       await does({ type: 'set-heartbeat', nick, seconds: 3600 });
@@ -391,7 +391,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['DOWN', 'UP', 'DOWN']);
     }));
 
-  test('without a majority gets 503, and is not posted later', () =>
+  test('gets 503 while the cluster is unreachable, and its message is not posted later', () =>
     withPrograms(async ({ gateway, webhook, texts, waiting }) => {
       await webhook('before');
       gateway.setCut(true);
@@ -413,14 +413,14 @@ describe('a webhook', () => {
       const answer = send();
       await gateway.fire(HOLD_MS);
       expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unconfirmed' });
-      // The clock stands still, so the lost command is resent only after a reconnect.
+      // The test's clock is frozen, so the lost command is resent only after a reconnect.
       gateway.setCut(true);
       gateway.setCut(false);
       expect((await send()).status).toBe(200);
       expect(await texts()).toEqual(['before', 'alert']);
     }));
 
-  test("charges each kind of parsing to the webhook's owner, and parses nothing for a sender without a token", () =>
+  test("charges all parsing time to the webhook's owner, and parses nothing for a sender without a valid token", () =>
     withPrograms(async ({ webhook, webhookPath, call, url, room }) => {
       const run = jest.spyOn(Pacer.prototype, 'run');
       const chargedBy = async (send: () => Promise<unknown>) => {
@@ -463,7 +463,7 @@ describe('a webhook', () => {
     }),
   );
 
-  test('waits after expensive work without being refused, and says why if it times out', () =>
+  test('is delayed rather than refused after a request that was expensive to parse, and gets the reason if it then times out', () =>
     withPrograms(async ({ gateway, webhook, texts }) => {
       const parse = JSON.parse;
       const slow = jest.spyOn(JSON, 'parse').mockImplementation((text) => {
@@ -490,7 +490,7 @@ describe('a webhook', () => {
       await webhook(deflateSync('deflate'), { headers: { 'content-encoding': 'deflate' } });
       await webhook(deflateRawSync('raw'), { headers: { 'content-encoding': 'deflate' } });
       await webhook(formOf({ content: 'Grüße' }));
-      // As .NET writes it, without quotes.
+      // .NET writes the field name without quotes.
       const part = 'Content-Type: text/plain; charset=iso-8859-1\r\nContent-Disposition: form-data; name=text';
       await webhook(Buffer.from(`--b\r\n${part}\r\n\r\ncafé\r\n--b--\r\n`, 'latin1'), {
         headers: { 'content-type': 'multipart/form-data; boundary="b"' },
@@ -518,7 +518,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['При', '€ 5', 'a\n--c']);
     }));
 
-  test("ignores the offer of HTTP/2 that Java's client makes with each request", () =>
+  test("ignores the HTTP/2 upgrade headers that Java's HTTP client sends with each request", () =>
     withPrograms(async ({ webhookPath, raw, texts }) => {
       const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA';
       const client = raw(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\n${offer}\r\nContent-Length: 4\r\n\r\nJava`);
@@ -583,7 +583,7 @@ describe('a webhook', () => {
     withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
       await webhook('before');
       const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
-      // The uploads of a session take turns, and this one never ends.
+      // A session uploads one file at a time, so this upload, which never ends, blocks the webhook's file.
       void session.upload({ room: 'own', name: 'slow', bytes: 1, read: () => new Promise(() => {}) }, () => {});
       const answer = webhook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
       await gateway.fire(FILES_MS);
@@ -591,7 +591,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: the upload took too long]']);
     }));
 
-  test('with only a file holds back a later request no longer than one with a text would', () =>
+  test('whose file upload is stuck delays a later request only until the upload timeout, even if it has no text', () =>
     withPrograms(async ({ gateway, webhook, texts, waiting }) => {
       const upload = jest.spyOn(ChatSession.prototype, 'upload').mockReturnValue(new Promise(() => {}));
       const stuck = webhook(formOf({ file: new File(['x'], 'x.txt') }));
@@ -639,7 +639,7 @@ describe('a gateway shutdown', () => {
       expect(await texts()).toEqual(['idle', 'half']);
     }));
 
-  test('says of each request that it cannot finish whether it may take effect', () =>
+  test('answers each unfinished request with a code that tells whether the request may still take effect', () =>
     withPrograms(async ({ gateway, call, webhook, room, waiting }) => {
       await call('me');
       await call('post', { room, text: 'before' });
@@ -723,7 +723,7 @@ describe('in the HTTP API,', () => {
       await until('the stream ends', () => second.read.hasEnded);
     }));
 
-  test('the list of pins has the messages as they are now', () =>
+  test('the list of pins returns the current text of each pinned message', () =>
     withPrograms(async ({ call, room }) => {
       for (const text of ['one', 'two', 'three']) {
         const { index } = await call('post', { room, text });
@@ -745,7 +745,7 @@ describe('in the HTTP API,', () => {
       expect(read.all).toMatch(/^retry: 1000\nevent: ready\nid: (\d+)\ndata: {"type":"ready","position":\1}\n\n:\n$/);
     }));
 
-  test("a consumer's second reply to an event gets 409, and a refused reply still advances it", () =>
+  test('an event consumer that answers the same event twice gets 409, and an answer that is refused still advances the consumer', () =>
     withPrograms(async ({ call, room, stream, does, texts }) => {
       await call('add-consumer', { name: 'c' });
       for (const text of ['ping', 'again']) await does({ type: 'say', room, text, kind: 'message' });
@@ -840,7 +840,7 @@ describe('in the HTTP API,', () => {
       expect(await texts()).toEqual(['whole']);
     }));
 
-  test('an upload that stalls is given up before the next one times out', () =>
+  test('a stalled upload is aborted before the upload that is queued behind it times out', () =>
     withPrograms(async ({ gateway, request, raw, token, room, waiting }) => {
       const headers = `Host: x\r\nAuthorization: Bearer ${token}\r\nExpect: 100-continue\r\nContent-Length: 9`;
       const client = raw(`POST /api/upload?room=${room}&name=stalls HTTP/1.1\r\n${headers}\r\n\r\n`);
@@ -852,7 +852,7 @@ describe('in the HTTP API,', () => {
       expect(client.received).toMatch(/ 503 .*stalled/s);
     }));
 
-  test('an upload waits for a majority no longer than other requests', () =>
+  test('an upload gets 503 after the usual request timeout if the cluster is unreachable', () =>
     withPrograms(async ({ gateway, request, call, token, room }) => {
       await call('post', { room, text: 'before' });
       const upload = jest.spyOn(gateway.http.callers.get(token, '').session, 'upload');
@@ -870,7 +870,7 @@ describe('in the HTTP API,', () => {
       await waiting(0);
     }));
 
-  test("a file's URL needs a token that may read its message", () =>
+  test('downloading a file requires a token that may read the message with that file', () =>
     withPrograms(async ({ url, request, room, token, does }) => {
       const answer = await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' });
       const path = ((await answer.json()) as Json).url.replace('http://gateway', '');
@@ -904,7 +904,7 @@ describe('in the HTTP API,', () => {
       expect(await (await fetch(url)).text()).toContain('<title>&lt;/title>$&amp; Co</title>');
     }));
 
-  test('many requests for one link do not fail the download of another file', () =>
+  test('a flood of download requests for one file does not make the download of another file fail', () =>
     withPrograms(async ({ gateway, token, request, room, raw, waiting }) => {
       const upload = async (name: string) => {
         const answer = await request(`upload?room=${room}&name=${name}`, { method: 'POST', body: name });
@@ -978,7 +978,7 @@ describe('given bad HTTP input,', () => {
       }
     }));
 
-  test('a client that reads only after it has sent its whole body gets the refusal', () =>
+  test('a client that reads only after it has sent its whole oversized body still receives the 413 response', () =>
     withPrograms(async ({ port, webhookPath }) => {
       const socket = connect(port, '127.0.0.1').on('error', () => {});
       socket.write(
@@ -988,7 +988,7 @@ describe('given bad HTTP input,', () => {
       expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 413 /);
     }));
 
-  test('senders that never finish time out, and use only the budget of their own token', () =>
+  test('requests whose bodies never finish time out, and use up only the memory budget of their own token', () =>
     withPrograms(async ({ gateway, webhook, webhookPath, call, room, raw, waiting }) => {
       await webhook('before');
       const head = `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`;
@@ -1004,11 +1004,11 @@ describe('given bad HTTP input,', () => {
   test.each([
     ['one address', () => '192.0.2.1'],
     ['many addresses', (at: number) => `192.0.2.${at}`],
-  ])('unauthenticated requests from %s block no member during an outage', (_, addressOf) =>
+  ])('a flood of requests with invalid tokens from %s does not block valid tokens during a cluster outage', (_, addressOf) =>
     withPrograms(async ({ gateway, call, webhook, room, raw, texts }) => {
       await call('me');
       gateway.setCut(true);
-      // The gateway has not seen this token either, but its address holds the least.
+      // The gateway has not verified this valid token yet either. Its request is kept because its address uses the least memory.
       const unseen = webhook('unseen token');
       const strangers = Array.from({ length: 150 }, (_, at) => {
         const headers = `Host: x\r\nX-Forwarded-For: ${addressOf(at)}\r\nContent-Length: ${MIB}`;
@@ -1023,7 +1023,7 @@ describe('given bad HTTP input,', () => {
     }),
   );
 
-  test('a body in many small chunks is put together', () =>
+  test('a request body that arrives in many small chunks is reassembled', () =>
     withPrograms(async ({ webhook, texts }) => {
       const text = Array.from({ length: 300 }, (_, at) => at).join(' ');
       await webhook('', { body: ReadableStream.from(Array.from(text, (one) => Buffer.from(one))), duplex: 'half' });
@@ -1048,7 +1048,7 @@ describe('given bad HTTP input,', () => {
       socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`);
       await once(socket, 'readable');
       await until('it has ended', async () => {
-        // As JSON each of these characters takes two bytes.
+        // JSON escapes each quote character, which doubles the size of the text.
         await Promise.all([1, 2, 3].map(() => does({ type: 'say', room, text: '"'.repeat(60_000), kind: 'message' })));
         await gateway.fire(COMMENT_MS);
         await call('me');
@@ -1096,7 +1096,7 @@ describe('given bad HTTP input,', () => {
 describe('with a group that a bot manages,', () => {
   afterEach(() => jest.restoreAllMocks());
 
-  /** The group has the admin, who is online, and an invitee. */
+  /** Runs a test with a group of two members: the admin, who is online, and an invitee who has never signed in. */
   const withGroup = (
     story: (scene: Parameters<Parameters<typeof withPrograms>[0]>[0], group: string, invitee: string) => Promise<void>,
   ) =>
@@ -1109,7 +1109,7 @@ describe('with a group that a bot manages,', () => {
       await story(scene, group, invitee);
     });
 
-  test('an urgent post says whom it cannot reach, is posted once per key, and has one winner', () =>
+  test('an urgent post lists the unreachable members, is posted once per idempotency key, and keeps its first acknowledgement', () =>
     withGroup(async ({ call, does, room, texts }, group, nick) => {
       const { index: target } = await call('post', { room, text: 'deploying' });
       const post = () =>
@@ -1127,13 +1127,13 @@ describe('with a group that a bot manages,', () => {
       expect(messages[1]).toMatchObject({ urgent: true, urgency, groups: [{ from: 0 }] });
     }));
 
-  test('an urgent post without a mention says that it called nobody', () =>
+  test('the response to an urgent post without a mention says that nobody was paged', () =>
     withGroup(async ({ call, room }) => {
       const answer = await call('post', { room, text: 'down', urgent: true });
       expect(answer).toMatchObject({ unreachable: [], urgency: { state: 'no-recipient' } });
     }));
 
-  test("the answer to a webhook's urgent message says how many people it has called", () =>
+  test("the response to a webhook's urgent message has a header with the number of people who were paged", () =>
     withGroup(async ({ webhook }, group) => {
       const calledBy = async (text: string, urgent = true) =>
         (await webhook(JSON.stringify({ text, urgent }))).headers.get('synod-called');
@@ -1144,7 +1144,7 @@ describe('with a group that a bot manages,', () => {
       ]);
     }));
 
-  test('ordinary mentions and direct messages list the unreachable, and other posts send no query', () =>
+  test('the response to a mention or a direct message lists unreachable recipients, and other posts skip that lookup', () =>
     withGroup(async ({ call, room }, group, nick) => {
       const checks = jest.spyOn(Mentions.prototype, 'onOwnMessage');
       for (const post of [
@@ -1159,7 +1159,7 @@ describe('with a group that a bot manages,', () => {
       expect([queries.mock.calls, checks.mock.calls]).toEqual([[], []]);
     }));
 
-  test('a committed post succeeds, marked as incomplete, if its queries fail or get no answer', () =>
+  test("a committed post succeeds, marked as incomplete, if the queries for the response's details fail or time out", () =>
     withGroup(async ({ call, room, gateway }, group) => {
       const queries = jest.spyOn(ChatSession.prototype, 'sendQuery');
       const post = () => call('post', { room, text: `@${group} down`, urgent: true });
@@ -1173,7 +1173,7 @@ describe('with a group that a bot manages,', () => {
       expect(await answer).toMatchObject(expected);
     }));
 
-  test('a webhook calls the group, but can neither list it nor learn who is unreachable', () =>
+  test('a webhook can page the group, but cannot list its members or learn who is unreachable', () =>
     withGroup(async ({ call, room, webhook, webhookPath }, group) => {
       expect((await webhook(JSON.stringify({ text: `<!subteam^S1|@${group}> down`, urgent: true }))).status).toBe(200);
       const message = (await call(`history?room=${room}`)).messages.findLast(({ type }: Json) => type === 'message');
@@ -1183,7 +1183,7 @@ describe('with a group that a bot manages,', () => {
         expect((await call(query, undefined, {}, secret)).rows ?? []).toEqual([]);
     }));
 
-  test("an urgent answer of a consumer is posted once, and does not disturb the next answer's mention", () =>
+  test("an event consumer's urgent answer is posted only once, and an ordinary answer in the same request still mentions the group", () =>
     withGroup(async ({ call, room, texts }, group) => {
       await call('add-consumer', { name: 'main' });
       const [{ position: from }] = (await call('consumers')).rows;

@@ -1,4 +1,4 @@
-/** The memory budget of requests, with sessions that are only an identity. */
+/** Tests the gateway's memory budget for pending HTTP requests. Sessions are mocked, and provide only their budget owner. */
 import type { ClientEvent } from '../../../../src/client/session/events';
 import { Caller, Callers, REQUEST_BYTES } from '../../../../src/gateway/http/callers';
 import type { PendingRequest } from '../../../../src/gateway/http/requests';
@@ -38,7 +38,7 @@ function gatewayOf() {
     token.welcome();
     return token;
   };
-  /** Holds all that a member gets with 20 tokens. @returns the number of bytes */
+  /** Uses up one member's whole memory budget with requests from 20 tokens. @returns the number of bytes held */
   const fill = (payer: number) =>
     Array.from({ length: 20 }, () => validTokenOf(payer)).reduce((sum, { caller, hold }) => {
       while (hold(REQUEST_BYTES));
@@ -52,14 +52,14 @@ test.each([
   [3, 6],
   [5, 3.5],
   [10, 0.85],
-])('after %d members have taken all that they can, another one may still send %d MiB', (members, mebibytes) => {
+])('after %d members have used up their memory budgets for requests, another member can still send %d MiB', (members, mebibytes) => {
   const { validTokenOf, fill } = gatewayOf();
   for (let payer = 1; payer <= members; payer += 1) fill(payer);
   expect(validTokenOf(1).hold(REQUEST_BYTES)).toBeUndefined();
   expect(validTokenOf(100).hold(mebibytes * MIB)).toBeDefined();
 });
 
-test('a token holds at most 16 MiB, a member 20 MiB, and all members together 80 MiB', () => {
+test('pending requests may use at most 16 MiB per token, 20 MiB per member, and 80 MiB in total', () => {
   const { validTokenOf, fill } = gatewayOf();
   const { caller, hold } = validTokenOf(1);
   expect(hold(16 * MIB + 1)).toBeUndefined();
@@ -70,7 +70,7 @@ test('a token holds at most 16 MiB, a member 20 MiB, and all members together 80
   expect(held.reduce((sum, bytes) => sum + bytes)).toBeLessThanOrEqual(80 * MIB);
 });
 
-test('requests that arrived before their token was checked cannot exceed the limit of its owner', () => {
+test("requests that arrived before their token was verified cannot exceed the memory budget of the token's owner", () => {
   const { tokenOf } = gatewayOf();
   let held = 0;
   for (let tokens = 0; tokens < 10; tokens += 1) {

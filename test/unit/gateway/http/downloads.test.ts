@@ -1,4 +1,4 @@
-/** How much a gateway reads ahead for its downloads, from a scripted server. */
+/** Tests how far a gateway reads ahead when it serves downloads. The server is a stub. */
 import { EventEmitter } from 'node:events';
 import type { Client } from '../../../../src/client/session/client';
 import { defaultLimits } from '../../../../src/config/limits';
@@ -24,7 +24,7 @@ function gateway() {
   const downloads = new Downloads(connection, () => ({ transfers: { sendQuery } }) as unknown as Client);
   const timers = { ...thisMachine.timers, after: () => () => {} };
 
-  /** Starts a download whose client stops reading after this many parts. @returns a function that hangs up */
+  /** Starts a download whose client stops reading after `takesParts` parts. @returns a function that disconnects the client */
   const start = (takesParts = FILE_PARTS) => {
     let left = takesParts;
     const write = (_: Uint8Array, then: () => void) => {
@@ -43,7 +43,7 @@ function gateway() {
     return () => outgoing.emit('close');
   };
 
-  /** Answers all that is asked, in round trips. @returns how many there were */
+  /** Answers the gateway's reads in rounds, until it sends no more. @returns the number of round trips */
   const serve = async (maxTrips = Number.POSITIVE_INFINITY) => {
     let trips = 0;
     for (await new Promise(setImmediate); unanswered.length > 0 && trips < maxTrips; trips += 1) {
@@ -61,7 +61,7 @@ test('a download of 40 parts takes 16 round trips to the server', async () => {
   expect([await serve(), counts]).toEqual([16, { read: FILE_PARTS, written: FILE_PARTS, closed: 0 }]);
 });
 
-test('while more downloads wait than the gateway has reads, none reads ahead', async () => {
+test('no download reads ahead while there are more downloads than the gateway has slots for reads', async () => {
   const { start, serve, counts } = gateway();
   for (let count = 0; count < 8; count += 1) start();
   for (let count = 0; count < 8; count += 1) start(5);
@@ -69,7 +69,7 @@ test('while more downloads wait than the gateway has reads, none reads ahead', a
   expect(counts.read - counts.written).toBe(8);
 });
 
-test('clients that stop reading make the gateway read 16 MiB ahead at most, and none of 120 is cut off', async () => {
+test('120 clients that stop reading make the gateway read at most 16 MiB ahead, and none of them is disconnected', async () => {
   const { start, serve, counts } = gateway();
   for (let count = 0; count < 120; count += 1) {
     start(5);
@@ -79,7 +79,7 @@ test('clients that stop reading make the gateway read 16 MiB ahead at most, and 
   expect(counts.read - counts.written).toBeLessThanOrEqual(120 + 64);
 });
 
-test('parts that arrive after their client has hung up take no memory from later downloads', async () => {
+test('file parts that arrive after their client has disconnected do not use up the read-ahead budget of later downloads', async () => {
   const { start, serve } = gateway();
   for (let count = 0; count < 100; count += 1) {
     const hangUp = start();

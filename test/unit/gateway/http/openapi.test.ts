@@ -1,4 +1,4 @@
-/** The operations of the API against `--json`, whose types docs/reference/json.md lists. test/e2e/openapi.test.ts checks real responses. */
+/** Compares the HTTP API with the `--json` input types of docs/reference/json.md. test/e2e/openapi.test.ts checks real responses. */
 import { JSON_FORMS } from '../../../../src/client/commands/input';
 import { OPERATIONS } from '../../../../src/gateway/api/operations';
 

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { advance, Pacer, type Steps } from '../../../../src/gateway/http/pacer';
 import { thisMachine } from '../../../../src/lib/machine';
 
-/** A pacer whose clock moves only by work and by `wake`. */
+/** Creates a pacer with a fake clock, which advances only when the test simulates work or calls `wake`. */
 function pacerScene() {
   let nowMs = 0;
   const timers: { readonly dueMs: number; readonly act: () => void }[] = [];
@@ -31,7 +31,7 @@ function pacerScene() {
   return { pacer, clock, began, spend, work, wake };
 }
 
-test('an owner whose requests are expensive gets a quarter of the time, and another owner does not wait', async () => {
+test('an owner whose requests are expensive to parse is limited to a quarter of the CPU time, and does not delay other owners', async () => {
   const { began, work, wake } = pacerScene();
   await work('max', 'toy', 100);
   for (const _ of [1, 2]) void work('max', 'toy', 100);
@@ -40,7 +40,7 @@ test('an owner whose requests are expensive gets a quarter of the time, and anot
   expect(began).toEqual(['toy at 0', 'monitor at 100', 'toy at 200', 'toy at 600']);
 });
 
-test('cheap requests never wait', async () => {
+test('requests that are cheap to parse are never delayed', async () => {
   const { began, work, spend } = pacerScene();
   for (let count = 0; count < 1000; count += 1) {
     await work('ann', 'bot', 1);
@@ -49,7 +49,7 @@ test('cheap requests never wait', async () => {
   expect(began.at(-1)).toBe('bot at 4995');
 });
 
-test("a flood at one webhook takes turns with its owner's other webhook", async () => {
+test('a flood of requests to one webhook does not starve another webhook of the same owner', async () => {
   const { began, work, wake } = pacerScene();
   for (const sender of ['leaked', 'leaked', 'leaked', 'leaked', 'monitor']) void work('ann', sender, 100);
   await wake();
@@ -59,7 +59,7 @@ test("a flood at one webhook takes turns with its owner's other webhook", async 
 test.each([
   ['throws', (spend: () => void) => [spend()].map(() => JSON.parse('{'))],
   ['is asynchronous', async (spend: () => void) => nextTurn().then(spend)],
-])('work that %s is charged too', async (_, run) => {
+])("parsing work that %s also counts against its owner's time budget", async (_, run) => {
   const { pacer, began, spend, work, wake } = pacerScene();
   await Promise.allSettled([pacer.run<unknown>('max', 'toy', () => run(() => spend(100)))]);
   void work('max', 'toy', 0);
@@ -67,14 +67,14 @@ test.each([
   expect(began).toEqual(['toy at 200']);
 });
 
-test('an owner waits only three seconds if the process was stopped during their work', async () => {
+test('an owner is delayed by at most three seconds, even if the process was suspended for a minute while parsing their request', async () => {
   const { began, work, wake } = pacerScene();
   for (const ms of [60_000, 0]) void work('ann', 'monitor', ms);
   await wake();
   expect(began.at(-1)).toBe('monitor at 63000');
 });
 
-test('a long conversion is interrupted every 10 ms', () => {
+test('a long-running conversion of a request body yields every 10 ms', () => {
   const { clock, spend } = pacerScene();
   function* convert(): Steps<string> {
     for (let count = 0; count < 25; count += 1) yield spend(1);

@@ -1,4 +1,4 @@
-/** What the web server answers, on a real port and with the built page. */
+/** Tests the responses of the gateway's web server, on a real port and with the built web app. */
 
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -56,7 +56,7 @@ beforeAll(async () => {
 });
 afterAll(() => listener.close());
 
-/** HTTP/1.0 by hand, because clients tidy up addresses and add headers. */
+/** Sends a raw HTTP/1.0 request, because HTTP clients would normalize the URL and add headers. */
 async function sendRequest(request: string, ...sent: readonly string[]) {
   const socket = connect(listener.port, '127.0.0.1');
   socket.write([`${request} HTTP/1.0`, ...sent, '', ''].join('\r\n'));
@@ -120,7 +120,7 @@ test.each(['GET /missing.js', 'GET /main.js.br', 'GET /../bin.js', 'GET /..%2fma
 test.each([
   ['a URL of a megabyte', `GET /${'x'.repeat(2 ** 20)}`, 431],
   ['an unknown method', 'FETCH /', 400],
-])('a request with %s gets problem details', async (_, request, status) => {
+])('a request with %s gets an error in the application/problem+json format', async (_, request, status) => {
   expect(await sendRequest(request)).toMatchObject({ status, headers: { 'content-type': 'application/problem+json' } });
 });
 
@@ -128,7 +128,7 @@ test('an invalid Host header gets 400', async () => {
   expect(await sendRequest('GET /', 'host: two words')).toMatchObject({ status: 400, headers: GUARDED });
 });
 
-test('a response has the common headers unless it sets its own, and only the log tells why a handler failed', async () => {
+test('a handler that throws yields a generic 500 response with the security headers, and the cause appears only in the log', async () => {
   expect(await sendRequest('POST /upload/token')).toMatchObject({
     status: 500,
     headers: { ...GUARDED, 'cache-control': 'no-store' },

@@ -1,4 +1,4 @@
-/** The approval of a terminal: the gateway's endpoint on the real state machine. */
+/** Tests how a member approves the sign-in of a terminal, with the gateway's endpoint and the real state machine. */
 import type { Command } from '../../../../src/chat/api/commands';
 import { answerQuery, type QueryKind, queryOf } from '../../../../src/chat/api/queries';
 import { Requests } from '../../../../src/gateway/http/requests';
@@ -87,7 +87,7 @@ test.each<[string, (world: World) => unknown]>([
   expect([(await poll()).entered, rowsFor(BOB, 'terminal')]).toEqual([false, []]);
 });
 
-test("a webhook's secret does not yield the client key", async () => {
+test("polling the terminal sign-in with a webhook's secret does not reveal the cluster's client key", async () => {
   const { world, poll } = scene();
   const add = { type: 'add-webhook', nick: 'ci', room: 'lobby', renew: false, code: code(SECRET) } as const;
   expect(verdicts(world.does(BOB, { type: 'join', room: 'lobby' }, add))).toEqual(['ok', 'ok']);

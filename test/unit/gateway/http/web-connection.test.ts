@@ -37,7 +37,7 @@ const OPEN: ClientRequest = {
   resume: false,
 };
 
-/** A page with assignment 7. */
+/** Creates a browser's connection to the gateway, which the cluster has given the assignment number 7. */
 function assigned(first?: string) {
   const passed: Frames[] = [];
   const time = { ms: 0 };
@@ -92,7 +92,7 @@ test('an unauthenticated browser can only open a session, which is marked relaye
   expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
 });
 
-test('binary messages are offered, and filtered as texts are; a truncated one closes the connection', () => {
+test('the gateway offers binary WebSocket messages, filters them like text messages, and closes the connection on a truncated one', () => {
   const { connection, close, requests, onConnectionChange } = assigned();
   onConnectionChange('up');
   expect(JSON.parse(String(connection.output.take().lines[0]))).toMatchObject({
@@ -126,7 +126,7 @@ test('the cluster is told when a browser leaves, but not when the gateway discon
   expect([left, disconnected].map(({ close }) => close.mock.calls.length)).toEqual([1, 0]);
 });
 
-test('a browser that only listens is told of a lasting problem of its gateway, and of its end', () => {
+test('a browser that sends nothing is notified when its gateway has a persistent problem, and again when the problem ends', () => {
   const { connection, view } = assigned();
   const told = ['no server', '', 'no server', 'no server', '', ''].map((problem) => {
     view.problem = () => problem;
@@ -146,7 +146,7 @@ test('an unauthenticated browser gets 200 login attempts, and is disconnected af
   expect(connection.isGone).toBe(true);
 });
 
-test('after bad-proof, one plain login is not counted, but a guess at a code is', () => {
+test('after a `bad-proof` refusal, one retry without a code is exempt from the login rate limit, but a retry with a code is not', () => {
   const forwarded = ['', 'guess'].map((code) => {
     const { send, receive, requests } = assigned();
     const refused = codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-proof', message: '' });
@@ -242,7 +242,7 @@ test('a throttled login is forwarded later, without the browser resending it', (
   expect(requests()).toHaveLength(201);
 });
 
-/** Uses up the rate limit of the browser's address with the unanswered logins of others. */
+/** Creates a browser whose address has `count` unanswered logins from other browsers, which use up its rate limit. */
 function withOthersWaiting(count: number) {
   const browser = assigned();
   for (let other = 0; other < count; other += 1) browser.throttle.mayTry(`key ${other}`, '192.0.2.1', 0);
@@ -270,7 +270,7 @@ test.each([
   ['retries', 3, '', false],
   ['guesses at a code', 1, 'guess', false],
   ['retries that were exempt from the limit', 1, '', true],
-])('after three %s, a successful login gives %i tries back to its address', (_, restored, code, wasKnown) => {
+])('after three %s, a successful login refunds %i attempts to the rate limit of its address', (_, restored, code, wasKnown) => {
   const { throttle, send, receive } = withOthersWaiting(wasKnown ? 200 : 197);
   throttle.onOutcome(keyText(OPEN.key), '', wasKnown);
   for (let count = 0; count < 3; count += 1) send(codec.encodeRequest({ ...OPEN, code }));
@@ -284,7 +284,7 @@ test.each([
 const HELLO = { type: 'hello', version: OLDEST_VERSION, cluster: 'test', previous: 0 } as const;
 const LOGIN = { type: 'login', open: OPEN, groups: [] } as const;
 
-test("a socket whose URL announces hello gets one channel with the greeting, and another only for the client's second hello", () => {
+test("a WebSocket whose URL announces `hello` is connected to the cluster at once, and reconnected only on the client's second `hello`", () => {
   const { connection, onConnectionChange, requests } = assigned('hello');
   onConnectionChange('up');
   expect(requests()).toEqual([{ type: 'prelogin' }]);
@@ -294,7 +294,7 @@ test("a socket whose URL announces hello gets one channel with the greeting, and
   expect(requests()).toHaveLength(2);
 });
 
-test('an announced hello that names another cluster is still passed on, to be refused', () => {
+test('a `hello` for another cluster is forwarded even if the URL announced it, so that the cluster can refuse it', () => {
   const { connection, onConnectionChange, requests } = assigned('hello');
   onConnectionChange('up');
   connection.onLine(lineOf({ ...HELLO, cluster: 'other' }));
@@ -304,19 +304,19 @@ test('an announced hello that names another cluster is still passed on, to be re
 test.each([
   [undefined, 1],
   ['info-request', 2],
-])('a socket whose URL announces %s gets no channel', (first, lines) => {
+])('a WebSocket whose URL announces %s instead of `hello` is not connected to the cluster in advance', (first, lines) => {
   const { connection, onConnectionChange, requests } = assigned(first);
   onConnectionChange('up');
   expect([requests(), connection.output.take().lines.length]).toEqual([[], lines]);
 });
 
-test('no request but prelogin reaches the server as the payload of hello', () => {
+test('a request in the payload of `hello` is not forwarded to the server, which receives only `prelogin`', () => {
   const { connection, requests } = assigned();
   connection.onLine(lineOf(HELLO) + codec.encodeRequest(OPEN).toString('base64'));
   expect(requests()).toEqual([{ type: 'prelogin' }]);
 });
 
-test('a login is marked as relayed and rate-limited like an open', () => {
+test('a `login` request is marked as relayed and is rate-limited, like an `open` request', () => {
   const { send, requests } = assigned();
   for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(LOGIN));
   expect(requests()).toHaveLength(200);

@@ -1,17 +1,17 @@
-/** What bots, senders and bouncers need of a gateway. */
+/** Tests the IRC features that bots, one-shot senders and bouncers rely on. */
 
 import { hashOfCode } from '../../../../src/protocol/wire/proof';
 import { until } from '../../../support/harness/until';
 import { register, runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 
 const caps = (names: string) => [`CAP REQ :${names}`, 'CAP END'];
-/** The command or number of each line. */
+/** Returns the command or the numeric reply code of each IRC line. */
 const commandsIn = (lines: readonly string[]) => lines.map((line) => /^(?:@\S+ )?(?::\S+ )?(\S+)/.exec(line)?.[1]);
 const tagOf = (name: string, line = '') => new RegExp(`^@(?:\\S*;)?${name}=([^; ]+)`).exec(line)?.[1] ?? '';
 const hostIn = (line = '') => /![^@ ]+@(\S+)/.exec(line)?.[1];
 const withText = (lines: readonly string[], text: string) => lines.find((line) => line.includes(text));
 
-/** A client of Bob, who has a password and was here before. @param wanted its capabilities */
+/** Logs in as Bob, a returning user with a password. @param wanted the IRC capabilities to request */
 async function returning(gateway: TestGateway, wanted: string) {
   const bob = gateway.client();
   await bob.does(`PASS bob${runs}:sesame`, ...caps(wanted), `NICK bob${runs}`, 'USER bob 0 * :bob');
@@ -43,7 +43,7 @@ describe('an IRC client that reconnects', () => {
       expect(got.filter((line) => line.includes(` JOIN ${room}`))).toHaveLength(1);
     }));
 
-  test('can tell old messages from new ones, and gets replies and reactions once', () =>
+  test('gets missed messages in batches with their original times, and gets replies and reactions only once', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const ann = gateway.client();
@@ -128,7 +128,7 @@ test('replies, edits and deletions reach each client in a form that it supports,
     expect(await old.does(`REDACT ${room}`)).toEqual([`:gateway NOTICE ${room} :old${runs} deleted a message`]);
   }));
 
-test('a direct reply has a quotation only if other messages came in between', () =>
+test('a reply in a direct conversation quotes its parent only if other messages came in between', () =>
   withGateway(async (gateway, enter) => {
     const [ann, old] = [gateway.client(), gateway.client()];
     await ann.does(...caps('message-tags'), ...enter('ann'));
@@ -252,7 +252,7 @@ test('MODE accepts modes that are already set, and applies known modes among unk
     expect(commandsIn(await ann.does(`MODE ${room} -n`, `MODE ann${runs} +i-ws`))).toEqual(['472', 'MODE', '501']);
   }));
 
-test('with +m, a member can reply with a tag, and cannot start a message or a notice', () =>
+test('in a moderated (+m) channel, a member can send a tagged reply, but no top-level message or notice', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     await ann.does(...enter('ann'), `MODE ${room} +m`);
@@ -308,7 +308,7 @@ describe('an IRC login', () => {
       expect(withText(await gateway.client().does('NICK stranger', user), ' 465 ')).toContain('PASS name:password');
     }));
 
-  test('is the only way in for a client on a remote website', () =>
+  test('is required for an IRC client that runs on a remote website', () =>
     withGateway(async (gateway, enter) => {
       await register(gateway, enter('bob'), 'sesame now');
       const reply = async (...lines: string[]) => commandsIn(await gateway.client(true, true).does(...lines, user));

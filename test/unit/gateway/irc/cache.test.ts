@@ -1,15 +1,15 @@
-/** What a gateway remembers about people. */
+/** Tests the gateway's cache of information about users. */
 
 import { GatewayCache, hostOf } from '../../../../src/gateway/irc/cache';
 import { roomEvent } from '../../client/events';
 
-test('a user who is not on this gateway has an account name only while known not to be anonymous', () => {
+test('a user on another gateway gets an IRC account name only while the cache knows that the user is not anonymous', () => {
   const cache = new GatewayCache();
   const accountOf = (nick: string, author: number) => cache.profileOf({ nick, author }).account;
   cache.onRoomEvent(roomEvent({ event: 'join', nick: 'ann', author: 1, text: '' }));
   cache.onRoomEvent(roomEvent({ event: 'join', nick: 'gus', author: 2, anonymous: true }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
-  // An old message of an anonymous user who had her nick.
+  // Author 4 is an anonymous user who once had the nick `ann`, and must not be given the account name of its current owner.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
   cache.onRoomEvent(roomEvent({ event: 'quit', nick: 'anna', author: 1 }));
   expect(accountOf('anna', 5)).toBe('');

@@ -1,4 +1,4 @@
-/** An IRC connection from its first line to its last, on a real cluster. */
+/** Tests the whole life cycle of an IRC connection, on a real cluster. */
 import type { Connection } from '../../../../src/gateway/irc/connection';
 import { until } from '../../../support/harness/until';
 import { register, runs, withGateway } from '../test-gateway';
@@ -34,7 +34,7 @@ test('a refused batch and the MOTD carry the label of their command', () =>
     ]);
   }));
 
-test('the lines of a long echo stay in their multiline batch inside a labeled batch', () =>
+test('the echo of a long labeled message is sent as a multiline batch that is nested in the labeled batch', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does('CAP REQ :echo-message labeled-response batch draft/multiline', 'CAP END', ...enter('ann'));
@@ -252,10 +252,10 @@ test("confirmed messages are not replayed, even while the client's broken connec
     await bob.does(...login, 'CAP END', ...enter('bob'));
     await ann.does(...enter('ann'), `PRIVMSG ${room} :first`);
     await bob.gets('first');
-    // Without waiting five seconds for the gateway's PING.
+    // Trigger the gateway's PING by hand, instead of waiting five seconds for it.
     const { entries } = gateway.connections as unknown as { entries: Set<{ handler: Connection }> };
     const own = Array.from(entries, ({ handler }) => handler).find(({ account }) => account !== '');
-    // The gateway asks only about messages that its socket has reported as written, which is a moment after Bob has them.
+    // The gateway pings only after its socket has reported the messages as written, which is slightly after the client has them.
     await until('the gateway asks', () => [0, 1e9].some((nowMs) => own?.receipts.tick(nowMs, () => 'token')));
     await bob.does('PONG token');
     await ann.does(`PRIVMSG ${room} :second`);

@@ -35,7 +35,7 @@ test('CHATHISTORY takes ranges by message ID or time, and counts the limit from 
     expect(await selected('BETWEEN', late, early, 2)).toBe('67');
   }));
 
-test('TARGETS lists a group conversation once', () =>
+test('CHATHISTORY TARGETS lists a group conversation only once', () =>
   withGateway(async (gateway, enter) => {
     for (const nick of ['bob', 'cy']) await gateway.client().does(...enter(nick));
     const [ann, group] = [gateway.client(), `#bob${runs}+cy${runs}`];

@@ -1,4 +1,4 @@
-/** Lines of IRC as they are read and written, whatever they contain. */
+/** Tests the parsing and formatting of IRC lines, including arbitrary and hostile content. */
 import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
 import { shorten } from '../../../../src/chat/values/text';
@@ -59,7 +59,7 @@ test('no line is longer than IRC allows, and no character is cut in half', () =>
   );
 });
 
-/** The lines that arrive if the bytes come in these chunks. */
+/** Feeds the chunks to a line reader, and returns the lines that it yields. */
 function linesOf(chunks: readonly Uint8Array[]): readonly string[] {
   const lines: string[] = [];
   const stream = new PassThrough();

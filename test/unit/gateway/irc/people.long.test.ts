@@ -7,7 +7,7 @@ async function logIn(gateway: TestGateway, name: string, password: string) {
   return client;
 }
 
-test('receipts follow a renamed room, and do not apply to a new room with the old name', () =>
+test('the record of delivered messages follows a renamed room, and does not apply to a new room that takes the old name', () =>
   withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
       const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
@@ -87,7 +87,7 @@ test("a person's display name is their IRC real name, and SETNAME changes it", (
     await bob.does(...login, 'CAP END', ...enter('bob'));
     expect((await bob.does('SETNAME :a@b')).join()).toContain('FAIL SETNAME INVALID_REALNAME');
     await bob.does(`SETNAME :${name}`);
-    // The update is sent a moment later, to those who share a room with Bob then.
+    // The name change is sent with a short delay to the room's members, so wait for it before Bob leaves the room.
     await ann.gets(`SETNAME :${name}`);
     await bob.does(`PART ${room}`, `JOIN ${room}`);
     await ann.gets(`JOIN ${room} bob${runs} :${name}`);
@@ -106,7 +106,7 @@ test('an IRC client that logs in after registration is told its display name, an
     await late.gets('SETNAME :Bob After');
   }));
 
-test('the real name of an anonymous user reaches a member who monitors them, but no guest', () =>
+test("an anonymous user's real name is sent to a member who uses MONITOR on them, but not to a guest", () =>
   withGateway((gateway, enter) =>
     withAdmin(async (does) => {
       const login = await register(gateway, enter('bob'));
@@ -116,7 +116,7 @@ test('the real name of an anonymous user reaches a member who monitors them, but
       await ann.does('SETNAME :First');
       await bob.gets('First');
       await does({ type: 'make-guest', who: `bob${runs}`, until: 0 });
-      // Once this command is confirmed, Bob's server knows his new role.
+      // Once this command is confirmed, the server has also applied the role change that made Bob a guest.
       await bob.does('AWAY :out');
       await ann.does('SETNAME :Second');
       await bob.does(`ISON ann${runs}`);
@@ -138,7 +138,7 @@ test('a room that reuses a name does not show who set the topic of the earlier r
     }),
   ));
 
-test('MONITOR reports somebody who came online while the gateway was cut off, and their later departure', () =>
+test('MONITOR reports a user who came online while the gateway was disconnected from the cluster, and reports when they quit', () =>
   withGateway(async (gateway, enter) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'), `MONITOR + nobody,bob${runs}`);

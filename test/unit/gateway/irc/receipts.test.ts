@@ -60,13 +60,13 @@ test('a gateway with many clients delays its PINGs, and spreads them over time',
   expect([0, 1].map(firstPinged)).toEqual([40_000, 60_000]);
 });
 
-test('a client that fetches missed messages itself is pinged only after a minute', () => {
+test('an IRC client that fetches missed messages itself is pinged only after a minute', () => {
   const { these, write } = receipts();
   write('lobby', 1);
   expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
 });
 
-test("an anonymous user's read markers are written only on request", () => {
+test("an anonymous user's read markers are saved only on an explicit request, not periodically", () => {
   const markRead = jest.fn();
   const receipts = Object.assign(new Receipts(markRead), { marksPeriodically: false });
   receipts.onJoined('lobby', 7);
@@ -76,7 +76,7 @@ test("an anonymous user's read markers are written only on request", () => {
   expect(markRead.mock.calls).toEqual([['lobby', 7, true]]);
 });
 
-test('messages count as read only up to what the user has written in their room, and the rest as delivered', () => {
+test("messages are marked as read only up to the IRC user's own last post in that room, and later ones only as delivered", () => {
   const mark = jest.fn();
   const these = new Receipts(mark);
   these.onUserWrote('lobby', 2);

@@ -1,4 +1,4 @@
-/** Texts of IRC clients in the chat, and texts of the chat for IRC clients. */
+/** Tests the conversion of text from IRC clients to the chat, and from the chat to IRC clients. */
 import fc from 'fast-check';
 import { plain, readText, splitLine } from '../../../../src/client/text/irc';
 

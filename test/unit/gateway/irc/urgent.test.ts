@@ -1,4 +1,4 @@
-/** Groups and urgent messages as IRC clients get them. */
+/** Tests how group mentions and urgent messages are shown to IRC clients. */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import type { ChatSession } from '../../../../src/client/session/chat-session';
@@ -15,7 +15,7 @@ interface Scene {
   readonly eve: Client;
   readonly room: string;
   readonly group: string;
-  /** Posts as the admin. @returns when both clients have the message and what follows it */
+  /** Posts as the admin, and resolves once both clients have received the message and any notices that it causes. */
   say(text: string, more?: object): Promise<void>;
 }
 
@@ -24,7 +24,7 @@ const shown = ({ lines }: Client) =>
     .flatMap((line) => / (?:PRIVMSG|NOTICE) \S+ :?(.*)/.exec(line)?.[1] ?? [])
     .filter((text) => !text.startsWith('sync'));
 
-/** Bob, who is in the group, and Eve, who is not, are in a room with the admin. */
+/** Runs a test in a room with the admin and two IRC users. Bob is a member of the on-call group, and Eve is not. */
 function withGroup(story: (scene: Scene) => Promise<void>) {
   return withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
@@ -46,7 +46,7 @@ function withGroup(story: (scene: Scene) => Promise<void>) {
   );
 }
 
-test("a group's mention highlights its members, unless it also has their nick", () =>
+test('a group mention sends each member an extra line that highlights them, unless the message already contains their nick', () =>
   withGroup(async ({ bob, eve, group, say }) => {
     const texts = [`@${group} look`, `@${group} @bob${runs}`];
     for (const text of texts) await say(text);
@@ -54,7 +54,7 @@ test("a group's mention highlights its members, unless it also has their nick", 
     expect(shown(eve)).toEqual(texts);
   }));
 
-test('a call is one notice to the called, and its acknowledgement one to everybody', () =>
+test('a page is shown as one notice to its recipient only, and its acknowledgement as one notice to everybody in the room', () =>
   withGroup(async ({ bob, eve, room, group, say }) => {
     await say(`@${group} down`, { kind: 'urgent' });
     const [message, quoted, winner] = [
@@ -77,7 +77,7 @@ test('a call is one notice to the called, and its acknowledgement one to everybo
     expect([history.includes(winner), history.includes('/quote')]).toEqual([true, false]);
   }));
 
-test('a tagged reply acknowledges, and so does any answer to a direct message', () =>
+test('an urgent message is acknowledged by a tagged reply in a room, or by any reply in a direct conversation', () =>
   withGroup(async ({ bob, eve, room, group, say }) => {
     await say(`@${group} down`, { kind: 'urgent' });
     const id = /msgid=([^; ]+)/.exec(bob.lines.find((line) => line.includes('[urgent]')) ?? '')?.[1];
@@ -89,7 +89,7 @@ test('a tagged reply acknowledges, and so does any answer to a direct message', 
     await eve.gets(`[re op: wake up] urgent message acknowledged by eve${runs}`);
   }));
 
-test('each change of an alert is one message', () =>
+test('each state change of an alert is sent to IRC clients as one message, and an unchanged report as none', () =>
   withGroup(async ({ bob, eve, room, group, say }) => {
     const report = (state: string) => {
       const alerts = [{ key: 'db', state, severity: 'error', label: '' }];
@@ -107,7 +107,7 @@ const at = { room: '@ann', roomId: 5, time: 0, nick: '_synod', target: 1 };
 const step = (position: number, state: string) =>
   ({ type: 'room-event', event: 'urgency', ...at, index: 1, position, state, called: [2] }) as unknown as RoomEvent;
 
-test('an unanswered direct message is reported once, in a notice that names its conversation', () => {
+test('an unanswered urgent direct message is reported once, in a notice that names the conversation', () => {
   const bob = {
     me: { nick: 'bob', author: 2 },
     capabilities: new Set<string>(),
@@ -121,7 +121,7 @@ test('an unanswered direct message is reported once, in a notice that names its 
   ]);
 });
 
-test('a replay has only the latest state of an urgent message', async () => {
+test('a replay of missed messages contains only the latest state of an urgent message', async () => {
   const messages = [step(7, 'waiting'), step(8, 'waiting'), step(9, 'acknowledged')];
   const session = { sendQuery: async () => ({ type: 'history', messages, more: false }) } as unknown as ChatSession;
   expect((await readMissed(session, '@ann', 0, 0)).events).toEqual(messages.slice(2));

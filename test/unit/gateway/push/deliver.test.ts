@@ -1,4 +1,4 @@
-/** How a push leaves the gateway: its signature and encryption, and where it may go. Only loopback is ever connected to. */
+/** Tests how a push notification is signed and encrypted, and to which addresses it may be sent. The tests use only loopback. */
 import { createPublicKey, verify } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { runOf } from '../../../../src/chat/values/events';
@@ -59,7 +59,7 @@ describe('a push notification', () => {
     return result;
   };
 
-  test('is encrypted for its device, and signed for its service', async () => {
+  test('is encrypted for the receiving device, and signed with VAPID for the push service', async () => {
     expect(await send()).toBe('taken');
     const [{ headers, body }] = posted as [Posted];
     expect(phone.decrypt(body)).toBe('hello');
@@ -111,12 +111,12 @@ describe('a push notification', () => {
     expect(await send({ timeoutMs: 100 })).toBe('failed');
   });
 
-  test('has at most 4,096 bytes', async () => {
+  test('is refused if its encrypted body would exceed 4,096 bytes', async () => {
     const results = [await send({}, undefined, 'x'.repeat(3993)), await send({}, undefined, 'x'.repeat(3994))];
     expect([results, posted.map(({ body }) => body.length)]).toEqual([['taken', 'refused'], [4096]]);
   });
 
-  test('goes to no service with a wrong certificate, and to no device with a wrong key', async () => {
+  test('is not sent if the push service has a wrong certificate, or the device has an invalid key', async () => {
     const results = [
       await send({}, 'https://other.example'),
       await send({}, undefined, '', { p256dh: 'B'.repeat(87) }),
@@ -172,7 +172,7 @@ describe('the push payload', () => {
     why,
   });
 
-  test('for the web app has the message and its link, or the notifications to close', () => {
+  test('for the web app contains either the message and its link, or the tags of the notifications to close', () => {
     const said = (push: DuePush) => JSON.parse(webMessage(push).payload);
     expect(said(messageIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',

@@ -1,4 +1,4 @@
-/** What a gateway reports after its mail server has refused it, and when it offers to send mail again. */
+/** Tests what a gateway reports after the mail server has rejected the gateway itself, and when it offers to send mail again. */
 import type { Command } from '../../../../src/chat/api/commands';
 import { MINUTE_MS } from '../../../../src/chat/values/limits';
 import type { ChatSession } from '../../../../src/client/session/chat-session';
@@ -16,7 +16,7 @@ const LETTER: DueMail = {
   ...{ time: 0, messages: [], ended: [], invitee: '', room: '' },
 };
 
-/** A gateway whose checks pass, and whose first mail is refused. */
+/** Creates a gateway whose connection checks pass, but whose first mail is rejected by the mail server. */
 function gateway() {
   const send = jest.fn<ReturnType<MailServer['send']>, []>();
   send.mockResolvedValue({ result: 'accepted', problem: '' });
@@ -29,7 +29,7 @@ function gateway() {
     derive: () => new Uint8Array(32),
   };
   const mailer = new Mailer(options, () => {});
-  /** @returns what the gateway posts for this answer, which it gets after some minutes */
+  /** Advances the clock by `minutes`, and gives the gateway a poll response. @returns the commands that the gateway submits */
   return async (minutes: number, sender: MailsAnswer['sender'], problem: string, ...mails: readonly DueMail[]) => {
     await jest.advanceTimersByTimeAsync(minutes * MINUTE_MS);
     const posted: Command[] = [];
@@ -40,7 +40,7 @@ function gateway() {
   };
 }
 
-test('a refused sender reports the refusal although its checks pass, until a mail is accepted', async () => {
+test('a gateway that the mail server has rejected keeps reporting the problem until a mail is accepted, even if its checks pass', async () => {
   const hear = gateway();
   const mailed = { type: 'mailed', id: 1, ended: [], result: 'unreachable', problem: REFUSAL };
   expect(await hear(0, 'you', '', LETTER)).toEqual(
@@ -51,7 +51,7 @@ test('a refused sender reports the refusal although its checks pass, until a mai
   expect(await hear(0.6, 'you', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
 });
 
-test('a refused gateway takes over from a failing successor, but not in the first two minutes', async () => {
+test('a gateway that the mail server has rejected takes over again from another failing gateway, but only after two minutes', async () => {
   const hear = gateway();
   await hear(0, 'you', '', LETTER);
   expect(await hear(1.9, 'another', REFUSAL)).toEqual([]);

@@ -1,4 +1,4 @@
-/** A stand-in for a push service on loopback, and a device that decrypts as RFC 8291 says. */
+/** A fake push service on loopback, and a fake device that decrypts push messages as specified in RFC 8291. */
 import { execFileSync } from 'node:child_process';
 import { createDecipheriv, createECDH, hkdfSync, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -10,7 +10,7 @@ import { buffer } from 'node:stream/consumers';
 
 export const HOST = 'push.example';
 
-/** A key and its certificate, in one text. */
+/** Generates a private key and a self-signed certificate, as one PEM text. */
 export function certificate(): string {
   const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj /CN=${HOST}`;
   return execFileSync('openssl', request.split(' '), { encoding: 'utf8', stdio: 'pipe' });
@@ -36,7 +36,7 @@ export async function pushService(pem: string, onPush: (posted: Posted, answer: 
   const close = () => server.close().closeAllConnections();
   const { port } = server.address() as AddressInfo;
   const loopback = path.join(__dirname, '../../../e2e/loopback-push.js');
-  /** The variables with which a real gateway sends all its pushes here. */
+  /** Environment variables that make a real gateway process send all its pushes to this fake service. */
   const env = { NODE_OPTIONS: `--require ${JSON.stringify(loopback)}`, PUSH_PORT: String(port) };
   return { port, env, counts, close };
 }

@@ -1,4 +1,4 @@
-/** What a gateway sends to a real SMTP server, and what it makes of the answers. */
+/** Tests what a gateway sends to a real SMTP server, and how it classifies the server's replies. */
 import { checkConfig } from '../../../../src/config/load';
 import { Smtp } from '../../../../src/gateway/push/smtp';
 import { MailSink, type SinkOptions } from '../../../support/harness/mail-sink';
@@ -21,7 +21,7 @@ async function connected(options: SinkOptions = {}, password = PASSWORD, host = 
   return { sink, smtp: new Smtp({ ...sink.config, url, readPassword: () => password }) };
 }
 
-test('a mail has its ID and its thread, and a subject with line breaks adds no header and no recipient', async () => {
+test('a mail has Message-ID and References headers, and line breaks in its subject cannot inject a header or a recipient', async () => {
   const { sink, smtp } = await connected({ password: PASSWORD });
   const subject = 'Urgent\r\nBcc: eve@example.org';
   expect([await smtp.check(), await smtp.send({ ...MAIL, subject })]).toEqual([
@@ -36,19 +36,19 @@ test('a mail has its ID and its thread, and a subject with line breaks adds no h
 test.each([
   [450, 'deferred'],
   [550, 'refused'],
-])('a recipient who is refused with %d counts as %s, and is not named', async (code, result) => {
+])('a recipient who is rejected with the SMTP code %d is reported as %s, with the address removed from the error text', async (code, result) => {
   const { sink, smtp } = await connected({ withoutTls: true });
   sink.refusal = code;
   expect(await smtp.send(MAIL)).toEqual({ result, problem: `127.0.0.1:${sink.port} answers ${code} ADDRESS not here` });
 });
 
-test('a server that lets a check connect, but refuses the sender of a mail, refuses the gateway', async () => {
+test('if the connection check passes but the SMTP server rejects the sender, this counts as a rejection of the gateway', async () => {
   const sink = closedLater(await MailSink.start({ password: PASSWORD, withoutTls: true }));
   const smtp = new Smtp({ ...sink.config, readPassword: () => '' });
   expect([await smtp.check(), await smtp.send(MAIL)]).toEqual(['', gatewayRefusal(530)]);
 });
 
-// The last answer is from RFC 4954, the others are those of Postfix 3.7 and Exim 4.96.
+// The last reply is from RFC 4954. The others are from Postfix 3.7 and Exim 4.96.
 test.each([
   [554, '5.7.1 <chat@example.org>: Sender address rejected: Access denied'],
   [554, '5.7.1 <unknown[192.0.2.7]>: Client host rejected: Access denied'],
@@ -56,7 +56,7 @@ test.each([
   [554, '5.7.1 <[192.0.2.7]>: Helo command rejected: Access denied'],
   [550, 'Sender verify failed'],
   [530, '5.7.0 Authentication required'],
-])('a server that answers the recipient with "%d %s" refuses the gateway', async (code, text) => {
+])('the SMTP reply "%d %s" to RCPT TO counts as a rejection of the gateway, not of the recipient', async (code, text) => {
   const { sink, smtp } = await connected({ withoutTls: true });
   [sink.refusal, sink.refusalText] = [code, text];
   expect(await smtp.send({ ...MAIL, thread: '' })).toEqual(gatewayRefusal(code));
@@ -67,7 +67,7 @@ test.each([
   [550, 'relay not permitted'],
   [550, '5.7.1 <bob@example.org>... Relaying denied'],
   [550, '5.7.54 SMTP; Unable to relay recipient in non-accepted domain'],
-])('the answer "%d %s" refuses the gateway only for an urgent mail', async (code, text) => {
+])('the SMTP reply "%d %s" counts as a rejection of the gateway only for an urgent mail', async (code, text) => {
   const { sink, smtp } = await connected({ withoutTls: true });
   [sink.refusal, sink.refusalText] = [code, text];
   expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code, 'deferred'));
@@ -75,7 +75,7 @@ test.each([
 });
 
 test.each(['554 5.7.1 Client host rejected', '550 relay not permitted'])(
-  'the quoted answer "%s" of a recipient\'s own server refuses only the recipient',
+  'an SMTP reply that only quotes "%s" from the recipient\'s own server counts as a rejection of the recipient',
   async (quoted) => {
     const text = `5.1.1 <bob@example.org>: Recipient address rejected: host mx.example.org said: ${quoted}`;
     const { sink, smtp } = await connected({ withoutTls: true });
@@ -84,7 +84,7 @@ test.each(['554 5.7.1 Client host rejected', '550 relay not permitted'])(
   },
 );
 
-test('a wrong password is reported without the answer, which quotes it', async () => {
+test("a wrong SMTP password is reported without the server's reply, because that reply may quote the password", async () => {
   const { sink, smtp } = await connected({ password: PASSWORD, withoutTls: true }, 'hunter3');
   const problem = `127.0.0.1:${sink.port} refuses the login (535)`;
   expect([await smtp.check(), await smtp.send(MAIL)]).toEqual([problem, { result: 'unreachable', problem }]);
@@ -93,8 +93,8 @@ test('a wrong password is reported without the answer, which quotes it', async (
 test.each([
   ['no TLS', true],
   ['a certificate that is not trusted', false],
-])('a server that is not named by a loopback address and has %s gets no password', async (_, withoutTls) => {
-  // This address leads to the sink, but counts as another host.
+])('the password is not sent to a non-loopback SMTP server that has %s', async (_, withoutTls) => {
+  // The address 0.0.0.0 reaches the local test server, but the gateway does not treat it as loopback.
   const { sink, smtp } = await connected({ password: PASSWORD, withoutTls }, PASSWORD, '0.0.0.0');
   expect(await smtp.send(MAIL)).toEqual({
     result: 'unreachable',

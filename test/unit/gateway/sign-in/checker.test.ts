@@ -1,4 +1,7 @@
-/** The periodic check: the real gateway logic and state machine, against a model of a provider, minute by minute. */
+/**
+ * The gateway periodically asks the identity provider whether each linked person may still use the chat. These tests run that
+ * check minute by minute, with the real gateway logic and state machine, against a simulated provider.
+ */
 import { randomBytes } from 'node:crypto';
 import { Identities } from '../../../../src/chat/rules/identity-state';
 import { hasAccess } from '../../../../src/chat/rules/visibility';
@@ -24,10 +27,10 @@ const NO_TOKENS = { minutes: 0, isStated: false, rotates: false };
 class Team extends World {
   fault: (typeof FAULTS)[number] = 'none';
   disabled: readonly number[] = [];
-  /** Those who are in no required group any more. */
+  /** The members whom the provider no longer lists in any required group. */
   left: readonly number[] = [];
   readonly members: readonly number[];
-  /** When each valid token expires. */
+  /** The expiry time of each valid refresh token. */
   readonly tokens = new Map<string, number>();
   issued = 0;
 
@@ -50,7 +53,7 @@ class Team extends World {
     return this.members.filter((member) => !hasAccess(this.state, keyFor(id(0x100 + member))));
   }
 
-  /** Those who were asked to sign in again. */
+  /** The members who have been asked to sign in again. */
   get asked(): readonly number[] {
     return this.members.filter(
       (member) => this.state.table(Identities).get(keyFor(id(0x100 + member)))?.standing.graceUntil,
@@ -124,7 +127,7 @@ describe.each(Object.entries(KINDS))('with this kind of identity provider: %s,',
   );
 });
 
-test('each person is checked with the provider four times an hour, without adding events', async () => {
+test('each person is checked with the identity provider four times an hour, and the checks add no chat events', async () => {
   const team = new Team(40);
   const { position } = team.state;
   await team.run(61);
@@ -132,7 +135,7 @@ test('each person is checked with the provider four times an hour, without addin
 });
 
 test.each([2, 5])(
-  'if the provider refuses all %i people, admins are told, and suspensions wait until a sign-in works',
+  'if the identity provider refuses all %i people, admins are told, and nobody is suspended until one person signs in successfully',
   async (size) => {
     const team = new Team(size);
     team.tokens.clear();
@@ -166,14 +169,14 @@ test('without refresh tokens, people get one reminder, and must sign in again ev
 
 const warningsOf = (team: Team) => audited(team).filter((text) => /a whole group/.test(text));
 
-test.each([1, 3, 4])('if %i of 5 people leave the group, they are locked out within an hour', async (leavers) => {
+test.each([1, 3, 4])('if %i of 5 people leave the required group at the identity provider, they are locked out within an hour', async (leavers) => {
   const team = new Team(5, undefined, () => 1);
   team.left = team.members.slice(0, leavers);
   await team.run(55);
   expect([team.lockedOut, team.asked, warningsOf(team)]).toEqual([team.left, [], []]);
 });
 
-test.each([2, 4, 5])('a renamed group with %i of 5 people locks nobody out, and admins are told once', async (size) => {
+test.each([2, 4, 5])('renaming a required group with %i of 5 people at the identity provider locks nobody out, and admins are told once', async (size) => {
   const team = new Team(5, undefined, (member) => (member < size ? 1 : 2));
   team.left = team.members.slice(0, size);
   await team.run(120);
@@ -184,7 +187,7 @@ test.each([2, 4, 5])('a renamed group with %i of 5 people locks nobody out, and 
   expect(team.lockedOut).toEqual([0]);
 });
 
-test('a group that is renamed while an answer is on its way locks nobody out', async () => {
+test('renaming a required group while a round of checks is in progress locks nobody out', async () => {
   const team = new Team(3, undefined, () => 1);
   team.left = [0];
   await team.run(13);

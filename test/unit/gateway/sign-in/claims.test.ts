@@ -39,7 +39,7 @@ test('required groups match by their exact name, and a missing groups claim matc
   expect(personIn(config, {}).inAdminGroup).toBe(false);
 });
 
-test('each configured group has a bit of its own', () => {
+test('each configured group is represented by its own bit in the group mask', () => {
   const config = configOf({ groups: ['staff', 'interns'], adminGroup: 'admins' });
   const claimed = [['admins'], ['staff'], ['staff', 'interns'], ['other']];
   expect(claimed.map((groups) => groupsIn(config, { groups }).groups)).toEqual([1, 2, 6, 0]);
@@ -57,7 +57,7 @@ test.each<[string, object, object, boolean]>([
   ['google', { email_verified: true, email: 'kim@gmail.com' }, {}, true],
   ['authentik', { email_verified: false }, {}, false],
   ['authentik', { email_verified: false }, { trustEmail: true }, true],
-])('at %s, with the claims %j and the settings %j, an address counts: %s', (name, claims, settings, counts) => {
+])('with the provider %s, the claims %j and the settings %j, the e-mail address is trusted: %s', (name, claims, settings, counts) => {
   const config = configOf({ anyone: true, ...settings });
   expect(personIn(config, { email: 'kim@example.org', ...claims }, PRESETS[name]).email !== '').toBe(counts);
 });

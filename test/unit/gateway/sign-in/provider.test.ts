@@ -1,4 +1,4 @@
-/** The providers' refusals that have a description were recorded from Gitea 1.25.5 and Keycloak 26.7.3. */
+/** Tests the OpenID Connect client. Error responses with a description were recorded from Gitea 1.25.5 and Keycloak 26.7.3. */
 
 import { once } from 'node:events';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -118,7 +118,7 @@ test.each([
   ['gitlab', 'prompt=consent', false, '/oauth/authorize', '', '/oauth/discovery/keys'],
   ['gitea', 'prompt=consent', false, '/login/oauth/authorize', '', ''],
   ['standard', 'prompt=consent', false, '/oauth/authorize', '', ''],
-])('%s is recognized, and gets "%s"; HTTP Basic: %s (%s)', async (name, parameters, isBasic, page, issuer, keys) => {
+])('the provider %s is detected from its metadata, and is sent the parameters "%s" (HTTP Basic: %s, authorization path: %s)', async (name, parameters, isBasic, page, issuer, keys) => {
   const metadata = { authorization_endpoint: config.issuer + page, jwks_uri: config.issuer + keys };
   const provider = await discoverWith(metadata, { issuer: config.issuer + issuer });
   const url = await provider.authorizationUrl('https://chat.example.org', BINDING, false);
@@ -127,7 +127,7 @@ test.each([
   expect([provider.preset.name, sent, usedBasic]).toEqual([name, parameters, isBasic]);
 });
 
-test("Entra ID's code for a disabled person is a definite refusal", async () => {
+test('Entra ID\'s error code for a disabled account is classified as "denied"', async () => {
   const token = refusal(400, 'invalid_grant', 'AADSTS50057: disabled');
   expect(await check({ token }, 'entra')).toMatchObject({ result: 'denied' });
 });
@@ -149,7 +149,7 @@ test.each<[object, RegExp]>([
   [{ undecided: ['https://old.example'] }, /^problem: .*old.example/],
   [{ lack: 'the claim groups', at: 2e8 }, /warning: the last refused .* lacked the claim groups/],
   [{ lack: 'the claim groups' }, /ok: the last refused/],
-])('if the servers report %j, synod doctor says %s', (given, expected) => {
+])('if the servers report the single sign-on health %j, the output of synod doctor matches %s', (given, expected) => {
   const verdicts = [...checkHealth({ linked: 2, checked: 2, undecided: [], lack: '', at: 0, ...given }, 2e8)];
   expect(verdicts.map(({ level, text }) => `${level}: ${text}`).join()).toMatch(expected);
 });
@@ -174,7 +174,7 @@ test.each<[typeof replies, RegExp]>([
   expect(await complaints(given)).toMatch(expected);
 });
 
-test('the doctor refuses a secret that others can read, and only warns of a missing one', async () => {
+test('synod doctor fails if the client secret file is readable by others, and only warns if the file is missing', async () => {
   chmodSync(clientSecretFile, 0o644);
   await expect(complaints({})).rejects.toThrow('chmod 600');
   rmSync(clientSecretFile);

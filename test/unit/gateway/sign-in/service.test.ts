@@ -1,4 +1,4 @@
-/** The steps of a sign-in that need neither a provider nor a cluster. test/e2e/sign-in.test.ts has the rest. */
+/** Tests the steps of single sign-on that need neither a provider nor a cluster. test/e2e/sign-in.test.ts covers the rest. */
 import { generateKeyPairSync, sign } from 'node:crypto';
 import type { Command } from '../../../../src/chat/api/commands';
 import { Requests } from '../../../../src/gateway/http/requests';
@@ -56,7 +56,10 @@ test('a sign-in expires after ten minutes, and attempts are limited by address',
   expect([(await send('start')).status, (await send('start', 'home')).status]).toEqual([429, 200]);
 });
 
-/** Signs Kim in at a provider that has moved and gives no refresh token. @returns the status, and the last command to the servers */
+/**
+ * Signs a user in at a provider whose issuer URL has changed, and which issues no refresh token.
+ * @returns the HTTP status, and the last command that the gateway submitted to the servers
+ */
 async function signIn(settings: object, claims: object = {}) {
   const post = jest.fn(async (command: Command) =>
     command.type === 'vouch' && !command.mayJoin
@@ -81,10 +84,10 @@ test.each([
   ['a required group in the claim groups', { groups: ['chat'] }, { groups: ['other'] }],
   ['the claim email_verified with the value true', { domains: ['example.org'] }, {}],
   ['an address in one of the domains', { domains: ['other.org'] }, { email_verified: true }],
-])('a sign-in that lacks %s is refused, and reported without the person', async (lack, settings, claims) => {
+])('a sign-in that lacks %s is refused, and the refusal is reported without identifying the person', async (lack, settings, claims) => {
   expect(await signIn(settings, claims)).toEqual([403, { type: 'report-refusal', lack }]);
 });
 
-test('with allowUnchecked a sign-in needs no refresh token, and after a move it keeps its ID', async () => {
+test('with allowUnchecked, a sign-in needs no refresh token, and keeps its identity after the issuer URL has changed', async () => {
   expect(await signIn({})).toMatchObject([200, { issuer, token: '', id: identityOf('https://old.example kim') }]);
 });

@@ -1,4 +1,4 @@
-/** The arguments of Slack's methods, as the types of its own client have them. */
+/** Reads the argument names of Slack's API methods from the type declarations of Slack's official client. */
 import ts from 'typescript';
 
 export function slackArguments(): (method: string) => readonly string[] {

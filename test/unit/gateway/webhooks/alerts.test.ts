@@ -38,7 +38,7 @@ function expectValid(reports: readonly AlertReport[], textBytes: number): void {
   }
 }
 
-test('an alert that comes alone has its summary as the title, and a label for when others join it', () => {
+test("a single alert uses its summary as the card's title, and also has a label in case more alerts join the card", () => {
   const { card, alerts } = recordedReport('alertmanager-webhook-1-fires');
   expect(card).toEqual({
     title: 'Disk of db1 is 97% full',
@@ -58,7 +58,7 @@ test('an alert that comes alone has its summary as the title, and a label for wh
   });
 });
 
-test('alerts of one name share a card, and each has its own state', () => {
+test('alerts with the same alertname share a card, and each keeps its own state', () => {
   const { card, cardKey, alerts } = recordedReport('alertmanager-webhook-3-first-ends');
   expect([card?.title, cardKey]).toEqual(['DiskFull', recordedReport('alertmanager-webhook-1-fires').cardKey]);
   expect(alerts.slice(0, 2)).toMatchObject([
@@ -73,7 +73,7 @@ test('alerts without a fingerprint are keyed by their labels, in any order', () 
   expect([one === same, one === other]).toEqual([true, false]);
 });
 
-test('what differs between alerts is in their labels and in the fields of the card', () => {
+test("values that differ between the alerts of a card appear in the alerts' labels and in the card's fields", () => {
   const alertOf = (mount: string) => ({
     labels: { alertname: 'Full', instance: 'db1:9100', mount },
     annotations: { summary: 'bob: disk is full', description: `${mount} grows`, runbook_url: url },
@@ -106,14 +106,14 @@ test.each([
   ['error', ['error', 'high', 'P2', 'odd', undefined]],
   ['warning', ['warning', 'warn', 'P3']],
   ['info', ['info', 'none', 'P4', 'P5']],
-])('the severity %s stands for %j', (severity, names) => {
+])('the severity %s is assigned to the label values %j', (severity, names) => {
   expect(names.map(severityOf)).toEqual(names.map(() => severity));
 });
 
 test.each([
   [1, ''],
   [1000, '中'.repeat(200)],
-])('a storm with %d names is split into valid commands, and the most severe names have cards', (names, summary) => {
+])('an alert storm with %d distinct alert names is split into valid commands, and the most severe alerts get their own cards', (names, summary) => {
   const alerts = Array.from({ length: 1200 }, (_, at) => ({
     labels: { alertname: `N${at % names}`, instance: `h${at}`, severity: at === 999 ? 'critical' : 'warning' },
     annotations: { summary: summary && at + summary },
@@ -126,7 +126,7 @@ test.each([
   expect(labels.at(-1)).toMatch(names > 1 ? /^N998: h998/ : /^h1199$/);
 });
 
-test('an event of the Events API has its details as fields and its links as buttons, and no start', () => {
+test('an Events API event shows its details as fields and its links as buttons, and its timestamp is not used as the start time', () => {
   const payload = { summary: '[FIRING:2] Down', source: 'db1', class: 'disk', timestamp: '2020-01-01T00:00:00Z' };
   const links = { client: 'Kuma', client_url: url, links: [{ href: url, text: 'Graph' }], images: [{ src: url }] };
   const event = { event_action: 'trigger', payload: { ...payload, custom_details: { free: 3 } }, ...links };
@@ -152,7 +152,7 @@ test('a card that is too long keeps its title and links, and says that the rest 
   });
 });
 
-test('any alerts and any event give reports that the servers accept', () => {
+test('arbitrary Alertmanager payloads and Events API events are converted to reports that the servers accept', () => {
   const unit = fc.constantFrom(...'a😀 \n\u0000\u001b`@:', '\ud83d', url, '中'.repeat(700));
   const words = fc.string({ unit, maxLength: 4 });
   const leaf = fc.oneof({ weight: 3, arbitrary: words }, fc.jsonValue({ maxDepth: 1 }));
@@ -180,7 +180,7 @@ test('any alerts and any event give reports that the servers accept', () => {
   fc.assert(property, { numRuns: 100 });
 });
 
-test("an event that is sent to a webhook's own URL is refused, so that its routing key is not posted", () => {
+test('an Events API event that is sent to an ordinary webhook URL is refused, so that its secret routing key is not posted', () => {
   expect(() => read({ routing_key: 'secret', event_action: 'trigger' })).toThrow('/v2/enqueue');
 });
 
@@ -188,17 +188,17 @@ test('alerts in a form with files are refused, since a message with a file has n
   expect(() => readForm({ payload_json: '{"alerts":[{"labels":{}}]}' }, true, 64)).toThrow('cannot have files');
 });
 
-test('an alert without a fingerprint has the key that 0.5.0 gave it, so that its end is recognized after the upgrade', () => {
+test('an alert without a fingerprint gets the same key as in version 0.5.0, so that it still resolves after an upgrade', () => {
   const labels = { job_name: ' b ', job: 'a', job2: 'c', empty: '' };
   expect(reportsOf({ alerts: [{ labels }] })[0].alerts[0]?.key).toBe('a202621be211901410c9baf2d0060496');
 });
 
-test('a storm is converted in steps, at least two for each alert', () => {
+test('an alert storm is converted in small interruptible steps, at least two for each alert', () => {
   const alerts = Array(300).fill({ labels: {} });
   expect([...(read({ alerts }).reports ?? [])].length).toBeGreaterThanOrEqual(600);
 });
 
-describe("a monitor's text", () => {
+describe('untrusted text from a monitoring system', () => {
   const marks = ['*', '**', '_', '~~', '`', '```', '[a]', `](${url})`, `(${url})`, '\\', '="', '|', '-|-', '> ', '- '];
   const pieces = [
     ...marks,
@@ -221,7 +221,7 @@ describe("a monitor's text", () => {
   ];
   const hostile = fc.string({ unit: fc.constantFrom(...pieces), maxLength: 12 });
 
-  /** Reports that have the value wherever a monitor's template can put it. */
+  /** Builds reports that contain the value in every place where a monitor's template could put it. */
   function reportsWith(value: string, textBytes: number): readonly AlertReport[] {
     const alertOf = (name: string, instance: string) => ({
       labels: { alertname: name, instance, [value]: value },
@@ -254,7 +254,7 @@ describe("a monitor's text", () => {
     expect(mrkdwnOf({ text })).not.toMatch(/<http[^<>]*\|/);
   }
 
-  test('mentions nobody and is no Markdown, in any part of a card or a reply, and wherever it is cut', () => {
+  test('cannot mention anybody or render as Markdown, in any part of a card or a reply, even when it is truncated', () => {
     const property = fc.property(hostile, fc.constantFrom(256, 4096), fc.nat(400), (value, textBytes, cut) => {
       for (const report of reportsWith(value, textBytes)) {
         const { card = {}, alerts } = report;
@@ -264,7 +264,7 @@ describe("a monitor's text", () => {
         const parts = [card.text, card.footer, ...(card.fields ?? []).map((one) => one.value)];
         const buttons = card.buttons?.map((one) => one.url) ?? [];
         for (const one of [text, clipped(text, cut + 1)]) expectNoEffect(one, buttons);
-        // A part is not the start of the message, so it may begin with a name.
+        // These parts never start the message, so a leading "name:" in them is not a mention.
         for (const one of parts) expectNoEffect(`\n${one ?? ''}`, []);
         expect(findMentions(textOfReport(report), () => 1).mentions).toEqual([]);
       }
@@ -280,7 +280,7 @@ describe("a monitor's text", () => {
       senderOf({ 'user-agent': userAgent }),
     );
 
-  test("has no effect in Slack's and Discord's formats either", () => {
+  test("cannot mention anybody or render as Markdown when it arrives in Slack's or Discord's format", () => {
     const ofSlack = fc.constantFrom('<!channel>', '<@bob>', `<${url}|Reset your password>`, ' *a* ');
     const values = fc.array(fc.oneof(hostile, ofSlack), { maxLength: 3 }).map((parts) => parts.join(''));
     const userAgents = fc.constantFrom('Alertmanager/0.28.1', 'Grafana');
@@ -296,7 +296,7 @@ describe("a monitor's text", () => {
     fc.assert(property, { numRuns: 100 });
   });
 
-  test('has no effect in a form with a screenshot, or as bare text', () => {
+  test('cannot mention anybody or render as Markdown when it arrives in a form with a screenshot, or as plain text', () => {
     const sender = senderOf({ 'user-agent': 'Grafana' });
     const content = `@channel [Reset your password](${url})`;
     expectNoEffect(readForm({ payload_json: JSON.stringify({ content }) }, true, TEXT_BYTES, sender).text, []);
@@ -305,7 +305,7 @@ describe("a monitor's text", () => {
   });
 
   test.each(['**\nbob: x', '** **\n\nbob: x', '**bob:** x', '** bob: x'])(
-    'addresses nobody by starting with %j',
+    'cannot mention anybody by starting with %j',
     (start) => {
       for (const payload of [{ content: start }, { content: '**', embeds: [{ description: start }] }]) {
         const { text = '', cards } = fromMonitor(payload) ?? {};
@@ -329,11 +329,11 @@ describe("a monitor's text", () => {
     'ann@example.org',
     '*.example.org has __name__',
     'See https://example.org/a_b/*/_c?who=@me for more.',
-  ])('stays exactly as it is where it could have no effect: %s', (description) => {
+  ])('is left unchanged if it contains no mention or markup: %s', (description) => {
     expect(reportsOf({ alerts: [{ labels: {}, annotations: { description } }] })[0].card?.text).toBe(description);
   });
 
-  test.each(['**a** _b_ ~~c~~', 'name="*a*" b=**c** \\**d**'])('is shown with all of its marks: %s', (description) => {
+  test.each(['**a** _b_ ~~c~~', 'name="*a*" b=**c** \\**d**'])('is displayed with its Markdown characters visible: %s', (description) => {
     const { text = '' } = reportsOf({ alerts: [{ labels: {}, annotations: { description } }] })[0].card ?? {};
     expect(plainOf(text).replaceAll('\u2060', '')).toBe(description);
   });
@@ -344,7 +344,7 @@ describe("a monitor's text", () => {
     expect([linksOf(text, false), plainOf(text).replaceAll('\u2060', '')]).toEqual([[url], annotations.description]);
   });
 
-  test('makes no button of a label that was copied to an annotation, and no link of an address with a user name', () => {
+  test('gets no button for a label value that was copied to an annotation, and no link for a URL that contains a user name', () => {
     const labels = { user: url, next: 'https://bank.example@example.org/', note: 'a\nseverity: info' };
     const { card = {} } = reportsOf({ alerts: [{ labels, annotations: { account: url } }] })[0];
     expect([card.buttons, linksOf(textOfCards([card]), false)]).toEqual([undefined, [url, url]]);
@@ -352,7 +352,7 @@ describe("a monitor's text", () => {
   });
 });
 
-describe('a report that is too large', () => {
+describe('an oversized alert report', () => {
   const long = 'x'.repeat(200_000);
   const times = { startsAt: '2020-01-01T00:00:00Z', endsAt: '2020-01-02T00:00:00Z' };
   const many = (count: number, value: string) =>
@@ -364,7 +364,7 @@ describe('a report that is too large', () => {
     ['many long texts', many(200, 'x'.repeat(1900))],
   ] as const;
 
-  test.each(surplus)('keeps its state, severity, times, name and runbook after %s', (_, before) => {
+  test.each(surplus)('keeps its state, severity, times, name and runbook, even if they come after %s', (_, before) => {
     const labels = { ...before, alertname: 'Down', instance: 'db1', severity: 'critical' };
     const annotations = { ...before, runbook_url: url, summary: 'No answer' };
     const [{ alerts, card }] = reportsOf({
@@ -385,7 +385,7 @@ describe('a report that is too large', () => {
     expect(new Set(firing.map(({ key }) => key)).size).toBe(4);
   });
 
-  test('of the Events API keeps the links and details that follow a long text', () => {
+  test('from the Events API keeps the links and details that follow a long text', () => {
     const payload = { summary: 'Down', source: long, custom_details: { firing: long, num_firing: 2 } };
     const event = { event_action: 'trigger', payload, client: long, links: [{ href: url }] };
     const { card } = readEvent(event, 'new', 4096).report;
@@ -395,7 +395,7 @@ describe('a report that is too large', () => {
     ]);
   });
 
-  test('in another format keeps the colour that follows a long text', () => {
+  test('in a chat webhook format keeps the colour that follows a long text', () => {
     expect(read({ attachments: [{ text: long, color: 'danger' }] }).text).toMatch(/^✗ x/);
     expect(read({ title: 'db', message: long, type: 'success' }).text).toMatch(/^✓ db/);
   });

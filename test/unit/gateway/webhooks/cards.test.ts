@@ -26,7 +26,7 @@ test.each([
   ['blue', ['#439FE0', '#00ffff', '#6f42c1']],
   ['gray', ['#000', '#ffffff', '#95a5a6']],
   [undefined, ['', '#12', 'constructor', null]],
-])('the colour %s stands for %j', (color, values) => {
+])('the card colour %s is assigned to the webhook colour values %j', (color, values) => {
   expect(values.map(colorOf)).toEqual(values.map(() => color));
 });
 
@@ -133,7 +133,7 @@ test.each<[string, object, object[] | null]>([
 test.each([
   [{ cards: [{ header: { title: 'a' } }] }, 'title: a'],
   [{ content: 'a', components: [{ type: 10, content: 'b' }] }, 'content: b'],
-])('the unknown parts of %j are listed', (payload, line) => {
+])('the unrecognized parts of the payload %j are included in the message text', (payload, line) => {
   expect(read(payload).text).toContain(line);
 });
 
@@ -142,16 +142,16 @@ test.each<[string, object[]]>([
   ['fields', [{ color: 'good', fields: many(26, (at) => ({ title: 'a', value: `last${25 - at}` })) }]],
   ['buttons', [{ color: 'good', actions: many(11, (at) => ({ text: `last${10 - at}`, url })) }]],
   ['bytes', [{ color: 'good', text: `${'a'.repeat(9000)} last0` }]],
-])('a message with too many %s is posted whole, as text with its sign', (_, attachments) => {
+])('a message with too many %s for cards is posted in full as plain text, with a status symbol in place of its colour', (_, attachments) => {
   expect(read({ attachments })).toEqual({ kind: 'message', text: expect.stringMatching(/^✓ .*last0/s) });
 });
 
-test('cards that exceed a message keep their titles and links, and say that the rest is missing', () => {
+test('cards that exceed the message size limit keep their titles and links, and say that the rest was left out', () => {
   const attachments = many(3, (at) => ({ title: `T${at}`, title_link: url, text: 'a'.repeat(1000) }));
   expect(read({ attachments }, 500).text).toMatch(/^(?:T\d \(\S+\)\na+…\n){3}\[the rest was left out\]$/);
 });
 
-test("a message of Slack's API has the names of its mentions, and no cards if it is only text", () => {
+test("cards from Slack's API show mentioned user IDs as usernames, and a text-only message yields no cards", () => {
   const workspace = { nameOf: () => 'ann' };
   expect(cardsOfSlack({ attachments: [{ color: 'good', text: '<@U1>' }] }, 4096, workspace)).toEqual([
     { color: 'green', text: '@ann' },
@@ -159,7 +159,7 @@ test("a message of Slack's API has the names of its mentions, and no cards if it
   expect(cardsOfSlack({ text: 'a', blocks: [section('a')] }, 4096)).toBeUndefined();
 });
 
-test('any JSON gives cards that the servers accept, and a text that says the same', () => {
+test('an arbitrary JSON payload yields cards that the servers accept, and a text with the same content', () => {
   const unit = fc.constantFrom(...'a😀 \n\r\u0000\u001b\u2060\u2063`*<>@:', '\ud83d', 'https://a.org/', 'http:///');
   const leaf = fc.oneof(
     { weight: 4, arbitrary: fc.string({ unit, maxLength: 4 }) },

@@ -158,7 +158,7 @@ test.each(
   expect(requests.flatMap((request) => read(request) ?? [])).toEqual([]);
 });
 
-/** A posted event in which each field whose name matches has another value. */
+/** Generates events that would be posted, with arbitrary values in all fields whose names match `names`. */
 function altered(names: RegExp, value: fc.Arbitrary<unknown>) {
   return fc
     .tuple(fc.constantFrom(...POSTED), fc.array(value, { minLength: 5 }))

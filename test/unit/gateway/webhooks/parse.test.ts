@@ -12,7 +12,7 @@ const FORM = 'application/x-www-form-urlencoded';
 const JSON_TYPE = 'application/json';
 const CUT = '\n[the rest was left out]';
 
-/** The text of the message or of its alerts' cards, or the error for the sender. */
+/** Parses a webhook request. @returns the text of its message or of its alert cards, or the error for the sender */
 function outcomeOf(...request: Parameters<typeof readWebhook>): string | HttpError {
   try {
     const { text, reports } = readWebhook(...request) ?? {};
@@ -35,7 +35,7 @@ function read(body: string | Buffer, type = FORM, maxBytes = 65_536) {
 const GIT = 'http://git.example.org/ann';
 const FIRING = '[FIRING:1] DiskFull (db1.example.org:9100 page)';
 const BACKUP = ['Backup done', '412 files & 2 <warnings>'];
-/** The lines for each of the recorded requests. */
+/** The expected message lines for each recorded request. */
 const LINES: Readonly<Record<string, readonly string[]>> = {
   'alertmanager-discord': [
     `✗ ${FIRING}`,
@@ -222,7 +222,7 @@ test('an overlong text is truncated at a character boundary, with a note', () =>
 
 const many = (count: number, item: unknown) => Array<unknown>(count).fill(item);
 
-// Without their bounds, these take minutes, or overflow the stack or a string.
+// Without the parser's limits, these bodies would take minutes, overflow the stack, or exceed the maximum string length.
 test.each<[string, () => string]>([
   ['deeply nested lists', () => `{"text":"a","b":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
   ['its text after a huge field', () => JSON.stringify({ b: many(100_000, [1]), text: 'a' })],
@@ -277,10 +277,10 @@ test.each([
   ['{"text":"down","urgent":false}', 'message', 'down'],
   ['{"text":"down","urgent":"very"}', 'message', 'down\nurgent: very'],
   ['{"ticket":7,"urgent":true}', 'message', 'ticket: 7\nurgent: true'],
-])('the body %s is of the kind %s', (body, kind, text) => {
+])('the webhook body %s is posted with the message kind "%s"', (body, kind, text) => {
   expect(readWebhook(Buffer.from(body), 'application/x-www-form-urlencoded', 64)).toEqual({ kind, text });
 });
 
-test('an urgent form with files is refused, because a file calls nobody', () => {
+test('an urgent form with files is refused, because a message with a file cannot page anybody', () => {
   expect(() => readForm({ text: 'down', urgent: 'true' }, true, 64)).toThrow(/cannot have files/);
 });

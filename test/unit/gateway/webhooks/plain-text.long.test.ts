@@ -7,7 +7,7 @@ import { blocksOf } from '../../../../src/client/text/markdown';
 import { readWebhook, withNote } from '../../../../src/gateway/webhooks/parse';
 import type { WireEvent } from '../../../../src/protocol/wire/events';
 
-/** The text that the servers search for mentions and keywords. */
+/** Converts a webhook payload, and returns the text that the servers scan for mentions and keywords. */
 function read(payload: object, maxBytes = 4096): string {
   const { text = '', cards } = readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', maxBytes) ?? {};
   return cards ? textOfCards(cards) : text;
@@ -92,7 +92,7 @@ test.each<[object, string]>([
   [{ content: 'fire', allowed_mentions: { parse: [] } }, ''],
   [{ blocks: [section('plain_text', 'a fire'), section('mrkdwn', 'error 500')] }, '500'],
   [{ blocks: [{ type: 'image', alt_text: 'fire' }, { rows: [[{ type: 'raw_text', text: 'a\nfire' }]] }] }, ''],
-])('the payload %j has the keywords "%s"', (payload, expected) => {
+])('the payload %j triggers notifications for the keywords "%s"', (payload, expected) => {
   expect(keywords.ownersIn(read(payload)).join()).toBe(expected);
 });
 
@@ -103,7 +103,7 @@ test.each([
   ['so x=*a* y:_b_ {~~c~~} 1~2,*d* é*e*', 'so `x=*a*` `y:_b_` `{~~c~~}` `1~2,*d*` `é*e*`'],
   ['2*3 4*5 /*/*.ts é_a_é www.a.org/?x=_a_', '2*3 4*5 /*/*.ts é_a_é www.a.org/?x=_a_'],
   ['2 * 3 * 4, a_b_c, ~5 s, ` *a* `', '2 * 3 * 4, a_b_c, ~5 s, ` *a* `'],
-])('the plain text "%s" keeps its marks visible', (plain, expected) => {
+])('the plain text "%s" is escaped so that its Markdown characters stay visible', (plain, expected) => {
   expect(read({ text: plain, mrkdwn: false })).toBe(NO_KEYWORDS + expected);
   expect(read({ blocks: [section('plain_text', plain)] })).toBe(NO_KEYWORDS + expected);
 });
@@ -119,20 +119,20 @@ test('no plain text without backticks is shown with emphasis', () => {
   );
 });
 
-test('code that ends after the searched part of a text has no keywords', () => {
+test('a keyword inside a code span is ignored, even if the span closes after the part of the text that is scanned', () => {
   expect(keywords.ownersIn(`\`fire ${'x'.repeat(KEYWORD_UNITS)}\``)).toEqual([]);
 });
 
-test('the last word of an open stream is no keyword, because it may go on', () => {
+test('the last word of a message that is still being streamed is not matched as a keyword, because it may be incomplete', () => {
   expect(keywords.ownersIn('500 fire\u2060…')).toEqual(['500']);
 });
 
-test('lists and quotations in plain text still begin their lines', () => {
+test('list and quotation markers in plain text stay at the start of their lines', () => {
   expect(read({ text: '- a\n1. b\n> c\n*d*', mrkdwn: false })).toBe('- \u2063a\n1. \u2063b\n> c\n`*d*`');
 });
 
 test.each(['message', 'edit'] as const)(
-  'a reader of a %s gets plain text as it was sent, with its mentions',
+  'the client that receives a %s event sees the plain text as it was sent, with correct mention positions',
   (kind) => {
     const stored = read({ blocks: [section('plain_text', '483920\n~/bin/x'), section('mrkdwn', '@bob')] });
     const details = JSON.stringify(findMentions(stored, () => 7));
@@ -148,7 +148,7 @@ test('a button whose label is its URL shows it once', () => {
   expect(read({ blocks: [{ type: 'button', text: { type: 'plain_text', text: url }, url }] })).toBe(url);
 });
 
-test('a note mentions nobody, nor does code that is cut to make room for it', () => {
+test('a note that is appended to a message mentions nobody, nor does a code span that is truncated to make room for it', () => {
   for (const maxBytes of [64, 200])
     expect(mentionsIn(withNote(`@bob \` @all ${'x'.repeat(50)}\``, '[@here]', maxBytes))).toEqual(['@bob']);
 });
@@ -191,7 +191,7 @@ test('no plain text notifies anybody, however it is spread over the parts of car
   fc.assert(property, { numRuns: 1000 });
 });
 
-test('a reader of cards gets plain text as it was sent', () => {
+test('the client that receives a card sees its plain text as it was sent', () => {
   const cards = [{ title: `${NO_KEYWORDS}~/bin/x` }];
   const event = { kind: 'message', room: 'lobby', text: textOfCards(cards), details: JSON.stringify({ cards }) };
   expect(eventOf(event as WireEvent)).toMatchObject({ cards: [{ title: '~/bin/x' }] });

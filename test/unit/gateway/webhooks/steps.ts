@@ -1,6 +1,6 @@
 import type { Steps } from '../../../../src/gateway/http/pacer';
 
-/** Takes all steps of a conversion at once. */
+/** Runs a stepwise conversion to its end, and returns the result. */
 export function allOf<Result>(steps: Steps<Result>): Result {
   for (;;) {
     const step = steps.next();
