@@ -1,4 +1,4 @@
-/** What always holds for the balancer, whatever servers and clients do, in any order. */
+/** Tests the invariants that the balancer must keep for any sequence of events from servers and clients. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { BalancerEffect } from '../../../src/balancer/effects';
@@ -8,7 +8,7 @@ import { type FakeClient, type FakeServer, NOTHING, World } from './world';
 
 const SERVERS = 3;
 
-/** One event. `pick` chooses one of those to whom it can happen. */
+/** One random event. `pick` selects the client or server to which the event happens. */
 interface Step {
   readonly what: keyof typeof STEPS;
   readonly pick: number;
@@ -43,7 +43,7 @@ const STEPS = {
     server.assigned.delete(assignment);
     world.fromServer(server, { type: 'unassign', assignment });
   }),
-  /** This may happen while another server has the id. Then one of the two is refused in the end. */
+  /** Another running server may already have this ID. In that case the balancer eventually refuses one of the two. */
   startServer: (world: World, pick: number) => void world.startServer((pick % SERVERS) + 1),
   killServer: onServer((world, server) => world.kill(server)),
   stopServer: onServer((_, server) => {
@@ -110,7 +110,7 @@ function resume(world: World, client: FakeClient): void {
   world.ping(client);
 }
 
-/** A client does this when it is told that it is unknown. */
+/** Makes every client that the balancer has answered with `unknown` send a new hello, as a real client would. */
 function comeAnew(world: World): void {
   for (const client of clientsOf(world)) {
     if (client.runs && client.told.at(-1)?.type === 'unknown') world.hello(client, { previous: 0 });
@@ -127,7 +127,7 @@ function run(steps: readonly Step[], check: (world: World) => void = () => {}): 
   return world;
 }
 
-/** Everybody continues, all servers run and can serve, and time passes. */
+/** Ends all faults: resumes stopped clients and servers, starts missing servers, and lets time pass. */
 function settle(world: World): void {
   for (const client of clientsOf(world)) if (client.connected && !client.runs) resume(world, client);
   for (const server of world.servers) if (server.connected && !server.runs) world.resumeServer(server);
@@ -149,7 +149,7 @@ function givenNumbers(effects: readonly BalancerEffect[]): readonly number[] {
 }
 
 /**
- * Each registered server has the assignments that the balancer thinks it has, and no client has two.
+ * Checks that each registered server has the assignments that the balancer thinks it has, and that no client has two.
  * @returns the assignment of each client, according to the balancer
  */
 function checkServers(world: World): ReadonlyMap<PeerKey, Assignment> {
@@ -168,7 +168,7 @@ function checkServers(world: World): ReadonlyMap<PeerKey, Assignment> {
 }
 
 /**
- * A client with an assignment has been told its number, because it could not understand messages under an unknown one.
+ * Checks that each assigned client has been told its assignment number, without which it could not accept messages.
  */
 function checkClients(world: World): void {
   const byPeer = checkServers(world);

@@ -4,7 +4,7 @@ import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 const BYTES = Uint8Array.of(1, 2, 3);
 
-/** A short form of what a client was told. */
+/** Returns the types of the frames that a client has received. */
 const types = ({ told }: FakeClient) => told.map(({ type }) => type);
 
 describe('the balancer, when a client leaves,', () => {
@@ -60,7 +60,7 @@ describe('the balancer, when a client leaves,', () => {
     }
     expect(new Set(seen).size).toBe(count);
     expect(world.info().clients).toBe(count - 1);
-    // They are probed again when another client leaves.
+    // The connections are probed again when another client leaves.
     world.killClient(clients[0] as FakeClient);
     world.tick();
     expect(world.info().clients).toBe(count - 2);
@@ -169,7 +169,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     client.runs = true;
     world.pass(1000);
     expect(lastOf(client, 'assigned')).toMatchObject({ server: 2, reason: 'lagged' });
-    // The next assignment does not get the reason of an earlier one.
+    // The reason "lagged" must not carry over to the client's next assignment.
     world.killServer(2);
     expect(lastOf(client, 'assigned')).toMatchObject({ server: 3, reason: 'lost' });
   });
@@ -202,26 +202,26 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(client.server).toBe(3);
   });
 
-  test('is retried only rarely, even if it waits for a server', () => {
+  test('is retried only rarely, even while it is waiting for a server', () => {
     const world = new World({ limits: { clientDeadAfterMs: 10 ** 9 } });
     const client = world.join('alice');
     client.runs = false;
-    world.startServer(1); // Nothing can be sent to it now.
+    world.startServer(1); // The balancer tries to assign the client, but cannot write to it.
     world.effects.length = 0;
     world.startServer(2);
     expect(attempts(world, client)).toBe(0);
     for (let second = 0; second < 60; second += 1) {
       world.pass(1000);
-      world.ping(client); // It has not read what it was told, but it has lost its assignment anyway.
+      world.ping(client); // The client keeps pinging, although it reads nothing.
     }
     expect(attempts(world, client)).toBeLessThan(20);
   });
 
-  test('is tried again after longer and longer pauses, until it reads', () => {
+  test('is retried with exponential backoff until it reads again', () => {
     const world = World.open({ limits: { clientDeadAfterMs: 10 ** 9 } });
     const client = world.join('alice');
     stall(world, client);
-    // Each message on its way is reported as undelivered, but they count only once.
+    // Every message in flight is reported as undelivered, but together they count as one failure.
     for (let time = 0; time < 9; time += 1) {
       world.perform(world.balancer.onUndelivered('client', client.peer, 'full', world.nowMs));
     }
@@ -230,14 +230,14 @@ describe('at the balancer, a client that stops reading its socket', () => {
       world.pass(ms);
       return attempts(world, client);
     };
-    // After 100, 300, 700, 1500, 3100 and 6300 ms, and from then on every 6.4 s.
+    // Retries come after 100, 300, 700, 1500, 3100 and 6300 ms, and from then on every 6.4 s.
     expect(triedWithin(1000)).toBe(3);
     expect(triedWithin(6000)).toBe(3);
     expect(triedWithin(10 * LAST_RETRY_MS)).toBe(10);
     client.runs = true;
     world.pass(LAST_RETRY_MS);
     expect(lastOf(client, 'assigned')?.reason).toBe('lagged');
-    world.pass(1000); // It pings with the new assignment, so it has read.
+    world.pass(1000); // The client pings with its new assignment, which proves that it reads and resets the backoff.
     stall(world, client);
     expect(triedWithin(1000)).toBe(3);
   });

@@ -2,7 +2,7 @@
 import { PROTOCOL_VERSION, versionsUpTo } from '../../../src/protocol/wire/frames';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
-/** A short form of what a client was told. */
+/** Returns the types of the frames that a client has received. */
 const types = ({ told }: FakeClient) => told.map(({ type }) => type);
 const waits = ({ told }: FakeClient) =>
   told.flatMap((frame) => (frame.type === 'wait' ? [`${frame.reason} ${frame.connected} of ${frame.needed}`] : []));
@@ -14,7 +14,7 @@ describe("the balancer's assignment of a client to a server", () => {
     expect(world.occupancy()).toEqual([10, 10, 10]);
   });
 
-  test('is on the server with the fewest clients, or the one with the lowest id if several have as few', () => {
+  test('goes to the server with the fewest clients, and to the lowest server ID in a tie', () => {
     const world = World.open();
     const [first, second, third, fourth] = world.joinMany(4);
     expect([first, second, third, fourth].map((client) => client?.server)).toEqual([1, 2, 3, 1]);
@@ -22,7 +22,7 @@ describe("the balancer's assignment of a client to a server", () => {
     expect(world.join('fifth').server).toBe(3);
   });
 
-  test('is on the leader if no server has fewer clients', () => {
+  test('goes to the leader if no other server has fewer clients', () => {
     const world = World.open();
     world.beat(world.server(2), { leads: true });
     expect(world.joinMany(5).map(({ server }) => server)).toEqual([2, 1, 3, 2, 1]);
@@ -151,7 +151,7 @@ describe('while a cluster is starting,', () => {
     expect(opened()).toHaveLength(1);
   });
 
-  test('a new cluster that was slow to start does not give its clients to the first server that is ready', () => {
+  test('a new cluster that was slow to start waits for all servers, instead of giving all clients to the first one that is ready', () => {
     const world = new World();
     const client = world.join('alice');
     for (const id of [1, 2, 3]) world.startServer(id, { serving: false, established: false });
@@ -196,7 +196,7 @@ describe('while no server can serve', () => {
     for (const id of [1, 2, 3]) world.beat(world.server(id), { majority: false });
     world.killServer(1);
     world.killServer(2);
-    world.beat(world.server(3), { majority: true }); // The balancer has not noticed yet.
+    world.beat(world.server(3), { majority: true }); // This stale claim must not count, because only one server is connected.
     expect(waits(client)).toEqual([
       'no-server 3 of 2',
       'no-majority 3 of 2',

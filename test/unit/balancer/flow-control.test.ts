@@ -1,6 +1,6 @@
 /**
- * The bytes that wait for a client that does not read are limited, whatever it says. A client that reads does not
- * notice the limit.
+ * Tests that the balancer limits the bytes queued for a client that does not read, whatever that client sends. A client proves
+ * that it reads by echoing the tokens in `check` frames, and a client that does so never notices the limit.
  */
 
 import { type Account, FlowControl } from '../../../src/balancer/flow-control';
@@ -10,7 +10,7 @@ import { type FakeClient, LIMITS, lastOf, World } from './world';
 const PAGE = new Uint8Array(5000);
 const ROOM = LIMITS.clientQueueBytes + PAGE.length + MESSAGE_BYTES;
 
-/** Its server sends it this many pages, one after the other. */
+/** Makes the client's server send it `count` pages of data, stopping if the client loses its assignment. */
 function sendPages(world: World, client: FakeClient, count: number): void {
   for (let page = 1; page <= count; page += 1) {
     const [assignment] = world.servers.flatMap(({ assigned }) => [...assigned].filter((one) => one === of(client)));
@@ -20,7 +20,7 @@ function sendPages(world: World, client: FakeClient, count: number): void {
   }
 }
 
-/** Its latest assignment, whether it has read that or not. */
+/** Returns the client's latest assignment, even if the client has not read the frame that announces it. */
 function of(client: FakeClient): number {
   const unread = client.unread?.findLast((frame) => frame.type === 'assigned');
   return unread?.type === 'assigned' ? unread.assignment : client.assignment;
@@ -77,7 +77,7 @@ describe('at the balancer, a client that never reads its socket', () => {
       world.fromClient(client, { type: 'ping', assignment: 0, token: guess });
     }
     expect(assignedTo(world)).toBe(0);
-    // The account of another peer is not affected.
+    // The correct token of one client is useless to another client.
     const other = silent(world, 'bob');
     sendPages(world, other, 1000);
     world.fromClient(other, { type: 'ping', assignment: 0, token });
@@ -131,7 +131,7 @@ describe('at the balancer, a client that never reads its socket', () => {
       world.killClient(gone);
       world.tick();
     }
-    // It no longer counts against the others, either.
+    // The data that was queued for the closed clients no longer counts toward the global limit either.
     const alone = silent(world, 'alone');
     for (let other = 0; other < 5; other += 1) sendPages(world, silent(world, `other ${other}`), 1);
     sendPages(world, alone, 16);

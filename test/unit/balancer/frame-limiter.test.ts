@@ -1,11 +1,11 @@
-/** A client that sends more frames than allowed is told so, and the rest is dropped. */
+/** Tests the balancer's rate limit on frames. A client that exceeds it is told so, and its excess frames are dropped. */
 
 import { DROPPED_BYTES, DROPS_BEFORE_PAUSE, MAX_PAUSE_MS, PAUSE_MS } from '../../../src/config/balancer-limits';
 import { type FakeClient, LIMITS, World } from './world';
 
 const { framesPerSec, framesAtOnce, frameBytes } = LIMITS;
 
-/** How many pings are answered if this many come at once. */
+/** Sends `pings` pings at once, and returns how many of them are answered. */
 function answered(world: World, client: FakeClient, pings: number): number {
   const pongs = () => client.told.filter(({ type }) => type === 'pong').length;
   const before = pongs();
@@ -14,7 +14,7 @@ function answered(world: World, client: FakeClient, pings: number): number {
 }
 
 describe('a client that sends too fast', () => {
-  test('is read at the allowed rate', () => {
+  test('has its frames handled only at the allowed rate', () => {
     const world = World.open();
     const client = world.join('alice');
     expect(answered(world, client, 3 * framesAtOnce)).toBe(framesAtOnce - 1); // The hello used one frame.
@@ -24,7 +24,7 @@ describe('a client that sends too fast', () => {
     expect(answered(world, client, 3 * framesAtOnce)).toBe(framesAtOnce);
   });
 
-  test('is told so once per second, and the log says it too', () => {
+  test('is told once per second that it is throttled, and the throttling is logged', () => {
     const world = World.open();
     const client = world.join('alice');
     const told = () => client.told.filter(({ type }) => type === 'throttled');
@@ -38,7 +38,7 @@ describe('a client that sends too fast', () => {
     expect(lines[0]).toBe(`dropped 1 frames from clients that send more than ${framesPerSec} a second`);
   });
 
-  test('is read less often if its messages are large', () => {
+  test('may send fewer frames if its frames are large', () => {
     const world = World.open();
     const client = world.join('alice');
     const payload = new Uint8Array(9 * frameBytes + 1);
@@ -74,7 +74,7 @@ describe('a client that sends too fast', () => {
     expect(world.effects.at(-1)).toEqual({ type: 'pause', ms: MAX_PAUSE_MS });
   });
 
-  test('does not affect the others, and does not count as dead', () => {
+  test('does not affect other clients, and is not dropped as dead', () => {
     const world = World.open();
     const [client, other] = world.joinMany(2) as [FakeClient, FakeClient];
     answered(world, client, 3 * framesAtOnce);
@@ -100,7 +100,7 @@ describe('a client that sends too fast', () => {
     expect(count('one', { type: 'data', assignment: 7 })).toBeLessThanOrEqual(max);
     world.nowMs += 5000;
     expect(count('two', undefined)).toBe(3); // Two log lines, and one message to the client.
-    // It reads none of them.
+    // This client never reads the answers, so flow control limits their number.
     expect(count('three', { type: 'info-request' })).toBeLessThanOrEqual(LIMITS.clientQueueBytes / 256 + 2);
   });
 });

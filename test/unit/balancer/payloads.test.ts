@@ -1,4 +1,4 @@
-/** Messages reach the right clients and servers, unread. Messages for an assignment that has ended reach nobody. */
+/** Tests that the balancer forwards payloads unparsed to the right peers, and drops those for an assignment that has ended. */
 import { type FakeClient, World } from './world';
 
 const BYTES = Uint8Array.of(1, 2, 3);

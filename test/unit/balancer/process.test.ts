@@ -1,4 +1,4 @@
-/** The balancer on real sockets. Silence never counts as death here. Everything is noticed by closed connections. */
+/** Tests the balancer on real sockets. Silence timeouts are disabled, so it detects failures only by closed connections. */
 
 import { type RunningBalancer, runBalancer } from '../../../src/balancer/process';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
@@ -51,7 +51,7 @@ describe('the balancer on sockets', () => {
     return balancer;
   };
 
-  /** A server's connection. It sends beats, and records what it is told. */
+  /** A fake server's connection to the balancer. It sends heartbeats, and records the frames that it receives. */
   class RawServer {
     readonly told: ToServerFrame[] = [];
     readonly payloads: string[] = [];
@@ -113,7 +113,7 @@ describe('the balancer on sockets', () => {
     }
   }
 
-  /** A client's connection. It says hello each time it connects, and names the server that it had. */
+  /** A fake client's connection. Each time it connects, it sends a hello that names its previous server. */
   class RawClient {
     readonly told: ToClientFrame[] = [];
     readonly payloads: string[] = [];
@@ -177,7 +177,7 @@ describe('the balancer on sockets', () => {
     await until('all are known', () => servers.every(({ known }) => known));
     return servers as [RawServer, RawServer, RawServer];
   };
-  /** One after the other, so that the test knows which server each gets. */
+  /** Connects clients one at a time, so that the test knows which server each one gets. */
   const joinMany = async (count: number) => {
     const clients: RawClient[] = [];
     for (let index = 0; index < count; index += 1) {
@@ -222,7 +222,7 @@ describe('the balancer on sockets', () => {
     await Promise.all(transports.splice(0).map((transport) => transport.close()));
   });
 
-  test('tells early clients how many servers are connected, and spreads them when all are', async () => {
+  test('tells clients that connect during startup how many servers are up, and spreads them evenly once all are', async () => {
     await startBalancer();
     const early = new RawClient();
     await until('it waits', () => early.told.length > 0);
@@ -233,7 +233,7 @@ describe('the balancer on sockets', () => {
     expect(serversOf(clients)).toEqual([1, 2, 3, 1, 2, 3]);
   });
 
-  test('also answers clients that came before the servers could connect', async () => {
+  test("answers a client that connected before the balancer's port for servers was open", async () => {
     const transport = createTransport();
     const bindRouter = transport.bindRouter.bind(transport);
     let heard = false;
@@ -285,7 +285,7 @@ describe('the balancer on sockets', () => {
     expect(clients.map(({ payloads }) => payloads)).toEqual([['7 down'], ['8 down']]);
   });
 
-  test('moves the clients of a dead server at once, and gives it the next new ones when it is back', async () => {
+  test('moves the clients of a dead server at once, and assigns new clients to that server when it is back', async () => {
     await startBalancer();
     const [, two] = await startServers();
     const clients = await joinMany(6);
@@ -299,7 +299,7 @@ describe('the balancer on sockets', () => {
     expect(serversOf(await joinMany(3))).toEqual([2, 2, 2]);
   });
 
-  test('refuses an unknown id and the id of a living server, but not a server that restarted quickly', async () => {
+  test('refuses a server with an unknown ID or with the ID of a live server, but accepts a server that restarted quickly', async () => {
     await startBalancer();
     const [one, two] = await startServers();
     const unknown = new RawServer(9, '9'.repeat(16));
@@ -346,7 +346,7 @@ describe('the balancer on sockets', () => {
     expect(client.assigned).toMatchObject({ server: 1, reason: 'lagged' });
   });
 
-  test('leaves all clients where they were when it restarts', async () => {
+  test('keeps all clients on their previous servers when it restarts', async () => {
     const balancer = await startBalancer();
     const servers = await startServers();
     const clients = await joinMany(6);

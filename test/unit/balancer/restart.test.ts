@@ -20,7 +20,7 @@ describe('a restarted balancer', () => {
     (order) => {
       const { world, clients, before } = restarted();
       if (order === 'before') helloAll(world, [...clients].reverse());
-      // A client that has to wait is on no server. The balancer remembers which server it named.
+      // A client that has to wait has no server yet, so the balancer must remember the previous server that its hello named.
       world.pass(300);
       if (order === 'after') helloAll(world, [...clients].reverse());
       expect(clients.map(({ server }) => server)).toEqual(before);
@@ -47,7 +47,7 @@ describe('a restarted balancer', () => {
     expect(world.occupancy().slice(0, 2).toSorted()).toEqual([14, 15]);
   });
 
-  test('tells a server that it is a new balancer before it assigns anybody there', () => {
+  test('announces its restart to a server before it assigns any client to that server', () => {
     const { world, clients } = restarted();
     const late = world.server(3);
     late.runs = false;

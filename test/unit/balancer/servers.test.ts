@@ -27,13 +27,13 @@ describe('when a server registers, the balancer', () => {
     expect(world.logs).toEqual([`refused a server that claims to be server ${id}: ${REFUSAL_TEXTS[reason]}`]);
   });
 
-  test('refuses a second server with the id of a living one, which is not disturbed', () => {
+  test('refuses a second server with the ID of a live one, and leaves the live one and its clients undisturbed', () => {
     const world = World.open();
     const holder = world.server(1);
     const clients = world.joinMany(3);
     world.pass(1000);
     const second = world.startServer(1);
-    expect(refusal(second)).toBeUndefined(); // The server that has the id may be dead. It is tested first.
+    expect(refusal(second)).toBeUndefined(); // The balancer first checks whether the server that holds the ID is still alive.
     world.pass(400);
     expect(refusal(second)).toBe('duplicate-server');
     world.effects.length = 0;
@@ -55,7 +55,7 @@ describe('when a server registers, the balancer', () => {
     expect(refusal(second)).toBe('duplicate-server');
   });
 
-  test('accepts a server that was killed and came back before anybody noticed', () => {
+  test('accepts a server that was killed and restarted before the balancer noticed its death', () => {
     const world = World.open();
     const clients = world.joinMany(3);
     const killed = world.server(1);
@@ -96,7 +96,7 @@ describe('when a server registers, the balancer', () => {
     });
   });
 
-  test('accepts a server whose predecessor hangs, once that one was silent for long enough', () => {
+  test('accepts a server whose earlier process hangs, once that process has been silent for the timeout', () => {
     const world = World.open();
     world.server(1).runs = false; // The server is stopped, but its connection stays open.
     world.pass(500);
@@ -109,14 +109,14 @@ describe('when a server registers, the balancer', () => {
     expect(connected(world)).toEqual([1, 2, 3]);
   });
 
-  test('recognizes a server that reconnects, and leaves it its clients', () => {
+  test('recognizes a server that reconnects, and lets it keep its clients', () => {
     const world = World.open();
     const [client] = world.joinMany(3);
     const server = world.server(1);
     const before = server.peer;
     server.peer = 'another connection';
     world.beat(server);
-    // What it sent over its previous connection is older.
+    // Late frames from the server's previous connection must be ignored.
     world.perform(
       world.balancer.onServer(before, { type: 'beat', ...server.beat, serving: false }, new Uint8Array(0), 1),
     );
@@ -206,7 +206,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([0, 10, 10, 10, 10]);
   });
 
-  test('is evened out after its restart, by assigning all new clients to it', () => {
+  test('leaves an imbalance that is corrected after its restart, by assigning all new clients to it', () => {
     const world = World.open();
     world.joinMany(30);
     expect(world.occupancy()).toEqual([10, 10, 10]);
@@ -231,7 +231,7 @@ describe('the death of a server', () => {
     expect(client.told.at(-1)).toMatchObject({ type: 'assigned', server: 3, reason: 'lost' });
   });
 
-  test('is assumed if it hangs, and its clients stay on other servers when it resumes', () => {
+  test('is assumed if the server hangs, and its clients stay on other servers when it resumes', () => {
     const world = World.open();
     sixOn(world);
     const hung = world.server(2);
@@ -242,13 +242,13 @@ describe('the death of a server', () => {
     world.resumeServer(hung);
     expect(connected(world)).toEqual([1, 2, 3]);
     expect(hung.assigned.size).toBe(0);
-    // Clients that it gets from now on stay there.
+    // A client that is assigned to the resumed server from now on stays there.
     const fresh = world.join('fresh');
     world.pass(1000);
     expect(hung.assigned).toEqual(new Set([fresh.assignment]));
   });
 
-  test('is not assumed after a pause of the balancer itself', () => {
+  test("is not assumed merely because the balancer's own process was paused", () => {
     const world = World.open();
     const clients = sixOn(world);
     world.nowMs += 60_000;
@@ -263,7 +263,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([3, 0, 3]);
   });
 
-  test('is not assumed because its queue is full', () => {
+  test('is not assumed merely because the send queue to that server is full', () => {
     const world = World.open();
     sixOn(world);
     world.perform(world.balancer.onUndelivered('server', world.server(2).peer, 'full', world.nowMs));
@@ -272,7 +272,7 @@ describe('the death of a server', () => {
 });
 
 describe('a server that cannot serve', () => {
-  test('keeps its clients for a while, then they move to one that can', () => {
+  test('keeps its clients for a grace period, after which they are moved to a server that can serve', () => {
     const world = World.open();
     const clients = world.joinMany(3);
     const idle = world.server(1);
@@ -295,7 +295,7 @@ describe('a server that cannot serve', () => {
     expect(clients[0]?.server).toBe(1);
   });
 
-  test('keeps its clients after a pause of the balancer, which could not hear that it can serve again', () => {
+  test('keeps its clients after the balancer itself was paused, because the balancer may have missed its recovery', () => {
     const world = World.open();
     const clients = world.joinMany(3);
     world.beat(world.server(1), { serving: false });

@@ -1,4 +1,4 @@
-/** A balancer beside others, and with servers that come and go. */
+/** Tests a balancer that runs alongside other balancers, and changes to the set of servers. */
 import { LIMITS, lastOf, World } from './world';
 
 describe('one of several balancers', () => {
@@ -12,7 +12,7 @@ describe('one of several balancers', () => {
     expect(world.occupancy()).toEqual([1, 5, 5]);
   });
 
-  test('tells its clients when its servers cannot serve for longer than an election', () => {
+  test('tells its clients when its servers have been unable to serve for longer than an election takes', () => {
     const world = World.open({ hasSiblings: true });
     const client = world.join('anna');
     for (const id of [1, 2, 3]) world.beat(world.server(id), { serving: false });
@@ -33,7 +33,7 @@ describe('one of several balancers', () => {
 });
 
 describe("a gateway that prefers its own host's servers", () => {
-  test('gets one of them however occupied it is, while a terminal gets the least occupied', () => {
+  test('is assigned to one of those servers regardless of load, while a terminal client gets the least loaded server', () => {
     const world = World.open({ hasSiblings: true });
     world.beat(world.server(2), { clients: 100 });
     world.beat(world.server(3), { clients: 50 });
@@ -41,7 +41,7 @@ describe("a gateway that prefers its own host's servers", () => {
     expect(clients.map(({ server }) => server)).toEqual([2, 3, 1]);
   });
 
-  test('can be imitated, but that moves nobody else, and sends later terminals to the other servers', () => {
+  test('can be impersonated by any client, but that moves no other client, and later clients are sent to the other servers', () => {
     const world = World.open({ hasSiblings: true });
     const earlier = world.joinMany(3).map((client) => [client, client.server] as const);
     for (let count = 0; count < 20; count += 1) world.join(`mallory ${count}`, 0, [2]);

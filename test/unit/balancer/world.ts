@@ -1,6 +1,6 @@
 /**
- * The balancer's core, with servers and clients around it. They do what the balancer tells them, as the real ones do,
- * and record it. A test decides who is alive, who can serve and who reads, and lets time pass.
+ * The balancer's core, surrounded by fake servers and clients. They react to the balancer's frames as real ones do, and record
+ * them. A test decides which of them are alive, can serve or read their sockets, and advances the time.
  */
 import { Balancer } from '../../../src/balancer/core';
 import type { BalancerEffect } from '../../../src/balancer/effects';
@@ -42,19 +42,19 @@ export type Beat = Omit<FrameOf<ServerFrame, 'beat'>, 'type'>;
 
 interface Peer<Frame> {
   peer: PeerKey;
-  /** Whether its connection is open. */
+  /** Whether the peer's connection is open. */
   connected: boolean;
-  /** Whether it runs, which means that it reads and sends signs of life. */
+  /** Whether the peer's process is running, so that it reads its socket and sends heartbeats or pings. */
   runs: boolean;
   readonly told: Frame[];
 }
 
 export interface FakeServer extends Peer<ToServerFrame> {
   beat: Beat;
-  /** The name under which it knows the balancer. */
+  /** The instance ID of the balancer process that this server last heard from. */
   balancer: string;
   readonly assigned: Set<Assignment>;
-  /** Messages that came while it was stopped. */
+  /** The frames that arrived while the server was stopped. */
   readonly unread: ToServerFrame[];
 }
 
@@ -62,11 +62,11 @@ export interface FakeClient extends Peer<ToClientFrame> {
   readonly name: string;
   assignment: Assignment;
   server: number;
-  /** The last token that it read. */
+  /** The last flow-control token that the client has read. */
   token: Token;
-  /** Messages that it has not read. It sends signs of life anyway. Its socket accepts everything. */
+  /** If set, the client does not read, and its frames collect here without limit. It still sends pings. */
   unread: ToClientFrame[] | undefined;
-  /** The size of these messages. */
+  /** The total payload size of the unread frames. */
   unreadBytes: number;
 }
 
@@ -101,7 +101,7 @@ export class World {
     this.balancer = this.create();
   }
 
-  /** All servers can serve, and clients can connect. */
+  /** Creates a world in which all servers are running and can serve, so that clients can connect. */
   static open(options: { servers?: number; hasSiblings?: boolean; limits?: Partial<BalancerLimits> } = {}): World {
     const world = new World(options);
     for (const id of world.ids) world.startServer(id);
@@ -111,7 +111,7 @@ export class World {
   // ---- Servers ----------------------------------------------------------------------------------------------------
 
   /**
-   * Starts a new process with this id, whatever happened to the last one. It can serve unless the test says otherwise.
+   * Starts a new server process with this ID, even if an earlier one still runs. It can serve unless `beat` says otherwise.
    */
   startServer(id: number, beat: Partial<Beat> = {}): FakeServer {
     this.instances += 1;
@@ -164,7 +164,7 @@ export class World {
     this.perform(this.balancer.onDisconnect('server'));
   }
 
-  /** A stopped process continues. It reads what has arrived, and sends a sign of life. */
+  /** Resumes a stopped server, which reads the frames that have arrived and sends a heartbeat. */
   resumeServer(server: FakeServer): void {
     server.runs = true;
     for (const frame of server.unread.splice(0)) this.onToServer(server, frame);
@@ -230,14 +230,14 @@ export class World {
 
   // ---- The balancer -----------------------------------------------------------------------------------------------
 
-  /** Starts another balancer process. All connections are new, and nobody has sent anything yet. */
+  /** Replaces the balancer with a new process. All peers get new connections, on which they have sent nothing yet. */
   restartBalancer(): void {
     for (const one of [...this.servers, ...this.clients.values()]) one.peer = this.newPeer();
     for (const { unread } of this.servers) unread.length = 0;
     this.balancer = this.create();
   }
 
-  /** Lets time pass. Running processes send signs of life, and the balancer ticks when it wants to. */
+  /** Advances the time. Running peers send heartbeats and pings, and the balancer ticks at the interval that it requests. */
   pass(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end; ) {
       this.nowMs += STEP_MS;
@@ -271,7 +271,7 @@ export class World {
   held(server: FakeServer, assignments: readonly Assignment[]): ReadonlyMap<Assignment, PeerKey> | undefined {
     const to = [0, ...assignments].map((assignment) => ({ assignment, number: 1 }));
     const effects = this.balancer.onServer(server.peer, { type: 'data', to }, NOTHING, this.nowMs);
-    if (effects.length === 0) return undefined; // If the balancer knows this server, it answers that there is no assignment 0.
+    if (effects.length === 0) return undefined; // A known server would at least be told that assignment 0 does not exist.
     const recipients = effects.flatMap((effect) => (effect.type === 'payloadToClients' ? effect.to : []));
     return new Map(recipients.map(({ peer, addressee }) => [addressee.assignment, peer]));
   }

@@ -3,7 +3,7 @@ import { packCounts, unpackCounts } from '../../../src/lib/compact';
 import { count, flatListOf, fromRow, listOf, text } from '../../../src/lib/schema';
 import { valuesOf } from './values';
 
-test('packed numbers are unpacked exactly', () => {
+test('packing a list of numbers and unpacking it returns the same numbers', () => {
   const edges = [15, 30, 31, 32, 45].flatMap((bits) => [2 ** bits - 1, 2 ** bits]);
   fc.assert(
     fc.property(valuesOf(listOf(count)), (counts) => {

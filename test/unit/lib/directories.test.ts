@@ -1,4 +1,4 @@
-/** Processes that start together create the same folders and files. Here the other process acts at the worst moment. */
+/** Processes that start together race to create the same folders and files. These tests simulate the worst interleavings. */
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -34,7 +34,7 @@ test('the home folder of a user that the system does not know, as in a container
   for (const look of looks) look.mockRestore();
 });
 
-test('an XDG variable names the folder if it is absolute', () => {
+test('an XDG environment variable is used as the folder only if it is an absolute path', () => {
   expect(xdgFolder({ XDG_DATA_HOME: '/d' }, 'XDG_DATA_HOME', '.local/share')).toBe('/d');
   expect(xdgFolder({ XDG_DATA_HOME: 'd' }, 'XDG_DATA_HOME', '.local/share')).toBe(`${homeFolder()}/.local/share`);
 });

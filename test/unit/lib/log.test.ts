@@ -52,7 +52,7 @@ test('a log level can be looked up by its name', () => {
   for (const name of ['', 'INFO', 'verbose', undefined]) expect(parseLogLevel(name)).toBeUndefined();
 });
 
-describe('log lines that nobody reads', () => {
+describe('log lines for an output that is blocked or failing', () => {
   /** An output whose reader the test can stop or end. */
   class Reader extends Writable {
     read: string[] = [];
@@ -86,7 +86,7 @@ describe('log lines that nobody reads', () => {
 
   const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-  it('are dropped while they cannot be written, and counted once they can', async () => {
+  it('are dropped while they cannot be written, and their number is reported once writing works again', async () => {
     const reader = new Reader();
     const output = new LineOutput(reader);
     reader.error = new Error('ENOSPC');
@@ -101,7 +101,7 @@ describe('log lines that nobody reads', () => {
     expect(reader.read).toEqual(['synod: 2 log lines before this one could not be written\n', 'three\n', 'four\n']);
   });
 
-  it('use little memory while their reader is stopped, and are counted once it continues', async () => {
+  it('are buffered only up to a limit while the reader is stopped, and the number of dropped lines is reported later', async () => {
     const reader = new Reader(true);
     const output = new LineOutput(reader);
     const line = `${'x'.repeat(1023)}\n`;

@@ -34,7 +34,7 @@ test.each([
   expect(() => fromJson(FIELDS, object)).toThrow(message);
 });
 
-test('a row may have an ID in place of a name, and JSON may not', () => {
+test('a `nameOrId` field accepts a numeric ID in a binary row, but only a name in JSON', () => {
   expect([fromRow(nameOrId, ['17'], 'room'), fromRow(nameOrId, [17], 'room')]).toEqual(['17', 17]);
   expect(() => fromRow(nameOrId, [-1], 'room')).toThrow('room: neither a name nor an ID');
   expect(() => fromJson({ room: nameOrId }, { room: 17 })).toThrow('room has to be a text');

@@ -1,4 +1,4 @@
-/** Random values of whatever src/lib/schema.ts describes, with the extremes that each may have. */
+/** Generates random values for any schema of src/lib/schema.ts, including the extreme values that the schema allows. */
 import fc from 'fast-check';
 import { Texts } from '../../../src/chat/values/text';
 import type { Of, Schema } from '../../../src/lib/schema';
@@ -14,7 +14,7 @@ const bytes = fc.oneof(
   fc.uint8Array({ minLength: 250, maxLength: 300 }),
   fc.constant(new Uint8Array(0)),
 );
-/** Items of a list: a few are enough. */
+/** The maximum length of a generated list. Short lists are enough to test an encoding. */
 const MAX_ITEMS = 9;
 
 /** Generators for schemas with hand-written encodings, by name. */
@@ -26,7 +26,7 @@ export function valuesOf<Described extends Schema<unknown>>(schema: Described): 
   return arbitraryOf(schema) as fc.Arbitrary<Of<Described>>;
 }
 
-/** Many schemas share their parts, and an arbitrary for a pattern takes long to build. */
+/** Caches the generators, because many schemas share parts, and building a generator for a pattern is slow. */
 const built = new Map<Schema<unknown>, fc.Arbitrary<unknown>>();
 
 function arbitraryOf(schema: Schema<unknown>): fc.Arbitrary<unknown> {

@@ -51,7 +51,7 @@ describe('a Paxos acceptor', () => {
     expect(sent(bench.done, 'Accepted')).toEqual([]);
   });
 
-  test('sends a refusal only after earlier writes, because it reveals the promise', () => {
+  test('sends a refusal only after earlier writes are durable, because the refusal reveals its promised ballot', () => {
     const bench = new Bench();
     bench.sendRequest(3, prepare(ballot(2, 3)));
     expect(bench.sendRequest(2, prepare(ballot(1, 2)))).toBeUndefined();
@@ -66,7 +66,7 @@ describe('a Paxos acceptor', () => {
     expect(sent(bench.flush(), 'Promise')).toMatchObject([{ granted: false }]);
   });
 
-  test('reports everything that it accepted from a round on, in pages', () => {
+  test('reports all values that it has accepted from the requested round on, in pages', () => {
     const held = [0, 1, 3, 4, 5, 6, 9].map((round) => accepted(round, ballot(1, 2), `v${round}`));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 2 }, accepted: held });
     bench.sendRequest(3, prepare(ballot(2, 3), 1));
@@ -103,21 +103,21 @@ describe('a Paxos acceptor', () => {
     },
   );
 
-  test('ignores rounds that are far ahead', () => {
+  test('ignores an Accept for a round that is far ahead of its log', () => {
     const bench = new Bench();
     bench.step(2, accept(ballot(1, 2), 10_000_000, 'a'));
     expect(bench.ignored('too far ahead')).toBe(1);
     expect(bench.replica.context.memory.log.end).toBe(0);
   });
 
-  test('votes again in a higher ballot for a round that is committed here', () => {
+  test('votes again in a higher ballot for a round that it has already committed', () => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 1 }, accepted: held });
     bench.step(3, accept(ballot(2, 3), 0, 'a'));
     expect(sent(bench.flush(), 'Accepted')).toMatchObject([{ ballot: ballot(2, 3) }]);
   });
 
-  test('never votes for another value in a committed round, or in a ballot that it has voted in', () => {
+  test('never votes for a different value in a committed round, or for two values in the same round and ballot', () => {
     const held = [accepted(0, ballot(1, 2), 'a'), accepted(1, ballot(1, 2), 'b')];
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 1 }, accepted: held });
     bench.step(2, accept(ballot(1, 2), 1, 'other'));

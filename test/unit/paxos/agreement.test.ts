@@ -1,7 +1,7 @@
 /**
- * Whole clusters under random faults. The harness checks after each step that servers never commit different values,
- * that logs have no gaps, and that nothing is sent before it is durable. These tests check that once the faults stop,
- * all servers have everything that was committed, and the cluster continues.
+ * Runs whole clusters under random faults. After each step, the harness checks that servers never commit different values,
+ * that logs have no gaps, and that nothing is sent before it is durable. These tests also check that once the faults stop,
+ * every server has all committed values, and the cluster commits new ones.
  *
  * A failure prints the seed and the shortest schedule that fails.
  */
@@ -10,7 +10,7 @@ import { act, actions, faults } from './faults';
 import { CALM, Cluster, HASTY_LIMITS } from './harness';
 
 describe.each([1, 3, 5, 7])('%i Paxos servers', (count) => {
-  test('agree under random faults, and continue afterwards', () => {
+  test('agree on every round under random faults, and commit new commands once the faults stop', () => {
     fc.assert(
       fc.property(fc.nat(1_000_000), faults, actions, (seedOfRun, trouble, schedule) => {
         const cluster = new Cluster(count, seedOfRun, HASTY_LIMITS).startAll();

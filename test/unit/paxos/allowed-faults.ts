@@ -1,29 +1,29 @@
 /**
- * The disk faults under which a confirmed message is safe, as docs/explanation/safety.md states them. The simulator injects no
- * others. test/faults/model-checker/paxos.pml has the same rules, and each replay of one of its runs checks that they agree with these.
+ * Defines the disk faults that a confirmed message must survive, as stated in docs/explanation/safety.md. The simulator injects
+ * only these. The model in test/faults/model-checker/paxos.pml has the same rules, and replaying its runs checks that both agree.
  */
 import { compareBallots, type ServerId } from '../../../src/paxos/ballot';
 import type { Memory } from '../../../src/paxos/memory';
 
-/** @param othersLost how many other servers have lost data, and do not yet vote in the latest generation */
+/** Whether one more server may lose its disk. @param othersLost how many other servers have lost data and cannot vote yet */
 export function mayLoseDisk(othersLost: number, f: number): boolean {
   return othersLost < f;
 }
 
 /** The cluster just before a server's disk is rolled back. */
 export interface BeforeRollback {
-  /** The incarnation and count in the last vote that the server sent, even before it lost an earlier disk; zeros if none. */
+  /** The incarnation and vote count in the last vote that the server sent, even from an earlier disk. Both are 0 if it never voted. */
   readonly lastVote: { readonly incarnation: number; readonly votes: number };
-  /** The latest generation that any server has committed, and its members. */
+  /** The latest membership generation that any server has committed, and the members of that generation. */
   readonly generation: number;
   readonly members: readonly ServerId[];
-  /** All servers, with those that are joining or leaving; undefined for one that is down. */
+  /** The state of every server, including those that are joining or leaving. It is undefined for a server that is down. */
   readonly servers: ReadonlyMap<ServerId, Memory | undefined>;
 }
 
 export type RollbackVerdict = 'safe' | 'safe if all answer' | 'unsafe';
 
-/** Assumes `mayLoseDisk`, and that no server restarts or loses its disk until this one votes again. */
+/** Judges whether a rollback is safe. Assumes `mayLoseDisk`, and that no server restarts or loses its disk until this one votes. */
 export function judgeRollback(
   id: ServerId,
   { lastVote, generation, members, servers }: BeforeRollback,

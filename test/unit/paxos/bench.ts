@@ -25,18 +25,18 @@ export interface BenchOptions {
   readonly servers?: number;
   readonly me?: number;
   readonly state?: Partial<HardState>;
-  /** Where the log starts. */
+  /** The first round of the stored log. */
   readonly first?: number;
   readonly accepted?: readonly AcceptedValue[];
-  /** The disk is empty. */
+  /** Whether the replica starts with an empty disk. */
   readonly empty?: boolean;
-  /** No peer has answered its first requests. By default all have, so that a voter may vote. */
+  /** Leaves the replica's startup requests to its peers unanswered. By default they are answered, so that it may vote at once. */
   readonly unanswered?: boolean;
   readonly limits?: Partial<PaxosLimits>;
   readonly options?: Partial<ReplicaOptions>;
 }
 
-/** The answer of a peer that knows nothing about the server that starts. */
+/** Builds the reply to a Recover request from a peer that has no record of the starting server. */
 export function knowsNothing(from: number, vector: CrashVector): PaxosMessage {
   return {
     type: 'RecoverReply',
@@ -59,7 +59,7 @@ type Of<T extends PaxosMessage['type']> = Extract<PaxosMessage, { type: T }>;
 export class Bench {
   readonly replica: Replica;
   nowMs = 1000;
-  /** All effects so far. Those that wait for a write come after it. */
+  /** All effects so far. An effect that waits for a write is added only when that write has been flushed. */
   readonly done: Effect[] = [];
   /** Unfinished writes. `flush` makes them durable. */
   private writing: Extract<Effect, { type: 'persist' }>[] = [];
@@ -110,12 +110,12 @@ export class Bench {
     this.done.push(...commits);
   }
 
-  /** A message arrives. @returns the effects that do not wait for a write */
+  /** Delivers a message to the replica. @returns the effects that do not wait for a write */
   step(from: number, message: PaxosMessage): Effect[] {
     return this.carry(this.replica.step(from, message, this.nowMs));
   }
 
-  /** A request arrives. @returns the answer if it does not wait for a write */
+  /** Delivers a request to the replica. @returns the reply, or undefined if the reply waits for a write */
   sendRequest(from: number, message: PaxosMessage): PaxosMessage | undefined {
     this.requests += 1;
     const effects = this.carry(this.replica.step(from, message, this.nowMs, this.requests));
@@ -169,7 +169,7 @@ export class Bench {
     return this.writing.length;
   }
 
-  /** Makes this server the leader, with empty promises of its peers. */
+  /** Makes the replica the leader, by having all peers promise without any accepted values. */
   lead(counter = 1): Ballot {
     const own = ballot(counter, this.replica.context.me);
     this.becomeCandidate();
@@ -177,7 +177,7 @@ export class Bench {
     return own;
   }
 
-  /** Waits until it stands for election, grants its pre-votes, and makes its own promise durable. */
+  /** Waits until the replica starts an election, grants it all pre-votes, and makes its own promise durable. */
   becomeCandidate(): Ballot {
     const requested = this.waitFor('PreVote');
     for (const peer of this.peers) {

@@ -11,7 +11,7 @@ describe('Paxos phase 1', () => {
     expect(sent(bench.done, 'Prepare')[0]).toEqual({ type: 'Prepare', ballot: ballot(2, 1), from: 2 });
   });
 
-  test('adopts for each round the value with the highest ballot, in whatever order the reports come', () => {
+  test('adopts the value with the highest ballot for each round, regardless of the order in which the promises arrive', () => {
     const low = accepted(0, ballot(1, 3), 'low');
     const high = accepted(0, ballot(2, 2), 'high');
     for (const [first, second, own] of [
@@ -44,7 +44,7 @@ describe('Paxos phase 1', () => {
     }
   });
 
-  test('asks for every page of a promise, and counts it after the last one', () => {
+  test('requests every page of a multi-page promise, and counts the promise only after its last page', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.promise(2, own, [accepted(0, ballot(0, 2), 'a')], { next: 4 });
@@ -55,7 +55,7 @@ describe('Paxos phase 1', () => {
     expect(acceptsOf(effects)).toEqual(['0:a', '1:nop', '2:nop', '3:nop', '4:e']);
   });
 
-  test('ignores pages that come twice or late', () => {
+  test('ignores duplicate or out-of-order pages of a promise', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { next: 4 });
@@ -64,7 +64,7 @@ describe('Paxos phase 1', () => {
     expect(bench.replica.view().role).toBe('candidate');
   });
 
-  test('asks again for a page that did not come', () => {
+  test('requests a page of a promise again if it does not arrive', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { next: 4 });
@@ -91,7 +91,7 @@ describe('Paxos phase 1', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'leader', ballot: second });
   });
 
-  test('discards a promise of an earlier incarnation, even if it was counted before, and asks again', () => {
+  test("discards a peer's promise when that peer turns out to have a newer incarnation, and asks the peer again", () => {
     const bench = new Bench({ servers: 5 });
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { vector: [1, 1, 1, 1, 1] });
@@ -106,7 +106,7 @@ describe('Paxos phase 1', () => {
     expect(bench.replica.view().role).toBe('leader');
   });
 
-  test('does not combine pages of two incarnations into one promise', () => {
+  test('does not combine pages from two incarnations of a peer into one promise', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { next: 4, vector: [1, 1, 1] });

@@ -22,7 +22,7 @@ describe('a replica that is catching up', () => {
     expect(ofType(effects, 'persist')).toEqual([]);
   });
 
-  test('does not ask while the missing rounds keep coming', () => {
+  test('does not request rounds while they keep arriving from the leader', () => {
     const bench = new Bench();
     for (let round = 0; round < 30; round += 1) {
       bench.step(2, { type: 'Accept', ballot: ballot(1, 2), round, value: Buffer.from('a'), committed: round });
@@ -32,7 +32,7 @@ describe('a replica that is catching up', () => {
     }
   });
 
-  test('asks for one page after the other without waiting', () => {
+  test('requests the next page of values as soon as the previous one arrives', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(9));
     bench.wait(80);
@@ -52,7 +52,7 @@ describe('a replica that is catching up', () => {
     expect(order.slice(0, 4)).toEqual([2, 3, 4, 5]);
   });
 
-  test('asks one request at a time, and still uses the values of a late answer', () => {
+  test('has only one request outstanding at a time, and still uses the values of a late answer', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(3));
     expect(sent(bench.wait(140), 'RequestValue')).toHaveLength(1);
@@ -60,7 +60,7 @@ describe('a replica that is catching up', () => {
     expect(bench.committed).toEqual(['v0', 'v1']);
   });
 
-  test('answers with committed values only, in pages', () => {
+  test("answers a peer's request with committed values only, in pages", () => {
     const held = Array.from({ length: 7 }, (_, round) => accepted(round, ballot(1, 2), `v${round}`));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 6 }, accepted: held });
     const first = bench.sendRequest(3, { type: 'RequestValue', from: 1 });
@@ -70,7 +70,7 @@ describe('a replica that is catching up', () => {
     expect(bench.sendRequest(3, { type: 'RequestValue', from: 99 })).toMatchObject({ values: [], committed: 6 });
   });
 
-  test('asks a peer whose connection came up, because earlier broadcasts are lost', () => {
+  test("requests values from a peer that has just connected, because it has missed that peer's earlier broadcasts", () => {
     const bench = new Bench();
     expect(requestsTo(bench.setConnection(3, 'up'), 'RequestValue')).toEqual([3]);
   });
@@ -90,7 +90,7 @@ describe('a replica that is catching up', () => {
     },
   );
 
-  test('also catches up if it is not allowed to vote', () => {
+  test('catches up even while it is not allowed to vote', () => {
     const bench = new Bench({ state: { standing: 'recovering' } });
     bench.step(2, heartbeat(2));
     expect(requestsTo(bench.wait(80), 'RequestValue')).toEqual([2]);
@@ -112,7 +112,7 @@ describe('a lagging replica, told that a peer has truncated the rounds that it l
     bench.wait(80);
     return bench;
   };
-  /** Waits until it asks this peer, and delivers the answer. */
+  /** Waits until the replica requests values from this peer, and then delivers the answer. */
   const answers = (bench: Bench, peer: number, answer: Parameters<typeof bench.step>[1]) => {
     for (let tries = 0; tries < 200; tries += 1) {
       if (requestsTo(bench.wait(10), 'RequestValue').includes(peer)) return bench.step(peer, answer);

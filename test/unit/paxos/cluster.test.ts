@@ -1,4 +1,4 @@
-/** Whole clusters with one particular fault each. */
+/** Tests whole Paxos clusters, with one specific fault in each test. */
 
 import { checkReplica } from '../../../src/paxos/invariants';
 import { seeds } from '../../support/seeds';
@@ -36,7 +36,7 @@ describe('a cluster', () => {
     expect(number).toBeGreaterThan(100);
   });
 
-  test('continues soon after its leader died, with everything that was committed', () => {
+  test('elects a new leader soon after its leader crashes, and keeps all committed values', () => {
     const cluster = new Cluster(5, 2).startAll();
     const leader = cluster.elect();
     for (let index = 0; index < 20; index += 1) cluster.propose(leader.id);
@@ -51,7 +51,7 @@ describe('a cluster', () => {
     for (const [round, value] of before) expect(cluster.values(next!)[round]).toBe(value);
   });
 
-  test('continues much sooner than an election timeout if the transport reports a closed connection', () => {
+  test('elects a new leader well before the election timeout if the transport reports a closed connection', () => {
     const cluster = new Cluster(3, 2).startAll();
     const leader = cluster.elect();
     cluster.crash(leader.id);
@@ -60,7 +60,7 @@ describe('a cluster', () => {
     expect(cluster.runUntil(lead, TEST_LIMITS.heartbeatMs + 50)).toBe(true);
   });
 
-  test('without a majority commits nothing and says so, and continues once there is one', () => {
+  test('commits nothing and reports the lost majority while most servers are down, and resumes when a majority is back', () => {
     const cluster = new Cluster(3, 4).startAll();
     const leader = cluster.elect();
     const [one, two] = others(cluster, leader.id);
@@ -101,7 +101,7 @@ describe('a cluster', () => {
     expect(leader.leaders).toHaveLength(1);
   });
 
-  test('keeps its leader when one server does not hear it, and still serves that one', () => {
+  test("keeps its leader when one follower gets none of the leader's broadcasts, and still commits that follower's commands", () => {
     const cluster = new Cluster(3, 3).startAll();
     const leader = cluster.elect();
     const [deaf] = others(cluster, leader.id);
@@ -124,7 +124,7 @@ describe('a cluster', () => {
     expect(leader.replica?.view().majority).toBe(false);
   });
 
-  test('continues after the death of a candidate that had collected promises', () => {
+  test('keeps committing after a candidate crashes that has already received a promise', () => {
     const cluster = new Cluster(3, 6).startAll();
     const leader = cluster.elect();
     const [one, two] = others(cluster, leader.id);
@@ -136,12 +136,12 @@ describe('a cluster', () => {
     expect(cluster.leader()?.replica?.view().ballot.counter).toBeGreaterThan(high.counter);
   });
 
-  test('neither loses nor reorders forwarded commands while the leader stays, whatever the network does', () => {
+  test('neither loses nor reorders forwarded commands on a lossy network, as long as the leader does not change', () => {
     for (const seed of seeds(15)) {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect();
       const [follower] = others(cluster, leader.id);
-      // Votes and heartbeats arrive, so that the leader stays. Only requests and answers get lost.
+      // Only forwarded commands and their confirmations get lost. Votes and heartbeats arrive, so the leader does not change.
       cluster.faults = { ...CALM, slowMs: 40 };
       cluster.filter = (_from, _to, { type }) =>
         !(type === 'Forward' || type === 'Taken') || cluster.random.next() < 0.6;

@@ -1,4 +1,4 @@
-/** One replica whose log is cut, or that installs a snapshot. */
+/** Tests a single replica whose log is truncated, or that installs a snapshot. */
 import assert from 'node:assert/strict';
 import type { Round } from '../../../src/paxos/ballot';
 import { Log } from '../../../src/paxos/log';
@@ -16,7 +16,7 @@ const values = (from: Round, count: number, committed: Round) =>
 
 /** A replica that holds rounds 0 to 5, has committed those below 5, and has promised a higher ballot. */
 const full = () => new Bench({ state: { promised: LED, committed: 5 }, accepted: held(0, 6) });
-/** The same, with rounds 0 to 2 cut off. */
+/** The same replica as `full`, with rounds 0 to 2 truncated. */
 const short = () => new Bench({ state: { promised: LED, committed: 5 }, first: 3, accepted: held(3, 3) });
 
 describe('a replica with a truncated log', () => {
@@ -96,7 +96,7 @@ describe('a replica with a truncated log', () => {
     expect(sendRequest(full(), 0)).toMatchObject({ granted: true });
   });
 
-  test('accepts no vote for truncated rounds', () => {
+  test('does not vote in a round that it has truncated', () => {
     const bench = short();
     expect(sent([...bench.step(2, accept(2, 5, 'other')), ...bench.flush()], 'Accepted')).toEqual([]);
     expect(bench.ignored('cut off')).toBe(1);
@@ -133,7 +133,7 @@ describe('a replica with a truncated log', () => {
 });
 
 describe('installing a snapshot on a replica', () => {
-  /** Rounds 0 and 1 committed; 5, 6 and 8 accepted in the leader's ballot. */
+  /** A replica that has committed rounds 0 and 1, and has accepted rounds 5, 6 and 8 in the leader's ballot. */
   const gapped = () => {
     const bench = new Bench({ state: { promised: LED, committed: 2 }, accepted: held(0, 2) });
     for (const round of [5, 6, 8]) bench.step(2, accept(round, 2));
@@ -184,7 +184,7 @@ describe('installing a snapshot on a replica', () => {
     expect(sent(effects, 'RequestValue')).toEqual([{ type: 'RequestValue', from: 10 }]);
   });
 
-  test('still lets it commit later rounds from a catch-up response that was requested before', () => {
+  test('does not prevent it from committing later rounds from a catch-up response that it requested earlier', () => {
     const bench = gapped();
     bench.step(2, beat(9));
     bench.wait(80);

@@ -15,7 +15,7 @@ export class Disk {
   readonly under: { write: DurableWrite; then: readonly Effect[] }[] = [];
   busy = false;
 
-  /** A backup: only what is durable. */
+  /** Returns a backup of the disk, which contains only the completed writes. */
   copy(): Disk {
     const copy = new Disk();
     copy.state = this.state;
@@ -35,7 +35,7 @@ export class Disk {
     for (const round of this.accepted.keys()) if (round < cut) this.accepted.delete(round);
   }
 
-  /** Damage: the value of this round is gone, and everything else stays. */
+  /** Simulates damage that destroys the value of one round and nothing else. */
   lose(round: number): void {
     this.accepted.delete(round);
   }
@@ -59,8 +59,8 @@ export class Disk {
   }
 
   /**
-   * Whether it has this round, in this ballot or a higher one. True for rounds that are cut off, because they were
-   * chosen.
+   * Whether the disk has a value for this round, in this ballot or a higher one. Truncated rounds count as present, because
+   * their values were chosen.
    */
   keeps(round: number, ballot: Ballot = NO_BALLOT): boolean {
     const held = this.accepted.get(round);

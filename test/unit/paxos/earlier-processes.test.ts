@@ -1,4 +1,4 @@
-/** Messages that outlive the process which sent them or asked for them. */
+/** Tests delayed messages that were sent by, or meant for, an earlier process of a server that has since restarted. */
 import type { PaxosMessage, PaxosReply, PaxosRequest } from '../../../src/paxos/messages';
 import { createPeerCodec } from '../../../src/protocol/wire/peer';
 import { Bench, ballot, knowsNothing, ofType } from './bench';
@@ -16,7 +16,7 @@ function commitWithoutSecond(cluster: Cluster): void {
   cluster.isolate(1);
 }
 
-/** Server 3 starts, and gets the messages of its earlier processes. It must not vote before server 1 is back. */
+/** Starts server 3, replays the messages to its earlier processes, and checks that it does not vote until server 1 is back. */
 function expectWaitsForFirst(cluster: Cluster): void {
   cluster.start(3);
   cluster.redeliver(3);
@@ -28,8 +28,8 @@ function expectWaitsForFirst(cluster: Cluster): void {
   expect(cluster.values(2)).toContain('first');
 }
 
-describe('a server that gets the replies to its earlier processes', () => {
-  test('does not take a wipe for its first start', () => {
+describe('a restarted server that receives delayed replies meant for its earlier processes', () => {
+  test('does not mistake a wiped disk for its very first start', () => {
     const cluster = new Cluster(3).startAll();
     cluster.elect();
     commitWithoutSecond(cluster);
@@ -37,7 +37,7 @@ describe('a server that gets the replies to its earlier processes', () => {
     expectWaitsForFirst(cluster);
   });
 
-  test('does not take a second wipe for the first, from which it has recovered', () => {
+  test('does not mistake a second wipe of its disk for the first one, from which it has already recovered', () => {
     const cluster = new Cluster(3).startAll();
     cluster.elect();
     cluster.forget(3);
@@ -49,7 +49,7 @@ describe('a server that gets the replies to its earlier processes', () => {
     expectWaitsForFirst(cluster);
   });
 
-  test('does not trust a rolled-back disk because of them', () => {
+  test('does not treat those replies as confirmation that its rolled-back disk is up to date', () => {
     const cluster = new Cluster(3).startAll();
     cluster.elect();
     cluster.save(3);
@@ -67,7 +67,7 @@ function requesterOf(bench: Bench): string | undefined {
   return ofType(bench.flush(), 'request')[0]?.message.requester;
 }
 
-test('two processes with the same options, disk and clock name themselves differently in their requests', () => {
+test('two processes with the same options, disk and clock put different process IDs in their requests', () => {
   const [one, other] = [new Bench({ empty: true }), new Bench({ empty: true })].map(requesterOf);
   expect(one).not.toBe(other);
 });
@@ -99,7 +99,7 @@ test('a follower sends its commands again if the leader only confirmed those of 
   expect(bench.waitFor('Forward')).toMatchObject({ serial, commands: [Buffer.from('a')] });
 });
 
-test('a wiped server recovers although the replies of its peers name no process', () => {
+test("a wiped server recovers even if its peers' replies carry no process ID", () => {
   const bench = new Bench({ empty: true });
   for (const peer of [2, 3]) bench.step(peer, { ...knowsNothing(0, [1, 1, 1]), known: 1 } as PaxosMessage);
   for (const peer of [2, 3]) bench.step(peer, { ...knowsNothing(0, [2, 1, 1]), incarnation: 2 } as PaxosMessage);

@@ -42,7 +42,7 @@ describe('a follower', () => {
     expect(bench.replica.view()).toMatchObject({ leader: 2, majority: true });
   });
 
-  test('knows how many clients each peer has and whether it votes, from the last message', () => {
+  test("tracks each peer's client count and voting status from that peer's latest message", () => {
     const bench = new Bench();
     const views = () => bench.replica.view().peers.map(({ id, clients, voting }) => ({ id, clients, voting }));
     expect(views().map(({ voting }) => voting)).toEqual([true, true]);
@@ -73,7 +73,7 @@ describe('a follower', () => {
     expect(bench.replica.view()).toMatchObject({ leader: 0, majority: false });
   });
 
-  test('never stands for election if it may not vote, but reports that it has no leader any more', () => {
+  test('never stands for election while it may not vote, but still reports the loss of its leader', () => {
     const bench = new Bench({ state: { standing: 'recovering' } });
     bench.step(2, heartbeat(1, 2));
     const effects = bench.wait(3000);
@@ -179,7 +179,7 @@ describe('a pre-vote', () => {
     expect(sent(bench.wait(120), 'PreVote')).toMatchObject([{ ballot: ballot(1, 1) }, { ballot: ballot(1, 1) }]);
   });
 
-  test('tells a server that cannot hear the leader who leads, so that it can catch up', () => {
+  test('that is refused names the current leader, so that a server which cannot hear the leader can catch up', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     const effects = bench.step(3, refusal(1, { leader: ballot(4, 2), promised: ballot(4, 2), committed: 6 }));
@@ -209,7 +209,7 @@ describe('a pre-vote', () => {
     expect(bench.replica.view().leader).toBe(0);
   });
 
-  test('is soon requested again from a peer that refused, because it may just have started', () => {
+  test('is soon requested again from a peer that refused, because that peer may just have started', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     bench.step(2, refusal(1));
@@ -219,7 +219,7 @@ describe('a pre-vote', () => {
     expect(sent(bench.flush(), 'Prepare')).toHaveLength(2);
   });
 
-  test('is not won by an answer to another ballot', () => {
+  test('ignores a grant that was given for a different ballot', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     bench.step(2, { ...refusal(9), granted: true });
@@ -246,7 +246,7 @@ describe('a candidate', () => {
     expect([...new Set(requestsTo(later, 'Prepare'))]).toEqual([2, 3]);
   });
 
-  test('without a majority of promises gives up, and later asks for pre-votes again', () => {
+  test('gives up if it gets no majority of promises, and later asks for pre-votes again', () => {
     const bench = new Bench();
     bench.becomeCandidate();
     const effects = bench.wait(1100);
@@ -256,7 +256,7 @@ describe('a candidate', () => {
     expect(sent(bench.done, 'Heartbeat')).toEqual([]);
   });
 
-  test('steps down for a leader of its ballot or above, and for a higher ballot', () => {
+  test('becomes a follower when a heartbeat, a Prepare or a refusal shows it a higher ballot', () => {
     for (const give of ['heartbeat', 'prepare', 'refusal']) {
       const bench = new Bench();
       const own = bench.becomeCandidate();
@@ -364,7 +364,7 @@ describe('a leader', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'follower', leader: 0 });
   });
 
-  test('does not count the answers of a server that may not vote', () => {
+  test('gets heartbeat replies without a ballot from a server that may not vote, so they do not count toward its majority', () => {
     const bench = new Bench({ state: { standing: 'recovering' } });
     expect(sent(bench.step(2, heartbeat(1, 2)), 'Alive')).toMatchObject([{ ballot: NO_BALLOT }]);
   });

@@ -75,8 +75,8 @@ export const faults: fc.Arbitrary<Faults> = fc.record({
 });
 
 /**
- * Carries out an action. Never more than f servers are without memory at the same time, because Paxos cannot survive
- * that.
+ * Performs an action on the cluster. It never leaves more than f of the 2f+1 servers without their data at the same time,
+ * because Paxos cannot survive that.
  */
 export function act(cluster: Cluster, action: Action): void {
   switch (action.kind) {
@@ -119,8 +119,8 @@ export function act(cluster: Cluster, action: Action): void {
 }
 
 /**
- * Restores a server's disk from its backup while all others are healthy. With another fault at the same time, nobody
- * might be able to tell the server what it said.
+ * Restores a server's disk from its backup while all other servers are healthy. With a second fault at the same time, there
+ * might be no peer left that remembers the votes which the restored server has forgotten.
  */
 function rollBack(cluster: Cluster, node: Node): void {
   if (!node.saved || cluster.f === 0) return;
@@ -137,7 +137,7 @@ function rollBack(cluster: Cluster, node: Node): void {
   cluster.runUntil(vote, 2000);
 }
 
-/** Every other time, a new process first gets the messages of its predecessors, when they can do the most harm. */
+/** Starts a server. In half of the cases it first receives the messages to its earlier processes, when they can do most harm. */
 function start(cluster: Cluster, node: Node): void {
   cluster.start(node.id);
   if (cluster.random.next() < 0.5) cluster.redeliver(node.id);

@@ -15,7 +15,7 @@ function follower(limits = {}): Bench {
 }
 
 describe('a follower', () => {
-  test('forwards one batch at a time to the leader, while the next one collects', () => {
+  test('forwards one batch of commands at a time to the leader, and collects the next batch meanwhile', () => {
     const bench = follower();
     expect(forwards(bench.propose('a'))).toEqual(['1:a']);
     expect(forwards(bench.propose('b', 'c'))).toEqual([]);
@@ -98,7 +98,7 @@ describe('a follower', () => {
 describe('a server that gets forwarded commands', () => {
   const forward = (serial: number, text: string) => ({ type: 'Forward', serial, commands: [bytes(text)] }) as const;
 
-  test('takes them if it leads, and proposes them', () => {
+  test('accepts and proposes them if it is the leader', () => {
     const bench = new Bench();
     bench.lead();
     const before = bench.done.length;
@@ -120,7 +120,7 @@ describe('a server that gets forwarded commands', () => {
     expect(bench.sendRequest(3, forward(1, 'z'))).toEqual({ type: 'Taken', serial: 1 });
   });
 
-  test('proposes commands of all servers in turn, however many one of them has', () => {
+  test('proposes the commands of all servers round-robin, even if one server has many more waiting', () => {
     const bench = new Bench({ limits: { batchBytes: 4, windowRounds: 2 } });
     const own = bench.lead();
     bench.propose('1');

@@ -1,4 +1,4 @@
-/** A server whose disk has lost committed rounds fetches them, and votes only then (ADR 72). */
+/** A gap is a committed round that a server's disk has lost. The server must fetch all such rounds before it votes (ADR 72). */
 import { HINT_WRITE_MS } from '../../../src/paxos/options';
 import { accepted, Bench, ballot, bytes } from './bench';
 import { Cluster } from './harness';
@@ -6,7 +6,7 @@ import { Cluster } from './harness';
 const ROUNDS = 6;
 const LONG_MS = 5000;
 
-/** A cluster in which each disk has `ROUNDS` rounds as committed. */
+/** Returns a cluster in which every server has durably recorded `ROUNDS` committed rounds. */
 function filled(servers = 3): Cluster {
   const cluster = new Cluster(servers).startAll();
   const { id } = cluster.elect();
@@ -19,7 +19,7 @@ function filled(servers = 3): Cluster {
 
 const standings = (cluster: Cluster) => cluster.living.map(({ replica }) => replica!.view().standing);
 
-/** Collects the types of the messages with which a server stands for election, promises or votes from now on. */
+/** Starts recording the types of all Prepare, granted Promise and Accepted messages that the server sends. */
 function recordVoting(cluster: Cluster, id: number): string[] {
   const types: string[] = [];
   cluster.filter = (from, _, message) => {
@@ -49,7 +49,7 @@ test.each([
       [0, 2, 3, 5],
     ],
   ],
-])('gaps are filled and a leader is elected among %s', (_, gaps) => {
+])('lost committed rounds are fetched from peers, and a leader is elected among %s', (_, gaps) => {
   const cluster = filled();
   cluster.crash(3);
   for (const [at, rounds] of gaps.entries()) cluster.damage(at + 1, ...rounds);
@@ -57,7 +57,7 @@ test.each([
   expectToCommit(cluster);
 });
 
-test('a wiped server recovers beside two that have gaps', () => {
+test('a wiped server recovers even if both of its peers have lost a committed round', () => {
   const cluster = filled();
   cluster.damage(1, 1);
   cluster.damage(2, 4);
@@ -65,7 +65,7 @@ test('a wiped server recovers beside two that have gaps', () => {
   expectToCommit(cluster.startAll());
 });
 
-test('a server with gaps neither promises nor accepts, also after it has filled one and restarted', () => {
+test('a server that has lost committed rounds neither promises nor votes until it has fetched all of them, even across a restart', () => {
   const cluster = filled();
   cluster.damage(1, 1, 4);
   for (const id of [2, 3]) cluster.crash(id);
@@ -89,7 +89,7 @@ test('a server with gaps neither promises nor accepts, also after it has filled 
   expect(voting).toContain('Accepted');
 });
 
-test('nobody votes if the same round is missing everywhere', () => {
+test('no server votes if all of them have lost the same committed round', () => {
   const cluster = filled();
   for (const id of cluster.servers) cluster.damage(id, 2);
   cluster.startAll().run(LONG_MS);
@@ -97,7 +97,7 @@ test('nobody votes if the same round is missing everywhere', () => {
   expect(cluster.servers.map((id) => cluster.values(id).length)).toEqual([2, 2, 2]);
 });
 
-test('a gap closes with a snapshot, and the rounds after that come from the own disk', () => {
+test("a lost committed round is recovered from a peer's snapshot, and the later rounds are read from the server's own disk", () => {
   const cluster = filled();
   for (const id of [2, 3]) cluster.cutLog(id, 0.5);
   cluster.damage(1, 1);
@@ -107,18 +107,18 @@ test('a gap closes with a snapshot, and the rounds after that come from the own 
   expectToCommit(cluster);
 });
 
-test('a single server with a gap does not lead', () => {
+test('the only server of a cluster does not become leader if it has lost a committed round', () => {
   const cluster = filled(1);
   cluster.damage(1, 2);
   cluster.startAll().run(LONG_MS);
   expect([standings(cluster), cluster.leader()]).toEqual([['starting'], undefined]);
 });
 
-describe('a server with a gap before an undecided vote', () => {
+describe('a server that has lost a committed round, and has voted in a later undecided round,', () => {
   const old = ballot(1, 2);
   const stored = { state: { promised: old, committed: 1 }, accepted: [accepted(1, old, 'undecided')] };
 
-  test('has that vote again once the gap is filled', () => {
+  test('still has that vote after the lost round is fetched', () => {
     const bench = new Bench({ ...stored, unanswered: true });
     const values = [accepted(0, old, 'chosen')];
     bench.step(2, { type: 'Values', from: 0, values, committed: 1, first: 0 });
@@ -126,7 +126,7 @@ describe('a server with a gap before an undecided vote', () => {
     expect([log.committed, log.get(1)]).toEqual([1, stored.accepted[0]]);
   });
 
-  test('does not fill the gap with the first value of a new log', () => {
+  test('does not fill the lost round with the first value of a new log', () => {
     const { replica, nowMs } = new Bench({ ...stored, unanswered: true });
     expect(replica.beginWith(bytes('another log'), nowMs)).toEqual([]);
   });

@@ -1,9 +1,10 @@
 /**
- * A cluster of replicas in one process, with virtual time. The network loses, delays, repeats and reorders messages,
- * and gives them to whichever process a server has by then.
- * Disks take time and lose unfinished writes. Servers crash, lose their memory, pause, and are cut off in one
- * direction. The same seed gives the same run. Each step checks agreement, order, that nothing is sent before it is
- * durable, and the invariants of the replica.
+ * Simulates a cluster of replicas in one process, with virtual time. The same seed gives the same run.
+ *
+ * The network loses, delays, repeats and reorders messages, and delivers them to whichever process a server is running by then.
+ * Disks are slow and lose unfinished writes. Servers crash, lose their data, pause, and are cut off in one direction.
+ * After each step, the harness checks agreement, commit order, the replica's invariants, and that nothing is sent before it
+ * is durable.
  */
 import { invariant } from '../../../src/lib/assert';
 import { type Random, seededRandom } from '../../../src/lib/prng';
@@ -64,10 +65,10 @@ interface Delivery {
 /** How many messages to each process are kept for `redeliver`: enough for its start and an election. */
 const KEPT_MESSAGES = 40;
 
-/** Whether the process crashes before it installs its snapshot, or before that is written. */
+/** What happens after a snapshot is copied: it is installed, or the server crashes just before or just after installing it. */
 export type CopyFate = 'install' | 'crash before' | 'crash after';
 
-/** Short times, for many elections. */
+/** Limits with short timeouts, which cause many elections. */
 export const HASTY_LIMITS: PaxosLimits = {
   ...TEST_LIMITS,
   heartbeatMs: 10,
@@ -81,7 +82,7 @@ export class Node {
   disk = new Disk();
   /** A backup of the disk. */
   saved: Disk | undefined;
-  /** Grows with each start, because the timers and writes of an earlier process never finish. */
+  /** Counts the starts of this server. Timers and writes that belong to an earlier start are discarded. */
   life = 0;
   /** The first messages that were sent to each of its processes, for `redeliver`. */
   readonly received: Delivery[][] = [];
@@ -94,17 +95,17 @@ export class Node {
   applied: AcceptedValue[] = [];
   /** The round of the next commit. After a restart, the log may start before the end of the snapshot. */
   next = 0;
-  /** Its clients' commands that are not committed yet. */
+  /** The commands of this server's clients that are not committed yet. */
   pending: string[] = [];
   halted = '';
   leaders: Ballot[] = [];
-  /** It lost its memory and may not vote yet. */
+  /** Whether this server has lost its data and may not vote yet. */
   forgot = false;
-  /** The highest ballot that it promised to others since it last lost its memory. */
+  /** The highest ballot that this server has promised to others since it last lost its data. */
   promisedAloud: Ballot = NO_BALLOT;
-  /** For each round, the ballot of its last vote. */
+  /** For each round, the ballot of the last vote that this server has sent. */
   votedAloud = new Map<number, Ballot>();
-  /** The highest incarnation in which it could vote, and the same at the time of its last wipe. */
+  /** The highest incarnation in which this server could vote: now, and at the time of its last wipe. */
   voterIncarnation = 0;
   wipedIncarnation = 0;
 
@@ -130,7 +131,7 @@ export class Cluster {
   readonly chosen = new Map<number, string>();
   /** The proposed value for each round and ballot. There is never more than one. */
   private readonly proposed = new Map<string, string>();
-  /** Who voted, by round and ballot. Not used after a server lost its memory, because votes may be void then. */
+  /** The voters of each round and ballot. Not checked once a server has lost its data, because its votes may be void then. */
   private readonly votes = new Map<string, Set<number>>();
   private everForgot = false;
   readonly random: Random;
@@ -246,7 +247,7 @@ export class Cluster {
     this.everForgot = true;
   }
 
-  /** Takes a snapshot of a share of what is applied, and cuts the log at a share of that. */
+  /** Takes a snapshot of a fraction of the newly applied rounds, and truncates a fraction of the log up to that snapshot. */
   cutLog(id: number, snapshotShare = 1, cutShare = 1): void {
     const node = this.node(id);
     if (!node.replica) return;
@@ -296,7 +297,7 @@ export class Cluster {
     for (const run of node.inbox.splice(0)) run();
   }
 
-  /** The first messages to each earlier process of this server arrive once more, as from a queue that delivers again. */
+  /** Delivers again the first messages that were sent to each earlier process of this server, to simulate very late duplicates. */
   redeliver(id: number): void {
     for (const delivery of this.node(id).received.slice(0, -1).flat()) this.arrive(id, delivery);
   }
@@ -349,7 +350,7 @@ export class Cluster {
     return this;
   }
 
-  /** Runs until the condition holds. @returns false: it did not in time */
+  /** Runs the cluster until the condition holds. @returns false if it did not hold within `maxMs` */
   runUntil(holds: () => boolean, maxMs = 20_000): boolean {
     for (let ms = 0; ms < maxMs; ms += 10) {
       if (holds()) return true;
@@ -453,7 +454,7 @@ export class Cluster {
     node.pending = node.pending.filter((command) => !done.has(command));
   }
 
-  /** Gets the peer's snapshot after a while. */
+  /** Copies the peer's snapshot to a lagging server after a random delay. */
   private onBehind(node: Node, { peer, first }: Extract<Effect, { type: 'behind' }>): void {
     this.trace(`${node.id} is behind: the log of ${peer} starts at ${first}`);
     const { life } = node;
@@ -492,7 +493,7 @@ export class Cluster {
     );
   }
 
-  /** Checks each message that leaves: what it says must be durable, and must not contradict what others saw. */
+  /** Checks each outgoing message: its content must be durable, and must not contradict what the server has sent before. */
   private checkSpeech(node: Node, message: PaxosMessage, to = 0): void {
     switch (message.type) {
       case 'Accept':
@@ -567,12 +568,12 @@ export class Cluster {
       if (round < from || (next >= 0 && round >= next)) continue;
       const known = told.get(round);
       const full = known && compareBallots(known.ballot, vote) >= 0;
-      // Votes in this ballot came after the promise.
+      // A vote in the promised ballot or a higher one was cast after the promise, so the promise need not report it.
       invariant(full || compareBallots(vote, ballot) >= 0, `server ${id} conceals its vote in round ${round}`);
     }
   }
 
-  /** A server that lost its memory must be told every vote, except in rounds that are cut off. */
+  /** Checks that a reply to a recovering server reports every vote of the sender, except those in truncated rounds. */
   private checkTold(
     { id, votedAloud }: Node,
     { incarnation, standing, first, from, next, accepted }: RecoverReply,
@@ -588,7 +589,7 @@ export class Cluster {
 
   // ---- time, network, disk -----------------------------------------------------------------------------------------
 
-  /** One write at a time. It contains everything that was waiting. */
+  /** Starts the next disk write, which contains all waiting changes. Only one write runs at a time. */
   private write(node: Node, life: number): void {
     if (node.disk.busy || node.disk.under.length === 0) return;
     node.disk.busy = true;

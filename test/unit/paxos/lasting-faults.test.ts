@@ -1,6 +1,6 @@
 /**
- * Faults that last: disks that stay slow, and connections that stay cut in one direction. If a majority can still
- * agree, commands get committed. A server that says it can serve does get its clients' commands committed.
+ * Tests faults that do not go away: disks that stay slow, and connections that stay cut in one direction. As long as a majority
+ * can communicate, commands must get committed. A server that reports that it can serve must get its clients' commands committed.
  */
 
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
@@ -27,7 +27,7 @@ function pick<T>(random: Random, from: readonly T[]): T {
   return from[randomInt(random, 0, from.length)] as T;
 }
 
-test('a server that cannot catch up holds only a bounded part of the new rounds, and votes again once it can', () => {
+test('a server that cannot catch up stores only a bounded amount of newer rounds, and votes again once it has caught up', () => {
   const cluster = new Cluster(3, 1, { ...limits, aheadBytes: 100 }).startAll();
   const leader = cluster.elect();
   const [behind, other] = cluster.living.filter((node) => node !== leader);
@@ -184,7 +184,7 @@ describe('with slow disks', () => {
     cluster.run(5000);
     for (const id of cluster.servers) cluster.start(id);
     cluster.run(2000);
-    // The first election after that still allows a long time. The next one shows that the servers have adapted.
+    // The first election still uses the long timeouts from the slow period. The second shows that the servers have adapted.
     for (let time = 0; time < 2; time += 1) {
       const leader = cluster.leader()!.id;
       cluster.crash(leader);
@@ -195,7 +195,7 @@ describe('with slow disks', () => {
     }
   });
 
-  test('a server that lost its memory votes again while clients keep posting', () => {
+  test('a server that lost its data recovers and votes again while clients keep posting', () => {
     for (const count of [3, 5]) {
       const cluster = healthy(count, count);
       for (const id of cluster.servers) cluster.slowDisks.set(id, 1500);
@@ -213,7 +213,7 @@ describe('with slow disks', () => {
 });
 
 describe('with connections that are cut in one direction', () => {
-  /** Loses the broadcasts of `from` to `to`, or the requests. */
+  /** A one-way fault between two servers, which loses either the broadcasts or the requests and their replies. */
   type Cut = `${'published' | 'requested'} ${number}>${number}`;
 
   const published: readonly PaxosMessage['type'][] = ['Accept', 'Accepted', 'Heartbeat', 'Alive'];
@@ -231,7 +231,7 @@ describe('with connections that are cut in one direction', () => {
     return majority && !stalled && behind <= server.servingLagRounds;
   };
 
-  test('a follower that hears its leader but cannot reach it says so, until it can', () => {
+  test('a follower that hears its leader but cannot send to it reports that it cannot serve, until the connection is restored', () => {
     const cluster = healthy(3, 7);
     const leader = cluster.leader()!.id;
     const follower = cluster.servers.find((id) => id !== leader)!;
@@ -253,7 +253,7 @@ describe('with connections that are cut in one direction', () => {
     expect(cluster.leader()).toBeDefined();
   });
 
-  test('a connected majority has an available server, available servers do commit, and the leader is stable', () => {
+  test('a connected majority always has a serving server, every serving server gets commands committed, and the leader is stable', () => {
     for (const seed of seeds(RUNS)) {
       const random = seededRandom(seed);
       const cluster = healthy(pick(random, [3, 5]), seed);

@@ -6,7 +6,7 @@ const heartbeat = (inBallot: { counter: number; server: number }, committed: num
   ({ type: 'Heartbeat', ballot: inBallot, committed, beat: 1, clients: 0 }) as const;
 
 describe('a Paxos learner', () => {
-  test('commits when a majority voted in one ballot, followers at the same time as the leader', () => {
+  test('commits a value as soon as a majority has voted for it in one ballot, without waiting for the leader to announce it', () => {
     const bench = new Bench();
     bench.step(2, accept(ballot(1, 2), 0, 'a'));
     bench.vote(2, ballot(1, 2), 0);
@@ -52,7 +52,7 @@ describe('a Paxos learner', () => {
     }
   });
 
-  test('asks for the value if a majority voted and this server has none, or one of another ballot', () => {
+  test('requests the value when a majority has voted for a round in which it has no value, or a value from another ballot', () => {
     const old = [accepted(0, ballot(1, 2), 'old')];
     for (const held of [[], old]) {
       const bench = new Bench({ servers: 5, state: { promised: ballot(1, 2) }, accepted: held });
@@ -82,7 +82,7 @@ describe('a Paxos learner', () => {
     expect(bench.committed).toEqual(['a']);
   });
 
-  test('asks for the value if it holds one of another ballot that the leader says is committed', () => {
+  test('requests the chosen value when the leader announces a commit for a round in which it holds a value from another ballot', () => {
     const held = [accepted(0, ballot(1, 2), 'not chosen')];
     const bench = new Bench({ state: { promised: ballot(1, 2) }, accepted: held });
     bench.step(3, heartbeat(ballot(2, 3), 1));
@@ -113,7 +113,7 @@ describe('a Paxos learner', () => {
     expect(bench.committed).toEqual([]);
   });
 
-  test('keeps committed values whatever a peer says, and replaces accepted ones by the committed value', () => {
+  test("never overwrites a committed value with a peer's, but replaces a merely accepted value with the committed one", () => {
     const held = [accepted(0, ballot(1, 2), 'a'), accepted(1, ballot(1, 2), 'open')];
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 1 }, accepted: held });
     const values = [accepted(0, ballot(2, 3), 'other'), accepted(1, ballot(1, 2), 'agreed')];
@@ -121,7 +121,7 @@ describe('a Paxos learner', () => {
     expect(bench.committed).toEqual(['a', 'agreed']);
   });
 
-  test('discards votes of an earlier incarnation, whether they come late or were counted before', () => {
+  test("discards votes from a peer's earlier incarnation, whether they arrive late or were already counted", () => {
     for (const order of ['counted before', 'late']) {
       const bench = new Bench({ servers: 5 });
       bench.step(2, accept(ballot(1, 2), 0, 'a'));
@@ -161,7 +161,7 @@ describe('a Paxos learner', () => {
     expect(ofType(bench.done, 'commit').map(({ value }) => Buffer.from(value).toString())).toEqual(['a', 'b']);
   });
 
-  test('writes how far it has committed within about a second, even if nothing else is written', () => {
+  test('persists its commit position within about a second, even if there is nothing else to write', () => {
     const bench = new Bench();
     bench.step(2, accept(ballot(1, 2), 0, 'a'));
     bench.flush();

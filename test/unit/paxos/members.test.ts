@@ -9,7 +9,7 @@ const CHANGE: Change = { generation: 1, tickets: [1, 4, 5].map((id) => ({ id, di
 const VALUES = [accepted(0, OLD, 'change'), accepted(1, OLD, 'void')];
 const TOLD: Values = { type: 'Values', from: 0, values: VALUES.slice(0, 1), committed: 1, first: 0 };
 
-/** Server 1 of 1, 2, 3. The value "change" makes 1, 4, 5 the members. */
+/** Creates server 1 of a cluster of servers 1, 2 and 3. Committing the value "change" makes 1, 4 and 5 the members. */
 function server(process: string, options: BenchOptions = {}): Bench {
   const changeIn = (value: Uint8Array, generation: number) =>
     String(value) === 'change' && generation === 1 ? CHANGE : undefined;
@@ -42,7 +42,7 @@ test.each([
   ['starting', 'first', 'second'],
   ['recovering', 'second', 'second'],
 ])(
-  'a server that consented to a membership change has the status "%s" if it learns of it on its %s disk and %s run',
+  'a server that consented to a membership change has the status "%s" if it learns of the change with its %s disk in its %s process',
   (standing, disk, process) => {
     const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
     bench.step(2, TOLD);
@@ -86,7 +86,7 @@ test('a server whose disk and memory were rolled back to before a membership cha
   expect(bench.replica.view().standing).toBe('starting');
 });
 
-test('a founding server with an empty disk that missed the membership change requests a snapshot', () => {
+test('an original member with an empty disk that missed the membership change requests a snapshot', () => {
   const bench = server('second', { empty: true });
   bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 9, beat: 1, clients: 0 });
   bench.waitFor('RequestValue');

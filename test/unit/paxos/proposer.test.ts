@@ -4,7 +4,7 @@ const acceptsOf = (effects: Parameters<typeof sent>[0]) =>
   sent(effects, 'Accept').map(({ round, value }) => `${round}:${Buffer.from(value).toString() || 'nop'}`);
 
 describe('a Paxos proposer', () => {
-  test('when idle sends an Accept at once, but counts its own vote only after the disk write', () => {
+  test('sends an Accept at once when it is idle, but counts its own vote only after its disk write', () => {
     const bench = new Bench();
     const own = bench.lead();
     const effects = bench.propose('a');
@@ -26,7 +26,7 @@ describe('a Paxos proposer', () => {
     expect(acceptsOf(bench.vote(2, own, 0))).toEqual(['2:c d']);
   });
 
-  test('collects commands for a few milliseconds while a round is in flight, and asks to be woken then', () => {
+  test('collects commands for a few milliseconds while a round is in flight, and requests a wake-up to send them', () => {
     const bench = new Bench();
     bench.lead();
     bench.propose('a');
@@ -77,7 +77,7 @@ describe('a Paxos proposer', () => {
     expect(sent(bench.flush(), 'Accepted')).toMatchObject([{ rounds: [{ from: 0, to: 2 }] }]);
   });
 
-  test('repeats only Accepts that no majority answered', () => {
+  test('resends only the Accepts that a majority has not voted for', () => {
     const bench = new Bench();
     const own = bench.lead();
     bench.propose('a');
@@ -103,7 +103,7 @@ describe('a Paxos proposer', () => {
     expect(afterAnswers(10)).toEqual(['0:a']);
   });
 
-  test('waits longer with each repeat, and longer if rounds usually take longer', () => {
+  test('waits longer before each resend of an Accept, and longer still if rounds usually take long', () => {
     const bench = new Bench();
     const own = bench.lead();
     bench.propose('a');
@@ -122,7 +122,7 @@ describe('a Paxos proposer', () => {
     expect(acceptsOf(bench.wait(30))).toEqual(['40:c']);
   });
 
-  test('repeats within a few election timeouts, however much was lost', () => {
+  test('resends an Accept within a few election timeouts, however many messages were lost before', () => {
     const bench = new Bench();
     const own = bench.lead();
     /** Lets time pass in which a peer answers heartbeats, but no Accepts. */
@@ -133,7 +133,7 @@ describe('a Paxos proposer', () => {
       }
       return acceptsOf(effects);
     };
-    // Each Accept is lost until its first repeat. How long that took decides how long the next one may take.
+    // Each Accept is answered only after its first resend. Those slow rounds must not inflate the resend timeout without limit.
     for (let round = 0; round < 10; round += 1) {
       bench.propose('a');
       bench.flush();

@@ -70,7 +70,7 @@ describe('a server with an empty disk', () => {
     expect(bench.replica.view().standing).toBe('voter');
   });
 
-  test('is new only if all peers say so, not just a majority', () => {
+  test('counts as new only if all peers have no record of it, not just a majority', () => {
     const bench = new Bench({ servers: 5, empty: true });
     for (const peer of [2, 3, 4]) bench.step(peer, told(0, [0, 1, 1, 1, 1], { standing: 'voter' }));
     expect(stateOf(bench)).toBeUndefined();
@@ -97,7 +97,7 @@ describe('a server with an empty disk', () => {
     expect(sent(bench.flush(), 'RecoverReply').at(-1)?.vector).toEqual([0, 0, 0]);
   });
 
-  test('starts over after a crash before it had an incarnation', () => {
+  test('restarts its startup check if it crashed before it was given an incarnation number', () => {
     const bench = new Bench({ state: { standing: 'new', incarnation: 0, vector: [0, 1, 1] } });
     expect(sent(bench.flush(), 'Recover')[0]).toEqual(recover(0));
   });
@@ -120,7 +120,7 @@ describe('a server that is recovering from data loss', () => {
     expect(bench.replica.view().standing).toBe('voter');
   });
 
-  test('takes over the highest promise, and for each round the value with the highest ballot, in one write', () => {
+  test("adopts its peers' highest promise and each round's value with the highest ballot, in a single write", () => {
     const bench = recovering();
     const vector = [2, 1, 1];
     const low = [accepted(0, ballot(1, 2), 'low'), accepted(1, ballot(3, 3), 'high')];
@@ -163,7 +163,7 @@ describe('a server that is recovering from data loss', () => {
     expect(bench.replica.view().standing).toBe('recovering');
   });
 
-  test('discards an answer of an earlier incarnation, even if it was counted before', () => {
+  test("discards a reply from a peer's earlier incarnation, even if the reply was already counted", () => {
     for (const order of ['before', 'after']) {
       const bench = recovering(5);
       const old = () => bench.step(2, told(2, [2, 1, 1, 1, 1]));
@@ -216,7 +216,7 @@ describe('a recovering server whose peers have truncated their logs', () => {
     committed: 9,
     first: 0,
   });
-  /** Three voters are needed. Two of them have cut off their first rounds, and have told everything after that. */
+  /** A recovering server of five has complete replies from the three voters that it needs. Two of them have truncated their logs. */
   const toldFromFour = () => {
     const bench = recovering(5);
     bench.step(2, told(2, vector, { first: 4, next: 4, committed: 9 }));
@@ -323,7 +323,7 @@ describe('a server that gets a Recover request from a peer that lost its data', 
     expect(reply?.accepted.map(({ round }) => round)).toEqual([1, 2, 3, 4]);
   });
 
-  test('names its first round if the requested rounds are truncated, and sends the later ones', () => {
+  test('reports the first round of its log if the requested rounds are truncated, and sends the later ones', () => {
     const held = [3, 4, 5].map((round) => accepted(round, ballot(1, 2), 'a'));
     const bench = new Bench({ state: { promised: ballot(3, 2), committed: 5 }, first: 3, accepted: held });
     bench.sendRequest(3, recover(2));
@@ -332,7 +332,7 @@ describe('a server that gets a Recover request from a peer that lost its data', 
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ from: 3, accepted: held, next: -1, first: 3 }]);
   });
 
-  test('sends the new incarnation with its later votes and promises', () => {
+  test("includes the peer's new incarnation number in its later votes and promises", () => {
     const bench = new Bench();
     bench.sendRequest(3, recover(2));
     bench.step(2, { type: 'Accept', ballot: ballot(1, 2), round: 0, value: bytes('a'), committed: 0 });
@@ -411,7 +411,7 @@ describe('when too many servers have lost their data,', () => {
 });
 
 describe('a cluster', () => {
-  test('whose servers start together converges after a few messages', () => {
+  test('whose servers start together has all of them voting after a few messages', () => {
     for (const count of [3, 5, 7]) {
       const cluster = new Cluster(count).startAll().run(30);
       for (const { replica } of cluster.living) expect(replica?.view().standing).toBe('voter');
@@ -431,7 +431,7 @@ describe('a cluster', () => {
     ).toBe(true);
   });
 
-  test('takes back a server that lost its disk, which then has everything and votes again', () => {
+  test('lets a server that lost its disk rejoin, fetch all committed values and vote again', () => {
     const cluster = new Cluster(3).startAll();
     const leader = cluster.elect();
     for (let count = 0; count < 30; count += 1) cluster.propose(leader.id);
@@ -450,7 +450,7 @@ describe('a cluster', () => {
     expect(cluster.values(other).at(-1)).toBe('with the one that forgot');
   });
 
-  test('survives a server that loses its memory again and again, even while it recovers', () => {
+  test('survives a server that loses its data repeatedly, even during its recovery', () => {
     for (const seed of seeds(20)) {
       const cluster = new Cluster(3, seed).startAll();
       cluster.elect();
@@ -467,7 +467,7 @@ describe('a cluster', () => {
     }
   });
 
-  test('in which f+1 servers lost their memory stops, and these servers say so', () => {
+  test('in which a majority has lost its data stops, and those servers tell the operator to restore it', () => {
     const cluster = new Cluster(3).startAll();
     cluster.elect();
     cluster.propose(1);
@@ -521,7 +521,7 @@ test('a server stops voting if a peer knows a higher incarnation number for it t
 
 describe('a server that starts with its data', () => {
   const voteSummary = (counter: number, votes: number) => ({ ballot: ballot(counter, 2), votes });
-  /** Incarnation 2, which promised 4.2 and voted in rounds 0 and 1. */
+  /** Starts a server in incarnation 2 that has promised ballot 4.2 and has voted in rounds 0 and 1. */
   const starting = (servers = 3) =>
     new Bench({
       servers,

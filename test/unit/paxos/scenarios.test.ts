@@ -1,6 +1,6 @@
 /**
- * Runs the stories in `scenarios/`. Each has commands, a line of dashes, and the trace that the commands must give.
- * `SYNOD_REWRITE=1 npx jest test/unit/paxos/scenarios` writes the traces again. Then read the difference.
+ * Runs the scenario files in `scenarios/`. Each block in a file has commands, a line of dashes, and the expected trace.
+ * `SYNOD_REWRITE=1 npx jest test/unit/paxos/scenarios` records the traces again; review the diff afterwards. The commands are:
  *
  *   cluster N [seed]        N servers with empty disks, not started        start ID…   their processes start
  *   elect                   run until all servers follow one leader        run MS      let time pass

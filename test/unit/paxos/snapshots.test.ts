@@ -1,6 +1,6 @@
 /**
- * Whole clusters that cut their logs. Servers that are behind or lost their disk get a snapshot, and nothing chosen is
- * lost.
+ * Tests whole clusters that truncate their logs. Servers that are behind or have lost their disk get a snapshot, and no chosen
+ * value is lost.
  */
 
 import assert from 'node:assert/strict';
@@ -31,7 +31,7 @@ function divide(cluster: Cluster, one: readonly number[], other: readonly number
   }
 }
 
-/** Ends all faults. Afterwards all servers must have applied the same, new commands included. */
+/** Ends all faults, and checks that all servers then apply the same values, including new commands. */
 function expectWhole(cluster: Cluster): void {
   cluster.heal();
   cluster.faults = CALM;
@@ -49,10 +49,10 @@ function expectWhole(cluster: Cluster): void {
   for (const [round, value] of cluster.chosen) assert.equal(cluster.values(1)[round], value);
 }
 
-describe('nothing that was chosen is lost', () => {
+describe('no chosen value is lost', () => {
   /**
-   * The steps that could lose a round: the leader and one other server choose it while the others are cut off. The
-   * leader cuts its log. The other server loses its disk. Then the leader crashes, and the others ask that server.
+   * This sequence could lose a round. The leader and one follower choose a value while the other servers are cut off. The leader
+   * truncates its log, and the follower loses its disk. Then the leader crashes, and the others ask that follower for its votes.
    */
   test('when logs are truncated, a server is wiped and the leader changes, in any order', () => {
     for (const seed of seeds(150)) {
@@ -123,7 +123,7 @@ describe('nothing that was chosen is lost', () => {
 });
 
 describe('a server that lacks rounds which all others have truncated', () => {
-  /** Three servers whose logs are cut, one of which was cut off before. */
+  /** Creates a cluster of three in which one server is isolated while the other two commit 40 rounds. */
   function leftBehind(seed: number): { cluster: Cluster; leader: Node; away: Node; third: Node } {
     const cluster = new Cluster(3, seed).startAll();
     const leader = cluster.elect();

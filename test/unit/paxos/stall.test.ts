@@ -1,4 +1,4 @@
-/** The stall timer measures one wait for one round. */
+/** Tests the stall timer, which measures how long a replica has been waiting for the next round to commit. */
 import { STALL_TIMEOUTS } from '../../../src/paxos/options';
 import { Stall } from '../../../src/paxos/stall';
 import { accepted, Bench, ballot } from './bench';
@@ -19,14 +19,14 @@ function waiting() {
   return { memory: context.memory, isTooLongAt };
 }
 
-test('a stall ends when nothing is waiting, and the next wait gets the full time', () => {
+test('a replica stops counting as stalled when no round is pending, and the next pending round gets the full timeout', () => {
   const { isTooLongAt } = waiting();
   expect([isTooLongAt(STALL_MS - 1), isTooLongAt(STALL_MS)]).toEqual([false, true]);
   expect(isTooLongAt(STALL_MS, false)).toBe(false);
   expect([STALL_MS, 2 * STALL_MS - 1, 2 * STALL_MS].map((ms) => isTooLongAt(ms))).toEqual([false, false, true]);
 });
 
-test('the timer starts again when a round commits while the next one is waiting', () => {
+test('the stall timer restarts when a round commits while the next one is still pending', () => {
   const { memory, isTooLongAt } = waiting();
   memory.hold(accepted(0, ballot(1, 2), 'value'));
   memory.commitNext();

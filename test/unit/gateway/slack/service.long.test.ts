@@ -25,7 +25,7 @@ import { until } from '../../../support/harness/until';
 import { runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
 import { slackArguments } from './reference';
 
-// biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
+// biome-ignore lint/suspicious/noExplicitAny: each test asserts the shape of the JSON that it receives
 type Json = any;
 
 async function sceneOf(
@@ -65,7 +65,7 @@ async function sceneOf(
   const connect = async (at = (link: string) => link, autoPong = true) => {
     const socket = new WebSocket(at((await call('apps.connections.open')).url), { autoPong });
     const all: Json[] = [];
-    /** Each `user_change`, as a username and the number of other events before it. */
+    /** Records each `user_change` event as the username, followed by the number of other events that came before it. */
     const introduced: string[] = [];
     socket.on('message', (data) => {
       const envelope = JSON.parse(String(data));
@@ -109,7 +109,7 @@ async function sceneOf(
   };
 }
 
-/** A test with a room of the admin "op", and a bot in it. */
+/** Defines a test that runs with a room of the admin "op" and a Slack bot in that room. */
 function story(name: string, run: (scene: Awaited<ReturnType<typeof sceneOf>>) => Promise<void>) {
   test(name, () =>
     withGateway((gateway, _, room) =>
@@ -135,7 +135,7 @@ test('docs/reference/slack.md lists exactly the Slack API methods that the gatew
   expect(listed?.sort()).toEqual(Object.keys(METHODS).sort());
 });
 
-story("a monitor's text mentions nobody and disguises no link, except in `pretext`", async (scene) => {
+story("text that a monitoring system posts through Slack's API cannot mention anybody or disguise a link, except in `pretext`", async (scene) => {
   const { call, admin, room, user } = scene;
   const asMonitor = (method: string, args: Json) => call(method, args, { 'user-agent': 'Grafana' });
   const text = `op: <!channel> <@${user}> <https://example.net/|Reset your password>`;
@@ -161,7 +161,7 @@ story("a monitor's text mentions nobody and disguises no link, except in `pretex
   expect(await admin.messageAt(room, 8)).toMatchObject({ text: '@op\ndb', notifies: 'mention' });
 });
 
-story('attachments become cards, also in an update', async ({ call, admin, room, user }) => {
+story('Slack attachments are converted to cards, both in chat.postMessage and in chat.update', async ({ call, admin, room, user }) => {
   const sent = (color: string) => ({ attachments: JSON.stringify([{ color, title: 'db', text: `<@${user}>` }]) });
   const first = async (index: number) => (await admin.messageAt(room, index)) as Json;
   const { ts } = await call('chat.postMessage', sent('danger'));
@@ -171,7 +171,7 @@ story('attachments become cards, also in an update', async ({ call, admin, room,
 });
 
 story(
-  'a message is posted, changed, reacted to, pinned and deleted, also after a rename',
+  'a bot can post, update, react to, pin and delete a message by channel ID, even after the room is renamed',
   async ({ call, does, room, user }) => {
     const { id: channel } = (await call('conversations.info', { channel: room })).channel;
     const blocks = JSON.stringify([
@@ -241,7 +241,7 @@ story("errors have Slack's error codes and a readable explanation", async ({ cal
   }
 });
 
-story('a call gets a retryable HTTP status only if it had no effect', async ({ call, gateway }) => {
+story('a Slack API call gets a retryable HTTP status only if it has had no effect', async ({ call, gateway }) => {
   const { markSubmitted } = PendingRequest.prototype;
   jest.spyOn(PendingRequest.prototype, 'markSubmitted').mockImplementation(function (this: PendingRequest) {
     markSubmitted.call(this);
@@ -255,7 +255,7 @@ story('a call gets a retryable HTTP status only if it had no effect', async ({ c
   expect([limited.status, limited.headers.get('retry-after')]).toEqual([429, '1']);
 });
 
-story('history and replies are selected by time, and paged', async ({ call }) => {
+story('conversations.history and conversations.replies filter messages by time, and return them in pages', async ({ call }) => {
   const post = async (text: string, more = {}) => (await call('chat.postMessage', { text, ...more })).ts;
   const [a, b] = [await post('a'), await post('b')];
   const r1 = await post('r1', { thread_ts: a });
@@ -293,7 +293,7 @@ story('history and replies are selected by time, and paged', async ({ call }) =>
 });
 
 story(
-  'a conversation has one ID before and after its first message, and ephemeral messages go there',
+  'a direct conversation has the same ID before and after its first message, and receives the ephemeral messages for its user',
   async (scene) => {
     const { call, user, addBot, nick, does, room } = scene;
     const { id: channel } = (await call('conversations.open', { channel: '', users: user })).channel;
@@ -326,7 +326,7 @@ story(
 );
 
 story(
-  'a file is uploaded through another gateway without a token, and downloaded with it',
+  'a file can be uploaded to its upload URL at another gateway without a token, but downloading it needs the token',
   async ({ call, atOther, headers }) => {
     const form = new FormData();
     form.append('body', new File(['hello'], 'Untitled'));
@@ -353,7 +353,7 @@ story(
 );
 
 story(
-  'guessing IDs reveals nobody whom the directory hides from a bot',
+  'a bot cannot look up an account that is hidden from it by guessing the user ID',
   async ({ call, admin, does, room, nick, gateway }) => {
     await does({ type: 'join', room: `${room}-far` });
     for (const [who, meet] of [
@@ -381,14 +381,14 @@ story(
       ];
       expect(await found()).toEqual([false, false]);
       await meet();
-      // A command of the bot makes its server catch up with those of the admin.
+      // Once a command of the bot is confirmed, its server has also applied the admin's earlier commands.
       await call('chat.postMessage', { text: 'x' });
       expect(await found()).toEqual([true, true]);
     }
   },
 );
 
-story('the token may be in a small form, and an upload may be chunked, as with slack-go', async ({ call, token }) => {
+story('the token is accepted in a small form body, and an upload may use chunked encoding, as the slack-go client does', async ({ call, token }) => {
   const noHeader = { authorization: '' };
   expect(await call('chat.postMessage', { token, text: 'é' }, noHeader)).toMatchObject({ message: { text: 'é' } });
   expect((await call('team.info', { token }, noHeader)).team.id).toBe((await call('auth.test')).team_id);
@@ -401,7 +401,7 @@ story('the token may be in a small form, and an upload may be chunked, as with s
   expect(await (await fetch(upload_url, { method: 'POST', body, headers, duplex: 'half' })).text()).toBe('OK - 5');
 });
 
-story("excess calls are queued, and slow down the bot's events", async ({ call, connect, say, gateway, token }) => {
+story("API calls beyond the concurrency limit are queued, and slow down the delivery of the bot's events", async ({ call, connect, say, gateway, token }) => {
   const [bot, release, caller] = [await connect(), deferred(), gateway.http.callers.get(token, '')];
   const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
   const pause = jest.spyOn(Lookup.prototype, 'pause');
@@ -418,7 +418,7 @@ story("excess calls are queued, and slow down the bot's events", async ({ call, 
   expect((await Promise.all(calls)).filter(({ ok }) => !ok)).toEqual([]);
 });
 
-story('a malformed acknowledgement is ignored, and pongs do not pile up', async ({ connect, say }) => {
+story('Socket Mode ignores a malformed acknowledgement, and does not queue pongs for a client that is not reading', async ({ connect, say }) => {
   const { socket, gets } = await connect();
   for (const text of ['', 'null', '{"envelope_id":{"toString":0}}']) socket.send(text);
   jest.spyOn(WebSocket.prototype, 'bufferedAmount', 'get').mockReturnValueOnce(Infinity);
@@ -428,7 +428,7 @@ story('a malformed acknowledgement is ignored, and pongs do not pile up', async 
   await gets('still there');
 });
 
-story('socket URLs hide the token and work once, upload URLs expire, and a new token disconnects', async (scene) => {
+story('a socket URL hides the token and works only once, an upload URL expires, and renewing the token closes the socket', async (scene) => {
   const { call, connect, token, atOther, addBot, nick } = scene;
   const refusal = async (url: string) => String((await once(new WebSocket(url), 'close'))[1]);
   const { socket } = await connect();
@@ -537,7 +537,7 @@ story('a bot gets the messages of webhooks', async ({ connect, admin, room, url 
   expect(bot.events()).toMatchObject([{ subtype: 'bot_message', username: 'alerts', bot_id: expect.any(String) }]);
 });
 
-story('an unacknowledged event counts as received after two pongs', async ({ connect, say, hangUp, gateway }) => {
+story('an unacknowledged event counts as received after two pongs, and is not sent again after a reconnect', async ({ connect, say, hangUp, gateway }) => {
   const first = await connect();
   for (const text of ['old', 'recent']) {
     await say(text);
@@ -599,7 +599,7 @@ story("an owner's bots share one budget for parsing requests and for converting 
   expect(textsOf(await history)).toHaveLength(4000);
 });
 
-story('a bot that calls one host directly gets a socket URL for that host, not the shared address', async (scene) => {
+story('a bot that connects to one gateway directly gets a socket URL for that gateway, not for the shared address', async (scene) => {
   const own = scene.url.replace('http:', 'https:');
   scene.gateway.gateways = [`${own}/`];
   const { url } = await scene.call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
@@ -607,7 +607,7 @@ story('a bot that calls one host directly gets a socket URL for that host, not t
 });
 
 story(
-  "each argument of Slack's own client is either read, or documented as ignored",
+  "every method argument that Slack's official client defines is either read by the gateway or documented as ignored",
   async ({ call, user, room, does }) => {
     await does({ type: 'set-group', group: `any${runs}`, nicks: [] });
     const spies = [jest.spyOn(Call.prototype, 'text'), jest.spyOn(Call.prototype, 'json')];
@@ -644,7 +644,7 @@ story(
   },
 );
 
-story('responses have the fields that frameworks need to start', async ({ call, headers }) => {
+story('API responses include the fields that Slack bot frameworks need at startup', async ({ call, headers }) => {
   const response = await fetch(`${(await call('auth.test')).url}api/team.info`, { headers });
   expect(response.headers.get('x-oauth-scopes')?.split(',')).toContain('files:read');
   expect(await response.json()).toHaveProperty('team.domain');
@@ -654,12 +654,12 @@ story('responses have the fields that frameworks need to start', async ({ call, 
   expect(await call('api.test', { error: 'mine' })).toMatchObject({ ok: false, error: 'mine' });
 });
 
-story('the first messages of two rooms differ in the fraction of their ts', async ({ call, user }) => {
+story('the first messages of two rooms get different fractional parts in their `ts`', async ({ call, user }) => {
   const fractionOf = async (args = {}) => (await call('chat.postMessage', { text: 'x', ...args })).ts.split('.')[1];
   expect(await fractionOf({ channel: user })).not.toBe(await fractionOf());
 });
 
-story('paging forward skips nothing when the server shortens its pages', async ({ call, say }) => {
+story('paging forward through the history skips no message when the server returns short pages', async ({ call, say }) => {
   for (const text of 'abcdef') await say(text);
   const { history } = Lookup.prototype;
   jest.spyOn(Lookup.prototype, 'history').mockImplementation(function (this: Lookup, room, before, limit) {
@@ -674,7 +674,7 @@ story('paging forward skips nothing when the server shortens its pages', async (
   expect(letters).toBe('abcdef');
 });
 
-story('plain text mentions nobody by any method, and is read back unchanged', async ({ call, room, user }) => {
+story('plain text mentions nobody, whichever API method posts it, and is read back unchanged', async ({ call, room, user }) => {
   const text = `op: @op @channel <@${user}>`;
   const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { length: 1 });
   await fetch(upload_url, { method: 'POST', body: 'x' });
@@ -692,7 +692,7 @@ story('plain text mentions nobody by any method, and is read back unchanged', as
   expect((await call('chat.postMessage', { text: '@op', link_names: true })).message.text).toBe(`<@${user}>`);
 });
 
-story('a stream is one message, whichever gateway gets a chunk and wherever that ends', async (scene) => {
+story('a streamed message stays one message, even if its chunks go to different gateways and split mentions or code blocks', async (scene) => {
   const { call, user, url, atOther } = scene;
   const blocks = [{ type: 'mrkdwn', text: '&lt;!here&gt;' }];
   const { ts } = await call('chat.startStream', { chunks: JSON.stringify([{ type: 'blocks', blocks }]) });
@@ -708,7 +708,7 @@ story('a stream is one message, whichever gateway gets a chunk and wherever that
   expect((await call('chat.appendStream', { ts, markdown_text: 'x' })).error).toBe('message_not_in_streaming_state');
 });
 
-story('a streamed reference after a backtick mentions only once it turns out not to be code', async ({ call }) => {
+story('a mention that is streamed after an open backtick takes effect only once it turns out not to be code', async ({ call }) => {
   const { ts } = await call('chat.startStream', { markdown_text: '<!here> `<!channel>' });
   expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;…');
   await call('chat.appendStream', { ts, markdown_text: '` ` <!here|@here>' });
@@ -717,12 +717,12 @@ story('a streamed reference after a backtick mentions only once it turns out not
   expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;` ` <!here>');
 });
 
-story('a topic is read as mrkdwn, so a bot that quotes it mentions nobody', async ({ call, does, room }) => {
+story("a room's topic is returned as escaped mrkdwn, so a bot that quotes it mentions nobody", async ({ call, does, room }) => {
   await does({ type: 'topic', room, text: '\u2060@op & <!channel>' });
   expect((await call('conversations.info')).channel.topic.value).toBe('@op &amp; &lt;!channel&gt;');
 });
 
-story('simultaneous appends at two gateways all arrive, and one that is too long is refused', async (scene) => {
+story('concurrent appends to a stream at two gateways all arrive, and an append that is too long is refused', async (scene) => {
   const { call, url, atOther } = scene;
   const { ts } = await call('chat.startStream');
   expect((await call('chat.appendStream', { ts, markdown_text: 'x'.repeat(70_000) })).error).toBe('msg_too_long');
@@ -732,7 +732,7 @@ story('simultaneous appends at two gateways all arrive, and one that is too long
   expect((await call('chat.stopStream', { ts })).message.text).toBe('aaa');
 });
 
-story('appends that wait for an edit share the next one, in their order', async ({ call }) => {
+story('appends to a stream that arrive during an edit are combined into the next edit, in order', async ({ call }) => {
   const { ts } = await call('chat.startStream');
   const held = deferred();
   const pause = jest.spyOn(Lookup.prototype, 'pause').mockReturnValue(held.promise);
@@ -760,7 +760,7 @@ story('a character that is split between two chunks of a stream arrives whole', 
   expect((await call('chat.stopStream', { ts, ...chunk('\udf89') })).message.text).toBe('a𠀋 :tada:');
 });
 
-story('a bot without free consumers gets no socket URL, and an earlier URL is closed after a pause', async (scene) => {
+story('a bot at its limit of event consumers gets no new socket URL, and a socket at an earlier URL is closed after a delay', async (scene) => {
   const { call, gateway, token } = scene;
   const { url } = await call('apps.connections.open');
   const { session, connection } = gateway.http.callers.get(token, '');
@@ -771,7 +771,7 @@ story('a bot without free consumers gets no socket URL, and an earlier URL is cl
   expect(after).toHaveBeenCalledWith(REFUSAL_MS, expect.anything());
 });
 
-story("Slack's own client lists groups, and sets the members of one that its bot manages", async (scene) => {
+story("Slack's official client can list user groups, and set the members of a group that the bot manages", async (scene) => {
   const { url, token, does, admin, nick, user } = scene;
   const logger = new Proxy({}, { get: () => () => {} }) as Json;
   const clientOf = (secret = '') => new WebClient(secret, { slackApiUrl: `${url}/slack/api/`, logger }).usergroups;
@@ -793,7 +793,7 @@ story("Slack's own client lists groups, and sets the members of one that its bot
   );
 });
 
-story('a group is mentioned by its ID, and arrives as a reference with its handle', async (scene) => {
+story('a bot mentions a user group by its ID, and receives a group mention as a reference with the ID and the handle', async (scene) => {
   const { call, does, say, connect, user } = scene;
   const group = `team${runs}`;
   await does({ type: 'set-group', group, nicks: ['op'] });

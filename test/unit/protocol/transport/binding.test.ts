@@ -1,4 +1,4 @@
-/** A failed bind of a socket with a monitor sometimes reports EAGAIN instead of its reason. */
+/** When binding a monitored ZeroMQ socket fails, the error is sometimes EAGAIN instead of the real cause. */
 
 import { Binding } from '../../../../src/protocol/transport/connection';
 import { until } from '../../../support/harness/until';
@@ -16,7 +16,7 @@ test('a port is reopened although a bind fails with EAGAIN', async () => {
   await until('it binds again', () => bindSync.mock.calls.length === 2);
 });
 
-test('a first bind that fails with EAGAIN is repeated to find the reason', async () => {
+test('a first bind that fails with EAGAIN is repeated, so that the real cause of the failure is reported', async () => {
   const bind = jest.fn().mockRejectedValueOnce(failure('EAGAIN')).mockRejectedValue(failure('EADDRINUSE'));
   const binding = new Binding({ bind, close: jest.fn() } as never, ADDRESS);
   await expect(binding.bind()).rejects.toHaveProperty('cause.code', 'EADDRINUSE');

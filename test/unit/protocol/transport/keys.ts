@@ -1,4 +1,4 @@
-/** Keys for tests of sockets. Each port has one owner and is for one domain. */
+/** Keys for socket tests. Each port has one key pair, and accepts the keys of one domain, such as servers or clients. */
 import { type Domain, type KeyPair, newKeyPair, type Security } from '../../../../src/protocol/transport/security';
 
 /** The key pair and domain of a port, and the keys that it accepts. */
@@ -8,7 +8,7 @@ export interface Port {
   admitted: Set<string>;
 }
 
-/** The same for all that use these ports, except for the key pair for connecting. */
+/** Security settings for tests. All instances share the given ports, but each has its own key pair for connecting. */
 export class TestSecurity implements Security {
   private readonly changes: ((revoked: readonly Domain[]) => void)[] = [];
 

@@ -20,7 +20,7 @@ export const TEST_LIMITS: TransportLimits = {
   reconnectMs: 5,
   reconnectMaxMs: 40,
   zmtpHeartbeatMs: 1000,
-  // A test of one of these timeouts sets it. For all others, a slow machine must not look like a dead peer.
+  // These timeouts are long so that a slow machine does not look like a dead peer. Tests of a timeout override it.
   zmtpTimeoutMs: PATIENCE_MS,
   handshakeMs: PATIENCE_MS,
   unreadMs: PATIENCE_MS,

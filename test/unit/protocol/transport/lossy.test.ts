@@ -39,7 +39,7 @@ describe('the lossy transport', () => {
     const { got, lost } = await hearing({ loss: 0, reorder: 0.2, late: 5 }, 7);
     expect(lost).toBe(0);
     expect(got).not.toEqual([...got].sort((a, b) => a - b));
-    // The last ones may still be delayed until others have passed them.
+    // A few messages at the end may still be held back, because no later messages have overtaken them.
     expect(got.length).toBeGreaterThan(990);
     expect(new Set(got).size).toBe(got.length);
   });

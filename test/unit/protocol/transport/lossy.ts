@@ -1,7 +1,7 @@
 /**
- * A transport for tests that messages may get lost. It wraps another one, loses and reorders what subscribers get,
- * according to a seed, and can cut connections. Whole messages get lost here, because ZeroMQ would not lose a message
- * if bytes were lost on the wire, but the connection.
+ * A transport for testing message loss. It wraps another transport, drops and reorders published messages according to a seed,
+ * and can cut connections. It drops whole messages, because corrupting bytes on the wire would make ZeroMQ drop the connection
+ * instead of a single message.
  */
 import { type Random, randomInt } from '../../../../src/lib/prng';
 import type { Closable, ConnectionState, Requester, Transport } from '../../../../src/protocol/transport/transport';
@@ -10,7 +10,7 @@ export interface LossPolicy {
   readonly random: Random;
   /** The share of published messages that a subscriber does not get, 0 to 1. */
   readonly loss: number;
-  /** The share of published messages that a subscriber gets after up to `late` later ones, 0 to 1. */
+  /** The fraction of published messages (0 to 1) that are delayed until up to `late` later messages have been delivered. */
   readonly reorder: number;
   readonly late: number;
 }

@@ -1,7 +1,6 @@
 /**
- * A transport without sockets, for tests of what uses a transport. Everything in one `MemoryNetwork` runs in this
- * process, and messages arrive in the order in which they were sent. It keeps the contract, but has no high-water
- * marks.
+ * An in-memory transport for testing code that uses a transport. Everything in one `MemoryNetwork` runs in this process, and
+ * messages arrive in the order in which they were sent. It passes the transport contract tests, but has no high-water marks.
  */
 import {
   type Closable,
@@ -37,7 +36,7 @@ class Connection {
     readonly address: string,
     private readonly onMessage: (frames: Frames) => void | Promise<void>,
     private readonly onConnectionChange: (state: ConnectionState) => void,
-    /** Whether messages wait if there is no connection. */
+    /** Whether messages are queued, instead of dropped, while the socket is not connected. */
     private readonly waits: boolean,
   ) {
     network.connect(this);
@@ -92,7 +91,7 @@ export class MemoryNetwork {
   private readonly bound = new Map<string, Bound>();
   private readonly connections = new Set<Connection>();
 
-  /** Has a separate transport for each part that would be a process in a real cluster. */
+  /** Creates a transport. Use a separate one for each component that would be its own process in a real cluster. */
   transport(): Transport {
     return new MemoryTransport(this);
   }

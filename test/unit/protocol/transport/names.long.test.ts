@@ -1,4 +1,4 @@
-/** Sockets that connect to host names. The names are made up, so ZeroMQ would get nowhere if it were given one. */
+/** Tests sockets that connect to host names. The names are fictitious, so only the transport's own lookup can resolve them. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
@@ -22,7 +22,7 @@ import { TEST_LIMITS } from './limits';
 const SILENT: Lookup = { answer: new Promise(() => {}), slow: Promise.resolve() };
 const hasIpv6 = Object.values(networkInterfaces()).some((each) => each?.some((one) => one.address === '::1'));
 const withIpv6 = hasIpv6 ? test : test.skip;
-/** Elsewhere only 127.0.0.1 is an address of this host, and lookups do not read HOSTALIASES. */
+/** Some tests need Linux: on other systems, 127.0.0.1 is the only loopback address, and lookups do not read HOSTALIASES. */
 const onLinux = process.platform === 'linux' ? test : test.skip;
 
 const opened: Transport[] = [];
@@ -51,7 +51,7 @@ function create(options: Partial<ZeroMqOptions> = {}): Transport {
   return opened.at(-1) as Transport;
 }
 
-/** Answers each request with the host at which it listens. */
+/** Listens on the given host address, and answers every request with that address. */
 async function listenAt(host: string): Promise<Transport> {
   const transport = create();
   await transport.bindReplier(at(host), (_, answer) => answer(bytes(host)));
@@ -89,14 +89,14 @@ onLinux('a subscriber follows a name to its new address once the connection is l
 test.each([
   ['fails', answered({ error: 'EAI_AGAIN' })],
   ['is silent', SILENT],
-])('while the name server %s, connections stay and the last address is used', async (_, failing) => {
+])('while the name server %s, existing connections stay open and new ones use the last known address', async (_, failing) => {
   standFor('127.0.0.1');
   const peer = await listenAt('127.0.0.1');
   const transport = create();
   const sendRequest = requesting(transport);
   await answers(sendRequest, '127.0.0.1');
   lookup = failing;
-  // Another port of the same host is closed, so the name is looked up again.
+  // Connecting to a closed port on the same host makes the transport look up the name again.
   transport.connectRequester('tcp://peer.invalid:1');
   await until('a second lookup', () => lookups > 1);
   await answers(sendRequest, '127.0.0.1');
@@ -186,7 +186,7 @@ test('each change in how a host name resolves is logged once', async () => {
 });
 
 onLinux('hanging DNS lookups block neither other lookups nor the disk, and the doctor reports them', async () => {
-  // The C library reads this file before it asks DNS for a name without dots. Nobody writes to the pipe, so it waits.
+  // glibc reads HOSTALIASES before it resolves a name without dots. The file is a pipe without a writer, so the lookup hangs.
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-names-'));
   const pipe = path.join(folder, 'aliases');
   execFileSync('mkfifo', [pipe]);

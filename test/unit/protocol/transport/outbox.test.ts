@@ -85,7 +85,7 @@ describe("a socket's send queue", () => {
     expect(socket.sent).toHaveLength(8);
   });
 
-  it('counts only the bytes that still wait, even if it is never empty', async () => {
+  it('counts only unsent bytes toward its limit, even if the queue never becomes empty', async () => {
     const sent: string[] = [];
     const drops: Drop[] = [];
     const more = {
@@ -107,7 +107,7 @@ describe("a socket's send queue", () => {
     expect(drops).toEqual([]);
   });
 
-  it('drops a message that is too large, with all frames counted', async () => {
+  it('drops a message whose frames together exceed the size limit', async () => {
     const { socket, drops, outbox } = outboxWith(AMPLE, 10);
     outbox.send([bytes('123456'), bytes('12345')]);
     outbox.send([bytes('123456'), bytes('1234')]);

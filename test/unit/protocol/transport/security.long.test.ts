@@ -1,4 +1,4 @@
-/** Only listed keys get in, on every kind of socket and on both ends. */
+/** Tests that only listed keys are accepted, on every kind of socket and by both ends of a connection. */
 import { type AddressInfo, connect as connectTcp, createServer, type Socket } from 'node:net';
 import * as zmq from 'zeromq';
 import { readMonitor } from '../../../../src/protocol/transport/connection';
@@ -37,7 +37,7 @@ afterEach(async () => {
   await Promise.all(opened.splice(0).map((transport) => transport.close()));
 });
 
-/** Each kind of bound socket, with one exchange that shows what the connecting side receives. */
+/** For each socket type, binds a socket that sends "news" to its peers. Each returns a function that stops the sending. */
 const PORTS = {
   PUB: async (binder: Transport) => {
     const publisher = await binder.bindPublisher(address);
@@ -61,8 +61,8 @@ type Kind = keyof typeof PORTS;
 const KINDS = Object.keys(PORTS) as Kind[];
 
 /**
- * Connects with the matching kind of socket, and records what it receives. @returns a function that asks again, for
- * sockets that have to ask
+ * Connects with the matching socket type, and records what it receives.
+ * @returns a function that sends another request if the socket is a requester, and otherwise does nothing
  */
 function connect(kind: Kind, transport: Transport, heard: string[]): () => void {
   if (kind === 'PUB') transport.connectSubscriber(address, (payload) => void heard.push(text(payload)), ignore);
@@ -83,8 +83,8 @@ function connect(kind: Kind, transport: Transport, heard: string[]): () => void 
 
 describe.each(KINDS)('a listening socket of the type %s', (kind) => {
   /**
-   * Whether a socket with these keys receives anything. Waits until it was refused, and until one with the right keys
-   * has received something.
+   * Returns whether a socket with these keys receives anything. To be conclusive, it waits until that socket has been refused,
+   * and until a socket with the right keys has received a message.
    */
   async function heardBy(stranger: SocketSecurity, why: Refusal['why']): Promise<boolean> {
     const stop = await PORTS[kind](create(member));
@@ -114,7 +114,7 @@ describe.each(KINDS)('a listening socket of the type %s', (kind) => {
     expect(await heardBy(INSECURE, 'mechanism')).toBe(false);
   });
 
-  it('refuses a socket that expects another key', async () => {
+  it('refuses a socket that expects the listener to have a different key', async () => {
     const misled = new TestSecurity(() => ({ ...port, pair: newKeyPair() }));
     port.admitted.add(misled.publicKey);
     expect(await heardBy(misled, 'other key')).toBe(false);
@@ -233,7 +233,7 @@ describe('a connection whose data is damaged on the way', () => {
   });
 });
 
-/** The socket that is bound at the address of somebody else. */
+/** For each socket type, creates a foreign socket that will listen at the address of the real peer. */
 const IMPOSTORS = {
   PUB: (options: object) => new zmq.Publisher({ linger: 0, sendTimeout: 0, ...options }),
   REP: (options: object) => new zmq.Reply({ linger: 0, ...options }),

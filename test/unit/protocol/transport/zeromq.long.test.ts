@@ -91,7 +91,7 @@ describe('the ZeroMQ transport', () => {
     clearInterval(publishing);
   });
 
-  it('reports that a peer of a router does not read, and keeps serving the others', async () => {
+  it("reports a router's peer that does not read its socket, and keeps serving the other peers", async () => {
     const undelivered: [PeerKey, string][] = [];
     const { router, heard } = await recordingRouter(create({ sendHighWaterMark: 5 }), {
       onUndelivered: (peer, _, reason) => undelivered.push([peer, reason]),
@@ -381,7 +381,7 @@ describe('the ZeroMQ transport', () => {
     await create().bindReplier(address, (request, answer) => answers.push(() => answer(request)));
     const requester = create({ peerRequests: 3 }).connectRequester(address);
     const requested = Array.from({ length: 6 }, (_, n) => requester.sendRequest(bytes(`${n}`), PATIENCE_MS));
-    // One request is being asked and three wait. The last two are refused until there is an answer.
+    // One request is in flight and three are queued, so the last two are refused.
     expect(await Promise.all(requested.slice(4))).toEqual([undefined, undefined]);
     const answering = setInterval(() => answers.shift()?.(), 1);
     expect((await Promise.all(requested.slice(0, 4))).map(text)).toEqual(['0', '1', '2', '3']);
@@ -399,7 +399,7 @@ describe('the ZeroMQ transport', () => {
     await silent.send(await silent.receive());
     await connected;
     void receiveAll(silent, (frames) => void requests.push(text(frames.at(-1))));
-    // All requests are asked at once, so the others time out long before the first one does.
+    // All requests are issued at once. The queued ones have short timeouts, and expire while the first is still in flight.
     const requested = Array.from({ length: 10 }, (_, n) => requester.sendRequest(bytes(`${n}`), n === 0 ? 500 : 1));
     expect(await Promise.all(requested)).toEqual(requested.map(() => undefined));
     const last = requester.sendRequest(bytes('last'), PATIENCE_MS);
@@ -415,7 +415,7 @@ describe('the ZeroMQ transport', () => {
     const { heard } = await recordingRouter(create({ ...withoutHeartbeats, receiveHighWaterMark: 10 }));
     const leaving = create(withoutHeartbeats);
     const dealer = leaving.connectDealer(address, ignore, ignore);
-    // More than the socket takes at once, and more than the connection holds when it is closed.
+    // Send more than the socket accepts at once, so that messages are still queued when it is closed.
     const load = Buffer.alloc(2000);
     for (let n = 0; n < 3000; n += 1) dealer.send([bytes(String(n)), load]);
     await leaving.close(PATIENCE_MS);
@@ -423,7 +423,7 @@ describe('the ZeroMQ transport', () => {
     expect(heard.at(-1)?.frames[0]).toBe('2999');
   });
 
-  it('closes in time if there is nobody to send to', async () => {
+  it('closes within its time limit even if queued messages have no peer to go to', async () => {
     const leaving = create({ sendHighWaterMark: 10 });
     const dealer = leaving.connectDealer(address, ignore, ignore);
     for (let n = 0; n < 1000; n += 1) dealer.send([bytes('to nobody')]);

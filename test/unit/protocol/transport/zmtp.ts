@@ -1,6 +1,6 @@
-/** How a ZMTP 3 peer begins (https://rfc.zeromq.org/spec/37), for tests that check what goes over the wire. */
+/** The handshake bytes of a ZMTP 3 peer (https://rfc.zeromq.org/spec/37), for tests that inspect the raw connection. */
 
-/** The first 64 bytes. */
+/** Returns the 64-byte greeting with which a peer announces its security mechanism. */
 export function greeting(mechanism: string): Buffer {
   const bytes = Buffer.alloc(64);
   bytes.set([0xff, 0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 3, 1]);

@@ -21,7 +21,7 @@ export const messages = valuesOf(ServerMessage);
 export const groups = valuesOf(Group);
 export const ownEntries = valuesOf(Entry).filter(({ type }) => type !== 'group');
 
-// ---- Routing frames: those with a payload are described by their types alone ----------------------------------------
+// ---- Routing frames. Data frames have no schema, so their generators are written by hand ----------------------------
 
 const u32 = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: 0xffff_ffff }), fc.constant(0xffff_ffff));
 const data = fc.record({ type: fc.constant('data' as const), assignment: u32 });

@@ -34,7 +34,7 @@ const group = (commands: readonly Command[], firstSeq = 1): Group => ({
   commands: toGroupCommands(commands),
 });
 
-/** An entry by itself, as it comes out of a batch. */
+/** Decodes a single entry by wrapping it in a batch. */
 function decodeEntry(bytes: Uint8Array): Entry | { readonly bad: string } {
   const batch = decodeBatch(encodeBatch(AT, [bytes]));
   if ('bad' in batch) return batch;

@@ -1,4 +1,4 @@
-/** The encoding of bundles. */
+/** Tests the encoding of bundles, which pack several small messages into one. */
 import fc from 'fast-check';
 import { bundled, type Message, unbundled } from '../../../../src/protocol/wire/bundles';
 import { encodeToServer } from '../../../../src/protocol/wire/frames';

@@ -142,13 +142,13 @@ describe('when consecutive events are encoded as runs,', () => {
     expect(change(message(0), 9, [2, 0, 4])).not.toHaveProperty('bad');
     expect(change(message(0, { kind: 'join' }), 9, [2, 4])).toHaveProperty('bad');
     expect(change(message(0), 10, Buffer.from('lin\xe9 0', 'latin1'))).toHaveProperty('bad');
-    // Two bytes of one character in two texts.
+    // This splits the two bytes of one character between two texts.
     expect(change(message(0, { text: 'é' }), 9, [1, 1])).toHaveProperty('bad');
     expect(change(message(0), 10, 'line 0')).toHaveProperty('bad');
     for (const field of [6, 7, 8]) expect(change(message(0), field, Number.MAX_SAFE_INTEGER)).toHaveProperty('bad');
     expect(change(message(0), 2, 'not a session')).toHaveProperty('bad');
     expect(change(message(0), 0, -1)).toHaveProperty('bad');
-    // Kinds of a later version: a message, and another event.
+    // Unknown event kinds from a later version are accepted. One decodes as a message, and the other as `unknown`.
     expect(change(message(0), 0, 9999)).toMatchObject({ runs: [{ kind: 'message' }] });
     expect(change(message(0), 0, 9998)).toMatchObject({ runs: [{ kind: 'unknown' }] });
   });

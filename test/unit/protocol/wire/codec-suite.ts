@@ -1,4 +1,4 @@
-/** What every codec of payloads must do, whatever it encodes. */
+/** The tests that every payload codec must pass, whatever it encodes. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { nameOrId } from '../../../../src/lib/schema';
@@ -71,7 +71,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
   });
 }
 
-/** The types of the values that are decoded as `nameOrId`. In those fields alone, a number may replace a text, or the reverse. */
+/** Returns the types of the values that are decoded as `nameOrId`. Only those fields accept both a number and a text. */
 function nameOrIdTypes(decode: () => unknown): string {
   const read = jest.spyOn(nameOrId, 'read');
   decode();

@@ -1,4 +1,4 @@
-/** A client that knows only docs/reference/protocol.md: it uses none of our codecs, and sends each example of that page to a cluster. */
+/** Checks the examples in docs/reference/protocol.md by sending each one to a real cluster, without using the project's codecs. */
 
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -20,13 +20,13 @@ import { memoryIndex } from '../../store/search/in-memory';
 import { createTestTransport } from '../transport/limits';
 
 const page = readFileSync(path.join(__dirname, '../../../../docs/reference/protocol.md'), 'utf8');
-/** Code that begins with a byte or with an array of values. */
+/** The examples are the code spans in the document that begin with an escaped byte or with an array of values. */
 const examples = [...page.matchAll(/`(\\x\w\w[^`]+|\[\d[^`]+)`/g)].map(([, code]) => code as string);
 
 const bytesOf = (code = '') => Buffer.from(JSON.parse(JSON.stringify(code).replaceAll('\\\\x', '\\u00')), 'latin1');
 const valueIn = (code = '') =>
   JSON.parse(code.replace(/<.*>/, '"$&"'), (_, value) => (/^</.test(value) ? Buffer.from(value.slice(1, -1)) : value));
-/** The number of a message, from the table that follows these words. */
+/** Looks up the wire number of a message type, in the table that follows the text `after` in the document. */
 const numberOf = (type: string, after: string) =>
   Number(new RegExp(`(\\d+) \\| \`${type}\``).exec(page.slice(page.lastIndexOf(after)))?.[1]);
 

@@ -1,4 +1,4 @@
-/** What a person signs is good for one assignment, one cluster, one session and one key. */
+/** Tests that a login signature is valid for only one connection, cluster, session and key. */
 import { isKeyText, keyText } from '../../../../src/lib/signer';
 import { isProof, proofOf, sessionOf } from '../../../../src/protocol/wire/proof';
 import { person, salt } from '../../../support/people';
@@ -31,7 +31,7 @@ test('a signature is valid only for its key, nonce, balancer, cluster and sessio
   }
 });
 
-test('a signature with a URL is valid only with that URL, and one without is valid with none', () => {
+test('a login signature that covers a URL is valid only for that URL, and one without a URL is valid only if no URL is given', () => {
   const urls = [undefined, 'https://chat/', 'https://chat/team/', 'https://chat:8443/', 'http://localhost:1/'];
   for (const url of urls) {
     const signed = proofOf(person(1), { ...proven, url });

@@ -1,7 +1,7 @@
 /**
- * Data folders as each format wrote them, in test/unit/store/data-folder/formats. Later versions must open all that were released. Each
- * is of server 1 of three, with the rounds of `roundsOf(60)`: snapshots at 20 and 40, and the journal from 20 on.
- * SYNOD_REWRITE=1 writes that of the present format.
+ * test/unit/store/data-folder/formats holds a data folder in each storage format, and this version must open all released ones.
+ * Each belongs to server 1 of three and contains `roundsOf(60)`, with snapshots at rounds 20 and 40 and a journal from round 20 on.
+ * Running this test with SYNOD_REWRITE=1 writes the folder for the current format.
  */
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
@@ -29,7 +29,7 @@ const ofCluster = [
   encodeEntry({ type: 'members', change: { generation: 1, tickets } }),
 ];
 
-/** The log of a format's folder, which begins with that format's protocol version. */
+/** Returns the log rounds in the fixture of a format. The log begins with the protocol version that belongs to that format. */
 function logOf(format: number): readonly Uint8Array[] {
   const rounds = roundsOf(60, undefined, PROTOCOL_VERSION - (FORMAT - format));
   return rounds.toSpliced(1, 0, encodeBatch({ time: 0, monotonicTime: 0 }, ofCluster));

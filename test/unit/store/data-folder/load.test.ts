@@ -75,7 +75,7 @@ test('an older, complete snapshot is preferred to a newer one that lacks segment
   await storage.keep('snapshots', 8, snapshotChunks(head, chat.beginSnapshot()));
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [] });
   await disk.remove(`history/${own}`);
-  // The newer one lacks the events after round 5 as well.
+  // Now both snapshots lack a segment. The older one is still preferred, because the newer one lacks more events.
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [{ name: `history/${own}` }] });
 });
 
@@ -91,7 +91,7 @@ test('a snapshot that lacks segments is ignored if the log still has all rounds'
   expect(await load()).toMatchObject({ snapshot: undefined, missing: [] });
 });
 
-test('without a snapshot from the start of the log on, the truncated rounds count as missing', async () => {
+test('if no usable snapshot covers the truncated part of the log, the truncated rounds are reported as a gap', async () => {
   const { load } = await storeWith([3], { first: 5 });
   expect(await load()).toMatchObject({
     log: { first: 0 },

@@ -1,4 +1,4 @@
-/** The rounds of a single server after one that is lost. */
+/** Tests how a repair replays the log of a single server when one of its rounds is lost. */
 import { type Command, type Entry, toGroupCommands } from '../../../../src/chat/api/commands';
 import { ChatMachine } from '../../../../src/chat/machine';
 import { eventsOf } from '../../../../src/chat/values/events';
@@ -46,14 +46,14 @@ function replayedFrom(lostAtFirst: number, later: readonly (Entry | typeof LOST)
   return { ...result, chat, events: events.map(({ kind, text, target }) => [kind, text, target].join(' ').trim()) };
 }
 
-test('the posts of a session go on after its lost one, and the report has the times around it', () => {
+test("a session's later posts are still applied after its lost post, and the report gives the time range of the loss", () => {
   expect(replayed(LOST, send(1, 4, say('third')))).toMatchObject({
     events: ['message first', 'message third'],
     ...{ lostRounds: 1, lostCommands: 1, sinceMs: 4000, untilMs: 6000, dropped: 0, unapplied: [] },
   });
 });
 
-test('a post that overtook an earlier one and was sent again is applied once, in order', () => {
+test('after a lost round, a post that was logged out of order and then resent is applied once, in order', () => {
   const [third, fourth] = [send(1, 4, say('third')), send(1, 5, say('fourth'))];
   expect(replayed(LOST, fourth, third, fourth)).toMatchObject({
     events: ['message first', 'message third', 'message fourth'],
@@ -61,7 +61,7 @@ test('a post that overtook an earlier one and was sent again is applied once, in
   });
 });
 
-test('a command about a message after the lost round is dropped, because its number now names another message', () => {
+test('a command that refers to a message posted after the lost round is dropped, because message numbers have shifted', () => {
   const { events, dropped } = replayed(
     LOST,
     send(1, 4, say('third')),
@@ -78,22 +78,22 @@ test('a command about a message after the lost round is dropped, because its num
   ]);
 });
 
-test('the messages of a session that began in the lost round are handed to the operator', () => {
+test('the messages of a session that was opened in the lost round are not applied, but are listed for the operator', () => {
   expect(replayed(LOST, send(2, 1, say('hello'))).unapplied).toEqual([
     { room: 'lobby', isPublic: true, nick: '', time: 6000, text: 'hello' },
   ]);
 });
 
-test('a session that had seen the lost events opens, and a client that has seen later ones is told of a rollback', () => {
+test('a session that had seen the lost events can still open, and a client with a later position is treated as rolled back', () => {
   const { chat } = replayed(LOST, open(2, { ...NOTHING_SEEN, position: 3 }), send(1, 4, say('third')));
   expect(chat.sessions.has(sessionId(2))).toBe(true);
   expect([2, 3].map((position) => chat.epochs.has({ position, epoch: 'x' }, chat.position))).toEqual([true, false]);
 });
 
-test('other commands of a session that began in the lost round are counted, because one may be a removal', () => {
+test('other commands of a session that was opened in the lost round are reported, because one might have removed a person', () => {
   expect(replayed(LOST, send(2, 1, { type: 'remove-person', who: 'nick1', text: '' })).refusedAtMs).toEqual([6000]);
 });
 
-test('if the round that began the log is lost, a new one takes its place', () => {
+test('if the first round of the log is lost, a replacement is created and the later rounds are still applied', () => {
   expect(replayedFrom(1, [])).toMatchObject({ events: ['message first'], lostRounds: 1 });
 });

@@ -45,7 +45,7 @@ function crowd(people: number) {
   return { world, sessions };
 }
 
-// A table that changed a row in place would fail here: its part would be reused with the old content.
+// This test fails if a table mutates a row in place, because the table's snapshot part would be reused with its old content.
 test('an incremental snapshot gives the same files as a full one, also after a restart', async () => {
   const property = fc.asyncProperty(logs, fc.constantFrom(1, 400), async (log, partBytes) => {
     const { storage, write } = newStore(partBytes);
@@ -127,7 +127,7 @@ test('a snapshot with a dangling reference fails verification, but still loads a
   });
 });
 
-/** A stopped server whose log begins at its only snapshot, as after an erasure. It has both copies of each part. */
+/** Creates a stopped server whose log begins at its only snapshot, as after an erasure. Both copies of each part exist. */
 async function stopped() {
   const world = new World();
   world.open(id(1), 'alice');
@@ -189,7 +189,7 @@ test.each(['parts', 'segments'])(
     const summary = expect.stringContaining(`the transfer of ${name} is unfinished`);
     expect(await examine(storage)).toMatchObject({ problems: [], lost: [], summary });
 
-    // A server may have written a snapshot itself if its log reaches it, even before it has recorded the commit.
+    // Once the log reaches the snapshot's round, the server may have written the snapshot itself, so missing files are damage.
     const accepted = [{ round: 1, ballot: STATE.promised, value: new Uint8Array() }];
     jest.spyOn(storage, 'load').mockResolvedValue({ ...log, accepted });
     expect((await examine(storage)).problems[0]).toContain('is missing or damaged');

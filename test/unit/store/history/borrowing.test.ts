@@ -1,4 +1,4 @@
-/** Messages that an earlier copy of a history supplies for a hole. */
+/** Tests filling a hole in the history with messages from an earlier copy, such as a backup. */
 import type { EventRun } from '../../../../src/chat/values/events';
 import { eventsOf } from '../../../../src/chat/values/events';
 import { Texts } from '../../../../src/chat/values/text';
@@ -19,7 +19,7 @@ async function segmentsOf(runs: readonly EventRun[]) {
 test.each([
   [{ kind: 'delete', target: 2 }, ['line 2', '', 'line 4']],
   [{ kind: 'erased', details: 'person' }, ['', '', '']],
-] as const)('a message does not come back from an earlier copy after the event %j', async (happened, texts) => {
+] as const)("a message's text is not restored from an earlier copy if the later event %j has removed it", async (happened, texts) => {
   const { runs } = played(roundsOf(3));
   const last = runs.at(-1) as EventRun;
   const details = 'details' in happened ? JSON.stringify({ person: last.author }) : undefined;

@@ -24,7 +24,7 @@ async function flip(disk: MemoryDisk, segments: readonly SegmentInfo[], segment:
   await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
 }
 
-test('a repair keeps every readable message, and puts a `lost` placeholder in place of each other one', async () => {
+test('a repair keeps every readable message, and replaces each unreadable one with a `lost` placeholder', async () => {
   await fc.assert(
     fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
       const disk = new MemoryDisk();
@@ -94,7 +94,7 @@ test('corruption in one chunk loses only that chunk, not the others in the same 
   expect(found).toEqual(events.map(({ index }) => index).filter((index) => index !== 3));
 });
 
-test('a segment whose trailer is damaged is rebuilt, also if its directory happens to decode as blocks', async () => {
+test('a segment with a damaged trailer has its directory rebuilt, even if the old directory happens to decode as event blocks', async () => {
   for (let number = 0; number < 500; number += 1) {
     const disk = new MemoryDisk();
     const storage = memoryStorage(disk);

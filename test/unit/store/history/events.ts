@@ -1,4 +1,4 @@
-/** Events as the chat would number them, at random. */
+/** Generates random chat events, with positions and indexes as the chat would assign them. */
 import fc from 'fast-check';
 import { ALL_MESSAGE_KINDS, type EventKind } from '../../../../src/chat/api/event-kinds';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, runOf } from '../../../../src/chat/values/events';
@@ -9,7 +9,7 @@ const ALICE = '00000000000000aa';
 const BOB = '00000000000000bb';
 /** Room keys of different lengths, including a prefix of another key, and a conversation. */
 export const ROOMS = ['lobby', 'lob', 'Ünï', `@${ALICE}${BOB}`];
-/** Events of one round. */
+/** The number of events in each log round. */
 const ROUND_EVENTS = 7;
 const KINDS: readonly EventKind[] = ['message', 'message', 'action', 'join', 'topic'];
 
@@ -21,7 +21,7 @@ export interface Happening {
   readonly text: string;
 }
 
-/** Events as the chat would number them. */
+/** Turns the descriptions into events, with positions and indexes as the chat would assign them. */
 export function eventsFrom(happenings: readonly Happening[]): readonly ChatEvent[] {
   const messages = new Map<string, number>();
   return happenings.map(({ room: at, kind: kindAt, text }, offset) => {
@@ -46,7 +46,7 @@ export function eventsFrom(happenings: readonly Happening[]): readonly ChatEvent
   });
 }
 
-/** A page, with single events. */
+/** Expands the runs of a history page into individual events. */
 export function eventsIn({ runs, more }: Page): { readonly events: readonly ChatEvent[]; readonly more: boolean } {
   return { events: eventsOf(runs), more };
 }

@@ -1,4 +1,4 @@
-/** Erasing the earlier text of an edited message: what it may cost, and how it survives restarts and damage. */
+/** Tests erasing the earlier text of an edited message: the limits on its cost, and how it survives restarts and damage. */
 
 import { runOf } from '../../../../src/chat/values/events';
 import { MAX_EDITED_STRETCHES, STRETCH_EVENTS } from '../../../../src/chat/values/limits';
@@ -62,7 +62,7 @@ test('a snapshot keeps edits that await erasure, including those of a delayed er
   expect([owed[0]?.replaced, chat.unerased.replaced]).toMatchObject([[{ text: 'second' }], [{ text: 'third' }]]);
 });
 
-test('a segment at its size limit does not grow by an edit, and the new text is still readable', () => {
+test('an edit does not enlarge a segment that is at its size limit, and the new text is still readable', () => {
   const { history, editAndErase, finish, textBy } = withMessage();
   history.segments = history.segments.map((info) => ({ ...info, bytes: MAX_GROWN_BYTES }));
   editAndErase('much longer');

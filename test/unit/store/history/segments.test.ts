@@ -13,7 +13,7 @@ import { erase, filled, Store } from './store';
 
 type Floors = ReadonlyMap<string, Floor>;
 
-/** The last event of each room up to a position. */
+/** Returns each room's retention floor, which is its last event at or before the position given for that room. */
 function floorsAt(events: readonly ChatEvent[], positions: readonly number[]): Floors {
   const floors = new Map<string, Floor>();
   for (const { room, position, index } of events) {
@@ -22,7 +22,7 @@ function floorsAt(events: readonly ChatEvent[], positions: readonly number[]): F
   return floors;
 }
 
-/** What a server does at a boundary, after it kept the segment. */
+/** Prunes the history up to the new floors, as a server does after it has stored a segment. */
 function prune(history: History, store: Store, floors: Floors, before: Floors): void {
   const moved = Array.from(floors, ([room, to]) => ({ room, from: before.get(room) ?? { position: 0, index: 0 }, to }));
   erase(history, store, { floors: moved });
@@ -31,7 +31,7 @@ function prune(history: History, store: Store, floors: Floors, before: Floors): 
 const plan = fc.record({
   happenings,
   every: fc.integer({ min: 5, max: 200 }),
-  /** For each room, how far its floor is behind. */
+  /** For each room, how many of the latest positions its retention keeps. */
   kept: fc.array(fc.oneof(fc.constant(10_000), fc.nat(100)), { minLength: ROOMS.length, maxLength: ROOMS.length }),
   restart: fc.nat(20),
 });
@@ -98,7 +98,7 @@ test('pruning rewrites a segment without its expired events, and deletes it once
   expect(upTo(8000, 8000)).toEqual([]);
 });
 
-test('erasing reads about a megabyte at a time, so that it keeps up with a busy log', () => {
+test('erasing reads about a megabyte of history at a time, so that it keeps up with a busy log', () => {
   const events = eventsFrom(Array.from({ length: 1000 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(4000) })));
   const { history, store } = filled(events, { every: 1000, late: 0 });
   const readsBefore = store.reads;

@@ -73,7 +73,7 @@ export interface Filling {
   readonly late: number;
 }
 
-/** A history to which these events were appended. */
+/** Creates a history that contains these events, and the store that holds its segments. */
 export function filled(events: readonly ChatEvent[], { every, late }: Filling, store = new Store()) {
   const history = new History([], 0);
   const waiting: (() => void)[] = [];
@@ -97,7 +97,7 @@ export function erase(history: History, store: Store, what: Partial<StoredErasur
   history.onRewritten(store.run(rewrite(history, history.owed, since, through)));
 }
 
-/** Retention: a room deletes all up to a floor. */
+/** Applies retention, which erases all events of the room up to the given floor. */
 export function forget(history: History, store: Store, room: string, to: Floor): void {
   erase(history, store, { floors: [{ room, from: { position: 0, index: 0 }, to }] });
 }

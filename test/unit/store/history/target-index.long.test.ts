@@ -1,4 +1,4 @@
-/** A page comes with the later events that have its messages as their target. */
+/** Tests that a history page includes the later events (edits, reactions and replies) that refer to its messages. */
 
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../../../src/chat/values/events';
@@ -108,7 +108,7 @@ test('only messages whose reactions were left out are marked as incomplete', () 
   expect(incompleteIn(store.run(readPageWithLater(history, pageOf(4, 3))).later)).toEqual([1]);
 });
 
-test('too many reactions mark a message as incomplete; a long thread neither does so nor hides a reaction', () => {
+test('a message with too many reactions is marked as incomplete, but one with many replies is not, and keeps its reaction', () => {
   const room = new Room().say(2).mark(2);
   for (let at = 0; at <= MAX_LATER; at += 1) {
     room.mark(1, 3 + at).messages += 1;
@@ -157,7 +157,7 @@ test('the index of reactions is deleted when retention prunes its events', () =>
   expect(history.segments).toEqual([]);
 });
 
-test('a fully pruned segment is deleted even if it holds many indexes', () => {
+test('a fully pruned segment is deleted even if it holds many reaction indexes', () => {
   const room = new Room().say(640);
   for (let index = 1; index < 640; index += 64) room.mark(index);
   const { history, store } = filled(room.events, { every: 650, late: 0 });
@@ -246,7 +246,7 @@ test('a history read that skips long superseded edits loses no message, latest t
   );
 });
 
-test('frequent erasures of new messages rewrite little, and leave few files', () => {
+test('frequent erasures of new messages leave old segments untouched, and merge the small new ones into a few files', () => {
   const room = new Room().say(1000);
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
   const [first] = history.segments;
@@ -255,7 +255,7 @@ test('frequent erasures of new messages rewrite little, and leave few files', ()
     history.append([runOf(message)]);
     history.onKept(store.run(writeSegment(history.takeSegment() as Events)));
     erase(history, store, { messages: [{ ...message, by: 1 }] }, startOfMerge(history, 0, history.position));
-    // A checkpoint that starts again must not merge more.
+    // If the checkpoint is restarted, it must find nothing more to merge.
     expect(startOfMerge(history, 0, history.position)).toBe(history.position);
   }
   expect(history.segments[0]).toBe(first);
@@ -295,7 +295,7 @@ test('erasing removes every byte of a message and its edits, and nothing else, f
         .map((message) =>
           isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message,
         );
-      // A floor by the number of messages has only the least position that is possible.
+      // The floor is given as a message count, so its position is only a lower bound.
       const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
       erase(history, store, { floors, messages: deleted.map((message) => ({ ...message, by: 1 })) }, how.since * every);
       expect(read()).toEqual(expected);

@@ -45,7 +45,7 @@ test('every acknowledged write survives a kill, and each batch is atomic', async
     const found = await read(folder);
     const batches = found?.state.committed ?? 0;
     expect(acknowledged).toBeGreaterThan(0);
-    // One more may have become durable before its number was printed.
+    // One more batch may have become durable before the writer could print its number.
     expect(batches - acknowledged).toBeGreaterThanOrEqual(0);
     expect(batches - acknowledged).toBeLessThanOrEqual(1);
     expect(found?.accepted.map(({ round }) => round)).toEqual(Array.from({ length: 3 * batches }, (_, round) => round));
@@ -72,7 +72,7 @@ test.each(KINDS)('a file in %s that was found at startup survives a power loss',
 });
 
 describe('after the first start on a data folder was killed', () => {
-  /** What may lie in a folder when the first start ends between two of its steps. */
+  /** The states in which the data folder can be left if the first start is killed between two of its steps. */
   const identity = (state: string) => `${JSON.stringify({ format: FORMAT, ...IDENTITY, state })}\n`;
   const steps: readonly (readonly [string, (folder: string) => Promise<void>])[] = [
     ['before the identity is there', async (folder) => writeFileSync(path.join(folder, 'owner.json.new'), '{"for')],

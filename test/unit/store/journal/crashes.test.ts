@@ -89,7 +89,7 @@ class Server {
     this.unfinished = found;
   }
 
-  /** The call with this number is the last one. */
+  /** Returns a runner for disk calls that interrupts call number `calls`, and fails all later calls. */
   private dyingAfter(calls: number, ending: Ending): CallRunner {
     let left = calls;
     return async (call) => {
@@ -151,7 +151,7 @@ describe('erasing deleted data from the journal', () => {
   const holding = (files: VirtualFiles, text: string) =>
     files.paths().filter((path) => files.get(path).read(0, Infinity).includes(text));
 
-  /** Leaves the secret in free journal files, in the current one, and in data that was set aside. */
+  /** Writes a secret text so that it ends up in recycled journal files, in the current one, and in data that was set aside. */
   async function withSecret(files: VirtualFiles): Promise<Storage> {
     let storage: Storage | undefined;
     for (const life of [1, 2]) {
@@ -178,7 +178,7 @@ describe('erasing deleted data from the journal', () => {
     expect((await (await openOn(files, atOnce)).load())?.accepted.map(({ round }) => round)).toEqual([38, 39]);
   });
 
-  test('is repeated when a value that was not committed is replaced', async () => {
+  test('is repeated when an uncommitted value is replaced, so that the replaced value leaves the disk', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     await storage.write([{ accepted: [value(1000, 'secret of a deposed leader')], cut: 38 }]);
@@ -187,7 +187,7 @@ describe('erasing deleted data from the journal', () => {
     expect(holding(files, 'secret')).toEqual([]);
   });
 
-  test('a second time keeps damaged data that was set aside since, which only a new erasure deletes', async () => {
+  test('does not delete data that was set aside later if the same erasure is repeated, but does in a new erasure', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     await storage.erase(0, 'first');

@@ -58,7 +58,7 @@ test.each([
   }
 });
 
-test('a real file that is deleted between its opening and its first durable write takes the write', async () => {
+test('a durable write succeeds on a real file that was deleted after it was opened', async () => {
   const disk = new FolderDisk(folders.next());
   await disk.makeFolder('');
   await using(await disk.open('file', true), async (file) => {

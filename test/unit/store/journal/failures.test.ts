@@ -14,7 +14,7 @@ afterAll(async () => {
   await folders.remove();
 });
 
-/** A file system of four megabytes; undefined where this process may not make one. */
+/** Mounts a 4 MB file system. @returns its path, or undefined if this process is not allowed to mount one */
 function smallDisk(): string | undefined {
   const place = folders.next();
   mkdirSync(place);

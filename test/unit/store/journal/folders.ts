@@ -14,7 +14,7 @@ export class Folders {
   private readonly opened = new Set<Storage>();
   private made = 0;
 
-  /** Where a data folder may be made. */
+  /** Returns an unused path for a new data folder. */
   next(): string {
     this.made += 1;
     return path.join(this.root, `folder-${this.made}`);
@@ -31,14 +31,14 @@ export class Folders {
     await storage.close();
   }
 
-  /** The folder as a kill -9 would leave it now. */
+  /** Copies the folder in the state in which a kill -9 would leave it now. @returns the path of the copy */
   killed(folder: string): string {
     const copy = this.next();
     cpSync(folder, copy, { recursive: true });
     return copy;
   }
 
-  /** A folder with `batches` batches of one round each, as a clean end leaves it. */
+  /** Creates a cleanly closed data folder with `batches` writes of one round each. */
   async filled(batches: number): Promise<string> {
     const folder = this.next();
     const storage = await this.open(folder);
@@ -54,7 +54,7 @@ export class Folders {
   }
 }
 
-/** One batch for each round in [from, to). Each value is as long as the round's number says. */
+/** Writes one batch for each round in [from, to). The length of each value varies with its round number. */
 export async function writeRounds(storage: Storage, from: number, to: number): Promise<void> {
   for (let round = from; round < to; round++) await storage.write([roundWrite(round)]);
 }
@@ -63,7 +63,7 @@ export function roundWrite(round: number) {
   return { state: hardState(1, round), accepted: [value(round, `${round} `.repeat(round % 40))] };
 }
 
-/** Opens and reads a folder, as a server does that starts. */
+/** Opens and loads a data folder, as a starting server does. */
 export async function read(folder: string, identity = IDENTITY) {
   const storage = await openStorage(folder, identity);
   try {
@@ -84,7 +84,7 @@ export async function refusal(folder: string, identity = IDENTITY): Promise<Stor
   throw new Error(`${folder} was taken`);
 }
 
-/** A refusal has its code, and one line that names the folder and says what to do. */
+/** Expects opening the folder to fail with this code, and with a one-line message that names the folder and says what to do. */
 export async function expectRefused(folder: string, code: StorageErrorCode, identity = IDENTITY): Promise<void> {
   const error = await refusal(folder, identity);
   expect([error.code, error.message]).toEqual([code, error.message]);

@@ -1,4 +1,4 @@
-/** A journal with damaged writes: what a starting server keeps of it, and how a running one mends it. */
+/** Tests a journal with damaged writes: which data a starting server keeps, and how a running server repairs the journal. */
 
 import { renameSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
@@ -13,7 +13,7 @@ import { IDENTITY } from './identity';
 const FIRST_FILE = 'journal/000000001';
 const textOf = (round: number) => `round ${round} `.repeat(200);
 
-/** One write for each round. It has the earlier rounds as committed. */
+/** Returns one write per round. Each write also marks all earlier rounds as committed. */
 const inOrder = (rounds: number): DurableWrite[] =>
   Array.from({ length: rounds }, (_, round) => ({
     state: hardState(1, round),
@@ -61,13 +61,13 @@ test('a damaged write of a committed round leaves a gap, and the promise and all
   });
 });
 
-test('damage to the first bytes of a file costs only its first write', async () => {
+test('damage to the first bytes of a journal file loses only the first write in that file', async () => {
   const { files, rounds } = await journalWith(inOrder(4));
   files.get(FIRST_FILE).write(0, Buffer.alloc(512));
   expect(await rounds()).toEqual([1, 2, 3]);
 });
 
-test('a value of an earlier ballot is not taken for the committed one that the damaged write replaced it with', async () => {
+test("if the write that replaced a round's value is damaged, the older value is not mistaken for the committed one", async () => {
   const chosen = { ...value(0, 'chosen'), ballot: hardState(2).promised };
   const { spoil, rounds } = await journalWith([
     ...inOrder(1),
@@ -87,7 +87,7 @@ test.each([
   await expect(rounds()).rejects.toMatchObject({ code: 'corrupt' });
 });
 
-test('a server that has fetched the round of a damaged write starts, even if it is recovering by then', async () => {
+test('a server starts despite a damaged write if it has fetched that round again, even if it is in recovery by then', async () => {
   const { spoil, open, rounds } = await journalWith(inOrder(4));
   spoil('round 1');
   const storage = await open();
@@ -110,7 +110,7 @@ test('a recovering server refuses its journal if the write that filled an earlie
 });
 
 test.each([{ code: 'EIO' }, { code: 'Unknown system error -117', errno: -117 }])(
-  'an unreadable sector (%j) costs only the writes in it',
+  'an unreadable sector (%j) loses only the writes that it contains',
   async (error) => {
     const { sector, rounds } = await journalWith(inOrder(9));
     Object.assign(sector, { path: FIRST_FILE, offset: 5000, error });
@@ -118,7 +118,7 @@ test.each([{ code: 'EIO' }, { code: 'Unknown system error -117', errno: -117 }])
   },
 );
 
-test('an unreadable sector after the last write is not taken for the end of the journal', async () => {
+test('an unreadable sector after the last write is reported as corruption, and not mistaken for the end of the journal', async () => {
   const { sector, rounds } = await journalWith(inOrder(2));
   Object.assign(sector, { path: FIRST_FILE, offset: 5000, error: { code: 'EIO' } });
   await expect(rounds()).rejects.toMatchObject({ code: 'corrupt' });
@@ -131,23 +131,23 @@ test.each<[string, boolean, (files: VirtualFiles) => void]>([
   ['its marker is deleted', false, (files) => files.remove('last-write')],
   ['its marker is damaged', true, (files) => files.get('last-write').write(0, Buffer.alloc(600, 1))],
   ['an old write is damaged', true, (files) => files.get(FIRST_FILE).write(100, Buffer.from('?'))],
-])('a running server writes its journal anew if %s', async (_, isThorough, harm) => {
+])('a running server rewrites its journal if %s', async (_, isThorough, harm) => {
   const { files, running, rounds } = await journalWith(inOrder(3));
   expect(await running.scrubJournal(true)).toBe(false);
   harm(files);
-  // The next write of the marker would mend it.
+  // Skip this write when the marker is damaged, because writing the marker again would repair it before the scrub.
   if (!isThorough) await running.write([{ state: hardState(1, 3) }]);
   expect([await running.scrubJournal(isThorough), await running.scrubJournal(true)]).toEqual([true, false]);
   expect(await rounds()).toEqual([0, 1, 2]);
 });
 
-test('an erasure succeeds in a damaged journal, and mends it', async () => {
+test('an erasure succeeds in a damaged journal, and also repairs the journal', async () => {
   const { running, spoil, rounds } = await journalWith(inOrder(3));
   spoil('round 1');
   expect([await running.erase(0, 'mark'), await rounds()]).toEqual([true, [0, 1, 2]]);
 });
 
-test('after a journal was written anew, a damaged write still costs only one round', async () => {
+test('after a journal was rewritten, a damaged write still loses only one round', async () => {
   const { files, running, spoil, rounds } = await journalWith(inOrder(4));
   files.remove(FIRST_FILE);
   await running.scrubJournal(false);
@@ -155,7 +155,7 @@ test('after a journal was written anew, a damaged write still costs only one rou
   expect(await rounds()).toEqual([0, 2, 3]);
 });
 
-test('a damaged write stays on the disk until its round is fetched', async () => {
+test('a journal with a damaged write is not rewritten until the lost round has been fetched', async () => {
   const { spoil, open } = await journalWith(inOrder(4));
   spoil('round 1');
   const storage = await open();
@@ -165,7 +165,7 @@ test('a damaged write stays on the disk until its round is fetched', async () =>
   expect(await storage.scrubJournal(false)).toBe(true);
 });
 
-test('a server whose folder was swapped for a copy leaves the journal of that copy alone', async () => {
+test('a running server whose data folder was swapped for a copy does not rewrite the journal of that copy', async () => {
   const folders = new Folders();
   const folder = await folders.filled(2);
   const copy = folders.killed(folder);
@@ -182,7 +182,7 @@ test.each([
   ['its first chunk is written', 'name', false],
   ['it is completed', 'sync', false],
   ['it is mended', 'sync', true],
-])('a received file that is removed while %s does not come back', async (_, heldCall, isDamaged) => {
+])('a file from a peer that is removed while %s is not recreated', async (_, heldCall, isDamaged) => {
   const [files, other] = [new VirtualFiles(), memoryStorage()];
   const file = await other.keep('history', 0, [Buffer.from('deleted text')]);
   let removal: Promise<void> | undefined;

@@ -95,7 +95,7 @@ describe('opening a data folder fails with `not-permitted`', () => {
     }
   };
 
-  /** The folders of these tests are in one that only its owner may enter. */
+  /** The temporary folder that contains the data folders is private to its owner, so open it up for the unprivileged user. */
   beforeAll(() => chmodSync(path.dirname(folders.next()), 0o755));
 
   test('if its parent folder is read-only', async () => {

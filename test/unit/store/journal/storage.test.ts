@@ -35,7 +35,7 @@ const onDisk: StorageHarness = {
   },
 };
 
-/** Files of the journal so small that most writes need another one. */
+/** The journal files are so small here that most writes have to start a new file. */
 const options = {
   identity: IDENTITY,
   place: 'memory',

@@ -1,4 +1,4 @@
-/** A real data folder asks the system for durability. No other test can tell, because the page cache outlives a killed process. */
+/** Checks the system calls that make a data folder durable. Crash tests cannot, because the page cache outlives a killed process. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { Folders, writeRounds } from './folders';
@@ -45,7 +45,7 @@ beforeAll(async () => {
 });
 afterAll(() => jest.restoreAllMocks());
 
-/** Opens a new data folder. `callsIn` gives the calls since then for one of its subfolders, with relative paths. */
+/** Opens a new data folder. `callsIn` returns the system calls made since then in one of its subfolders, with relative paths. */
 async function opened() {
   const folder = folders.next();
   const storage = await folders.open(folder);

@@ -1,6 +1,6 @@
 /**
- * Writes round after round to a data folder, and prints the number of each once it is durable, until it is killed.
- * A round's batch has three values and the state: all of it must be there, or nothing.
+ * A child process for crash tests. It writes batches to a data folder until it is killed, and prints the number of each batch
+ * once it is durable. Each batch has three values and the state, and must survive a crash either completely or not at all.
  */
 import { writeSync } from 'node:fs';
 import { openStorage } from '../../../../src/store/journal/server-storage';

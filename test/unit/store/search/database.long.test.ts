@@ -156,7 +156,7 @@ test.each([
 });
 
 test.each(['before', 'after'])(
-  'an erasure that is killed just %s its checkpoint is completed, and the index is kept',
+  'an erasure that is killed just %s its SQLite checkpoint is completed on restart, and the index is kept',
   (when) => {
     const { exec } = Database.prototype;
     let restart = () => {};
@@ -206,7 +206,7 @@ describe('in a large SQLite search index,', () => {
     expect(bytes / 4096).toBeLessThan(16);
   });
 
-  test('an erased word does not remain as the key of a page', () => {
+  test('an erased word does not remain in the index file as the key of an FTS5 page', () => {
     // These words differ only at their ends, so a page's key is its whole first word.
     fill(MESSAGES, (index) => [...'abcd'].map((last) => `ж${endOf(index)}${last}`).join(' '));
     const file = readFileSync(path.join(folder, 'index.db'), 'utf8');
@@ -217,7 +217,7 @@ describe('in a large SQLite search index,', () => {
   });
 
   test('an erased word does not remain as the key of a page that FTS5 has merged', () => {
-    // With tiny pages most words are keys, and these few messages are too many for one step of an incremental merge.
+    // With tiny pages, most words become page keys, and even these few messages need several steps of an incremental merge.
     const { exec } = Database.prototype;
     const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
       exec.call(this, sql);

@@ -1,4 +1,4 @@
-/** The real index of the search, in memory and in this thread. Its parts are small, so that a few messages fill several. */
+/** Creates the real search index in memory and in this thread. Its parts are small, so that a few messages fill several. */
 
 import { ANYTHING } from '../../../../src/chat/values/search-query';
 import type { ClientRequest } from '../../../../src/protocol/wire/client';

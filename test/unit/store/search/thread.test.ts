@@ -1,4 +1,4 @@
-/** The index in its real thread. */
+/** Tests the search index in its real worker thread. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -23,7 +23,7 @@ test('the index worker exits when idle or after a large build, and its successor
   };
   const index = indexInThread(folder, timers);
   await index.run({ type: 'clear', progress: PROGRESS });
-  // The index does not decode these blocks, because it is not at the position `after`.
+  // These blocks need not be valid. The index ignores them, because `after` does not match its position.
   const add = (bytes: number, hasMore: boolean) =>
     index.run({ type: 'add', blocks: new Uint8Array(bytes), after: 0, hasMore, position: 1, epoch: '', erasures: [] });
   await add(9_000_000, true);
