@@ -75,7 +75,7 @@ describe('when a server registers, the balancer', () => {
     const killed = world.server(1);
     killed.connected = false;
     killed.runs = false;
-    // The balancer reads the last beats of the killed server before it notices that it is gone.
+    // The balancer reads the last heartbeats of the killed server before it notices that the server is gone.
     const { peer } = killed;
     const told = world.balancer.onServer(
       'new peer',

@@ -37,7 +37,7 @@ const PING_MS = 1000;
 
 type FrameOf<Frame, Type> = Extract<Frame, { readonly type: Type }>;
 
-/** The fields of a server's beat. */
+/** The fields of a server's heartbeat. */
 export type Beat = Omit<FrameOf<ServerFrame, 'beat'>, 'type'>;
 
 interface Peer<Frame> {

@@ -123,7 +123,7 @@ export class Cluster {
   trace: Trace = () => {};
   /** Called for each effect. */
   onEffect: (node: Node, effect: Effect) => void = () => {};
-  /** Whether servers get the snapshots that they need. */
+  /** Whether a lagging server is automatically given the snapshot that it needs. */
   transfers = true;
   /** Returns false to lose a message. */
   filter: (from: number, to: number, message: PaxosMessage) => boolean = () => true;
@@ -447,7 +447,7 @@ export class Cluster {
     this.trace(`${node.id} commits ${round} '${short(text)}' of ${showBallot(ballot)}`);
   }
 
-  /** Applied commands need not be proposed any more. */
+  /** Removes the applied commands from the server's pending ones, so that they are not proposed again. */
   private onApplied(node: Node, latest = node.applied.length): void {
     if (node.pending.length === 0) return;
     const done = new Set(node.applied.slice(-latest).flatMap(({ value }) => textOf(value).split(' ')));

@@ -410,7 +410,7 @@ describe('many queries of one client', () => {
     server.pass(2000);
     for (let id = 1; id <= 12; id += 1) server.request(7, history(id));
     server.request(8, history(1));
-    // Three were answered, and three have to wait.
+    // The first three queries were answered, the next three are queued, and the rest were refused.
     expect(server.toldTo(7, 'history').map(({ id }) => id)).toEqual([1, 2, 3]);
     expect(server.toldTo(7, 'error')).toMatchObject(
       [7, 8, 9, 10, 11, 12].map((id) => ({

@@ -432,7 +432,7 @@ describe('a webhook', () => {
       expect(owner).toMatch(/^[1-9]\d*$/);
       expect(await chargedBy(() => webhook('no gzip', { headers: { 'content-encoding': 'gzip' } }))).toEqual([owner]);
       expect(await chargedBy(() => webhook(formOf({ text: 'a' })))).toEqual([owner, owner]);
-      // The number of steps depends on the machine's speed.
+      // Compare sets, because the number of conversion steps depends on the machine's speed.
       expect(new Set(await chargedBy(() => webhook('{"alerts":[{"labels":{}}]}')))).toEqual(new Set([owner]));
       const enqueue = (body: string) => () => fetch(`${url}/v2/enqueue`, { method: 'POST', body });
       const eventWith = (routing_key: string) => JSON.stringify({ routing_key }).padEnd(20_000);

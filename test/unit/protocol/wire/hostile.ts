@@ -7,7 +7,7 @@ const unpackr = new Unpackr({ useRecords: false, int64AsType: 'number' });
 
 type Tree = unknown[];
 
-/** Bytes of an array of anything, without the checks of the codecs. */
+/** Encodes any array as MessagePack, bypassing the checks of the codecs. */
 export function packed(fields: readonly unknown[]): Buffer {
   return Buffer.from(packr.pack(fields));
 }
@@ -67,7 +67,7 @@ function replaced(tree: Tree, [index, ...rest]: readonly number[], value: unknow
   });
 }
 
-/** Valid bytes with some of them changed, taken away or put in. */
+/** Generates valid encodings in which a few bytes were changed, removed or inserted. */
 export function mutated(valid: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> {
   const edit = fc.record({ at: fc.nat(2000), take: fc.nat(3), put: fc.uint8Array({ maxLength: 3 }) });
   return fc.tuple(valid, fc.array(edit, { minLength: 1, maxLength: 4 })).map(([bytes, edits]) => {

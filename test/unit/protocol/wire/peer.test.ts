@@ -11,7 +11,7 @@ function envelope(message: PeerEnvelope['message']): PeerEnvelope {
   return { from: 1, logId: '0123456789abcdef', requestId: 0, wallMs: 1_700_000_000_000, message };
 }
 
-/** A message with the fields after its head changed. */
+/** Encodes a message, lets `change` modify its fields, and returns the result of decoding it. */
 function changed(message: PeerEnvelope['message'], change: (fields: unknown[]) => void) {
   const all = unpacked(encodePeer(envelope(message)));
   const [type, ...fields] = all[6] as unknown[];

@@ -75,7 +75,7 @@ test("a server resends `unassign` at the balancer's next heartbeat", () => {
   expect(beat('first')).toContainEqual(unassign);
 });
 
-test('when a delayed heartbeat from an earlier balancer process makes the server drop a client, the server tells the balancer', () => {
+test('when a delayed heartbeat with an outdated balancer instance ID makes the server drop a client, the server tells the balancer', () => {
   const { beat } = withTwo();
   beat(0, 'earlier');
   expect(beat(0)).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } });

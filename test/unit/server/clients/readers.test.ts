@@ -99,7 +99,7 @@ async function duringRead(query: ClientRequest, commands: readonly Command[]): P
   }
   expect(answerTo(server, query)).toBeUndefined();
   server.submit(ALICE, ALICE, 13, commands);
-  // A search waits for the index, which reads one segment after the other.
+  // Take many steps, because a search must wait for the index, which reads one segment at a time.
   for (let step = 0; step < 20; step += 1) {
     server.pass(20);
     await server.work();

@@ -171,7 +171,7 @@ test.each([
   (roundMs, slowed) => {
     const { server, stored, sendChunk, fill, step } = longUploads();
     let posts = 0;
-    /** @returns the chunks stored per second */
+    /** Keeps uploading for `ms`, optionally while another person posts. @returns the chunks stored per second */
     const sendFor = (ms: number, isTalking: boolean) => {
       const before = stored(1);
       for (let passed = 0; passed < ms; passed += roundMs) {

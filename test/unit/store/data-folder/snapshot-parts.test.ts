@@ -104,7 +104,7 @@ test.each([0, 1])(
   },
 );
 
-test('a snapshot file is written anew, not reused, if its rows were reordered during loading', async () => {
+test('a snapshot file is written again, not reused, if its rows were reordered during loading', async () => {
   const { storage, write } = newStore(1);
   const { file } = await write(crowd(3).world.state);
   const { restore } = Table.prototype;

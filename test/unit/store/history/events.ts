@@ -83,7 +83,7 @@ const text = fc.oneof(
   { arbitrary: fc.constantFrom('A'.repeat(3000), 'b'.repeat(20_000)), weight: 1 },
 );
 const happening = fc.record({ room: fc.nat(20), kind: fc.nat(20), text });
-/** Repeats produce runs of consecutive messages. */
+/** Repeats an event a few times, to produce runs of consecutive messages. */
 const several = fc.tuple(happening, fc.constantFrom(1, 1, 2, 9)).map(([one, times]) => new Array(times).fill(one));
 export const happenings: fc.Arbitrary<readonly Happening[]> = fc
   .array(several, { minLength: 1, maxLength: 100, size: 'max' })

@@ -69,7 +69,7 @@ function hashOf(chunks: readonly Uint8Array[]): string {
 export interface Filling {
   /** The number of events between segment boundaries. */
   readonly every: number;
-  /** How many boundaries later a segment becomes durable. */
+  /** Delays the storing of each segment by this many segment boundaries, to simulate a slow disk. */
   readonly late: number;
 }
 

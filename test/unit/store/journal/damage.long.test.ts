@@ -17,7 +17,7 @@ const seeds = ['abcd', 'efgh', 'ijkl', 'mnop', 'qrst', 'uvwx', 'yzab', 'cdef'].m
 let next = 0;
 const randomBytes = () => seeds[next++ % seeds.length] as Buffer;
 
-/** The folder after each write, the latest last. */
+/** A copy of the data folder after each write, oldest first. */
 const copies: FolderCopy[] = [];
 let stored: StoredState | undefined;
 let file: KeptFile;

@@ -41,7 +41,7 @@ class LosingDisk extends MemoryDisk {
 test.each([
   ['the last-write marker', async () => [LAST_WRITE_MARKER]],
   ['each journal file', async (disk: Disk) => (await disk.list('journal')).map((name) => `journal/${name}`)],
-])('when %s is deleted at any moment, writes go on, and the journal is written anew', async (_, choose) => {
+])('when %s is deleted at any moment, writes continue, and the journal is rewritten', async (_, choose) => {
   for (let calls = 1; ; calls += 1) {
     const disk = new LosingDisk(choose);
     await Journal.create(disk);
