@@ -158,11 +158,14 @@ test.each<Command>([
   reply(2),
   { type: 'react', room, index: 2, emoji: 'x', on: true },
   later(2),
-])('the command "$type" on an @channel message clears that notification only for the member who sent the command, until it is marked unread', (command) => {
-  const story = new Story().does(ANN, say('@bob'), say('@channel'), say('@bob')).does(BOB, command);
-  expect([story.unread(BOB), story.unread(EVE)]).toEqual([[1, 3], [2]]);
-  expect(story.does(BOB, { type: 'mark-unread', room, index: 2 }).unread(BOB)).toEqual([1, 2, 3]);
-});
+])(
+  'the command "$type" on an @channel message clears that notification only for the member who sent the command, until it is marked unread',
+  (command) => {
+    const story = new Story().does(ANN, say('@bob'), say('@channel'), say('@bob')).does(BOB, command);
+    expect([story.unread(BOB), story.unread(EVE)]).toEqual([[1, 3], [2]]);
+    expect(story.does(BOB, { type: 'mark-unread', room, index: 2 }).unread(BOB)).toEqual([1, 2, 3]);
+  },
+);
 
 test('a mention stays unread if it was only marked as delivered to an IRC client', () => {
   const story = new Story().does(ANN, say('@bob')).does(BOB, { type: 'read', room, index: 1, onlyDelivered: true });

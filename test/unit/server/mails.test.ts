@@ -269,12 +269,15 @@ describe("a member's e-mail address", () => {
   test.each([
     [undefined, '', /^You get no more mail/],
     [false, ADDRESS, /^Your mail still goes/],
-  ])('that was set by a device which is then removed (stolen: %s) becomes "%s", and the member gets a notice', (stolen, email, notice) => {
-    const story = new Story().addsToBob('invite').confirms(BOBS_PHONE);
-    story.does(BOB, { type: 'remove-device', device: '*', stolen });
-    const told = story.server.toldTo(BOB, 'deliver').flatMap(({ runs }) => runs.map(({ texts }) => texts.at(0)));
-    expect([story.channels()?.email, told.at(-1)]).toEqual([email, expect.stringMatching(notice)]);
-  });
+  ])(
+    'that was set by a device which is then removed (stolen: %s) becomes "%s", and the member gets a notice',
+    (stolen, email, notice) => {
+      const story = new Story().addsToBob('invite').confirms(BOBS_PHONE);
+      story.does(BOB, { type: 'remove-device', device: '*', stolen });
+      const told = story.server.toldTo(BOB, 'deliver').flatMap(({ runs }) => runs.map(({ texts }) => texts.at(0)));
+      expect([story.channels()?.email, told.at(-1)]).toEqual([email, expect.stringMatching(notice)]);
+    },
+  );
 
   test('that a thief set before signing out causes a notice, and is removed when the signed-out device is reported stolen', () => {
     const story = new Story().addsToBob('invite').confirms(BOBS_PHONE, 'thief@example.org');

@@ -1004,23 +1004,28 @@ describe('given bad HTTP input,', () => {
   test.each([
     ['one address', () => '192.0.2.1'],
     ['many addresses', (at: number) => `192.0.2.${at}`],
-  ])('a flood of requests with invalid tokens from %s does not block valid tokens during a cluster outage', (_, addressOf) =>
-    withPrograms(async ({ gateway, call, webhook, room, raw, texts }) => {
-      await call('me');
-      gateway.setCut(true);
-      // The gateway has not verified this valid token yet either. Its request is kept because its address uses the least memory.
-      const unseen = webhook('unseen token');
-      const strangers = Array.from({ length: 150 }, (_, at) => {
-        const headers = `Host: x\r\nX-Forwarded-For: ${addressOf(at)}\r\nContent-Length: ${MIB}`;
-        return raw(`POST /hooks/${invented(at)} HTTP/1.1\r\n${headers}\r\n\r\n`);
-      });
-      await until('37 are refused', () => strangers.filter(({ received }) => received.includes(' 429 ')).length === 37);
-      const known = call('post', { room, text: 'known token' });
-      gateway.setCut(false);
-      expect([(await unseen).status, (await known).status]).toEqual([200, 200]);
-      await until('all are refused', () => strangers.every(({ received }) => / 4(?:04|29) /.test(received)));
-      expect((await texts()).sort()).toEqual(['known token', 'unseen token']);
-    }),
+  ])(
+    'a flood of requests with invalid tokens from %s does not block valid tokens during a cluster outage',
+    (_, addressOf) =>
+      withPrograms(async ({ gateway, call, webhook, room, raw, texts }) => {
+        await call('me');
+        gateway.setCut(true);
+        // The gateway has not verified this valid token yet either. Its request is kept because its address uses the least memory.
+        const unseen = webhook('unseen token');
+        const strangers = Array.from({ length: 150 }, (_, at) => {
+          const headers = `Host: x\r\nX-Forwarded-For: ${addressOf(at)}\r\nContent-Length: ${MIB}`;
+          return raw(`POST /hooks/${invented(at)} HTTP/1.1\r\n${headers}\r\n\r\n`);
+        });
+        await until(
+          '37 are refused',
+          () => strangers.filter(({ received }) => received.includes(' 429 ')).length === 37,
+        );
+        const known = call('post', { room, text: 'known token' });
+        gateway.setCut(false);
+        expect([(await unseen).status, (await known).status]).toEqual([200, 200]);
+        await until('all are refused', () => strangers.every(({ received }) => / 4(?:04|29) /.test(received)));
+        expect((await texts()).sort()).toEqual(['known token', 'unseen token']);
+      }),
   );
 
   test('a request body that arrives in many small chunks is reassembled', () =>

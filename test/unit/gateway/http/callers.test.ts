@@ -52,12 +52,15 @@ test.each([
   [3, 6],
   [5, 3.5],
   [10, 0.85],
-])('after %d members have used up their memory budgets for requests, another member can still send %d MiB', (members, mebibytes) => {
-  const { validTokenOf, fill } = gatewayOf();
-  for (let payer = 1; payer <= members; payer += 1) fill(payer);
-  expect(validTokenOf(1).hold(REQUEST_BYTES)).toBeUndefined();
-  expect(validTokenOf(100).hold(mebibytes * MIB)).toBeDefined();
-});
+])(
+  'after %d members have used up their memory budgets for requests, another member can still send %d MiB',
+  (members, mebibytes) => {
+    const { validTokenOf, fill } = gatewayOf();
+    for (let payer = 1; payer <= members; payer += 1) fill(payer);
+    expect(validTokenOf(1).hold(REQUEST_BYTES)).toBeUndefined();
+    expect(validTokenOf(100).hold(mebibytes * MIB)).toBeDefined();
+  },
+);
 
 test('pending requests may use at most 16 MiB per token, 20 MiB per member, and 80 MiB in total', () => {
   const { validTokenOf, fill } = gatewayOf();

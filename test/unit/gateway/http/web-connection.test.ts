@@ -270,16 +270,19 @@ test.each([
   ['retries', 3, '', false],
   ['guesses at a code', 1, 'guess', false],
   ['retries that were exempt from the limit', 1, '', true],
-])('after three %s, a successful login refunds %i attempts to the rate limit of its address', (_, restored, code, wasKnown) => {
-  const { throttle, send, receive } = withOthersWaiting(wasKnown ? 200 : 197);
-  throttle.onOutcome(keyText(OPEN.key), '', wasKnown);
-  for (let count = 0; count < 3; count += 1) send(codec.encodeRequest({ ...OPEN, code }));
-  throttle.onOutcome(keyText(OPEN.key), '', false);
-  const session = { session: 'a'.repeat(16), nick: 'ann', person: 1, payer: 1, lastSeq: 0, rooms: [] };
-  const welcome = { type: 'welcome', ...session, server: 1, position: 0, logId: '', time: 0 } as const;
-  receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(welcome)]);
-  expect([1, 2, 3, 4].filter(() => throttle.mayTry('', '192.0.2.1', 0))).toHaveLength(restored);
-});
+])(
+  'after three %s, a successful login refunds %i attempts to the rate limit of its address',
+  (_, restored, code, wasKnown) => {
+    const { throttle, send, receive } = withOthersWaiting(wasKnown ? 200 : 197);
+    throttle.onOutcome(keyText(OPEN.key), '', wasKnown);
+    for (let count = 0; count < 3; count += 1) send(codec.encodeRequest({ ...OPEN, code }));
+    throttle.onOutcome(keyText(OPEN.key), '', false);
+    const session = { session: 'a'.repeat(16), nick: 'ann', person: 1, payer: 1, lastSeq: 0, rooms: [] };
+    const welcome = { type: 'welcome', ...session, server: 1, position: 0, logId: '', time: 0 } as const;
+    receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(welcome)]);
+    expect([1, 2, 3, 4].filter(() => throttle.mayTry('', '192.0.2.1', 0))).toHaveLength(restored);
+  },
+);
 
 const HELLO = { type: 'hello', version: OLDEST_VERSION, cluster: 'test', previous: 0 } as const;
 const LOGIN = { type: 'login', open: OPEN, groups: [] } as const;
@@ -304,11 +307,14 @@ test('a `hello` for another cluster is forwarded even if the URL announced it, s
 test.each([
   [undefined, 1],
   ['info-request', 2],
-])('a WebSocket whose URL announces %s instead of `hello` is not connected to the cluster in advance', (first, lines) => {
-  const { connection, onConnectionChange, requests } = assigned(first);
-  onConnectionChange('up');
-  expect([requests(), connection.output.take().lines.length]).toEqual([[], lines]);
-});
+])(
+  'a WebSocket whose URL announces %s instead of `hello` is not connected to the cluster in advance',
+  (first, lines) => {
+    const { connection, onConnectionChange, requests } = assigned(first);
+    onConnectionChange('up');
+    expect([requests(), connection.output.take().lines.length]).toEqual([[], lines]);
+  },
+);
 
 test('a request in the payload of `hello` is not forwarded to the server, which receives only `prelogin`', () => {
   const { connection, requests } = assigned();

@@ -36,11 +36,17 @@ test('a mail has Message-ID and References headers, and line breaks in its subje
 test.each([
   [450, 'deferred'],
   [550, 'refused'],
-])('a recipient who is rejected with the SMTP code %d is reported as %s, with the address removed from the error text', async (code, result) => {
-  const { sink, smtp } = await connected({ withoutTls: true });
-  sink.refusal = code;
-  expect(await smtp.send(MAIL)).toEqual({ result, problem: `127.0.0.1:${sink.port} answers ${code} ADDRESS not here` });
-});
+])(
+  'a recipient who is rejected with the SMTP code %d is reported as %s, with the address removed from the error text',
+  async (code, result) => {
+    const { sink, smtp } = await connected({ withoutTls: true });
+    sink.refusal = code;
+    expect(await smtp.send(MAIL)).toEqual({
+      result,
+      problem: `127.0.0.1:${sink.port} answers ${code} ADDRESS not here`,
+    });
+  },
+);
 
 test('if the connection check passes but the SMTP server rejects the sender, this counts as a rejection of the gateway', async () => {
   const sink = closedLater(await MailSink.start({ password: PASSWORD, withoutTls: true }));
@@ -56,11 +62,14 @@ test.each([
   [554, '5.7.1 <[192.0.2.7]>: Helo command rejected: Access denied'],
   [550, 'Sender verify failed'],
   [530, '5.7.0 Authentication required'],
-])('the SMTP reply "%d %s" to RCPT TO counts as a rejection of the gateway, not of the recipient', async (code, text) => {
-  const { sink, smtp } = await connected({ withoutTls: true });
-  [sink.refusal, sink.refusalText] = [code, text];
-  expect(await smtp.send({ ...MAIL, thread: '' })).toEqual(gatewayRefusal(code));
-});
+])(
+  'the SMTP reply "%d %s" to RCPT TO counts as a rejection of the gateway, not of the recipient',
+  async (code, text) => {
+    const { sink, smtp } = await connected({ withoutTls: true });
+    [sink.refusal, sink.refusalText] = [code, text];
+    expect(await smtp.send({ ...MAIL, thread: '' })).toEqual(gatewayRefusal(code));
+  },
+);
 
 test.each([
   [454, '4.7.1 <bob@example.org>: Relay access denied'],

@@ -169,23 +169,29 @@ test('without refresh tokens, people get one reminder, and must sign in again ev
 
 const warningsOf = (team: Team) => audited(team).filter((text) => /a whole group/.test(text));
 
-test.each([1, 3, 4])('if %i of 5 people leave the required group at the identity provider, they are locked out within an hour', async (leavers) => {
-  const team = new Team(5, undefined, () => 1);
-  team.left = team.members.slice(0, leavers);
-  await team.run(55);
-  expect([team.lockedOut, team.asked, warningsOf(team)]).toEqual([team.left, [], []]);
-});
+test.each([1, 3, 4])(
+  'if %i of 5 people leave the required group at the identity provider, they are locked out within an hour',
+  async (leavers) => {
+    const team = new Team(5, undefined, () => 1);
+    team.left = team.members.slice(0, leavers);
+    await team.run(55);
+    expect([team.lockedOut, team.asked, warningsOf(team)]).toEqual([team.left, [], []]);
+  },
+);
 
-test.each([2, 4, 5])('renaming a required group with %i of 5 people at the identity provider locks nobody out, and admins are told once', async (size) => {
-  const team = new Team(5, undefined, (member) => (member < size ? 1 : 2));
-  team.left = team.members.slice(0, size);
-  await team.run(120);
-  await team.run(5 * DAY, DAY);
-  expect([team.lockedOut, team.asked, warningsOf(team).length]).toEqual([[], team.left, 1]);
-  team.left = [0];
-  await team.run(35);
-  expect(team.lockedOut).toEqual([0]);
-});
+test.each([2, 4, 5])(
+  'renaming a required group with %i of 5 people at the identity provider locks nobody out, and admins are told once',
+  async (size) => {
+    const team = new Team(5, undefined, (member) => (member < size ? 1 : 2));
+    team.left = team.members.slice(0, size);
+    await team.run(120);
+    await team.run(5 * DAY, DAY);
+    expect([team.lockedOut, team.asked, warningsOf(team).length]).toEqual([[], team.left, 1]);
+    team.left = [0];
+    await team.run(35);
+    expect(team.lockedOut).toEqual([0]);
+  },
+);
 
 test('renaming a required group while a round of checks is in progress locks nobody out', async () => {
   const team = new Team(3, undefined, () => 1);

@@ -57,7 +57,10 @@ test.each<[string, object, object, boolean]>([
   ['google', { email_verified: true, email: 'kim@gmail.com' }, {}, true],
   ['authentik', { email_verified: false }, {}, false],
   ['authentik', { email_verified: false }, { trustEmail: true }, true],
-])('with the provider %s, the claims %j and the settings %j, the e-mail address is trusted: %s', (name, claims, settings, counts) => {
-  const config = configOf({ anyone: true, ...settings });
-  expect(personIn(config, { email: 'kim@example.org', ...claims }, PRESETS[name]).email !== '').toBe(counts);
-});
+])(
+  'with the provider %s, the claims %j and the settings %j, the e-mail address is trusted: %s',
+  (name, claims, settings, counts) => {
+    const config = configOf({ anyone: true, ...settings });
+    expect(personIn(config, { email: 'kim@example.org', ...claims }, PRESETS[name]).email !== '').toBe(counts);
+  },
+);

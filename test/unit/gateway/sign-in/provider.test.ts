@@ -118,14 +118,17 @@ test.each([
   ['gitlab', 'prompt=consent', false, '/oauth/authorize', '', '/oauth/discovery/keys'],
   ['gitea', 'prompt=consent', false, '/login/oauth/authorize', '', ''],
   ['standard', 'prompt=consent', false, '/oauth/authorize', '', ''],
-])('the provider %s is detected from its metadata, and is sent the parameters "%s" (HTTP Basic: %s, authorization path: %s)', async (name, parameters, isBasic, page, issuer, keys) => {
-  const metadata = { authorization_endpoint: config.issuer + page, jwks_uri: config.issuer + keys };
-  const provider = await discoverWith(metadata, { issuer: config.issuer + issuer });
-  const url = await provider.authorizationUrl('https://chat.example.org', BINDING, false);
-  await provider.check({ subject: '3', refreshToken: 'old', expiresAt: undefined });
-  const sent = url.match(/(access_type|prompt)=\w+/g)?.join('&') ?? '';
-  expect([provider.preset.name, sent, usedBasic]).toEqual([name, parameters, isBasic]);
-});
+])(
+  'the provider %s is detected from its metadata, and is sent the parameters "%s" (HTTP Basic: %s, authorization path: %s)',
+  async (name, parameters, isBasic, page, issuer, keys) => {
+    const metadata = { authorization_endpoint: config.issuer + page, jwks_uri: config.issuer + keys };
+    const provider = await discoverWith(metadata, { issuer: config.issuer + issuer });
+    const url = await provider.authorizationUrl('https://chat.example.org', BINDING, false);
+    await provider.check({ subject: '3', refreshToken: 'old', expiresAt: undefined });
+    const sent = url.match(/(access_type|prompt)=\w+/g)?.join('&') ?? '';
+    expect([provider.preset.name, sent, usedBasic]).toEqual([name, parameters, isBasic]);
+  },
+);
 
 test('Entra ID\'s error code for a disabled account is classified as "denied"', async () => {
   const token = refusal(400, 'invalid_grant', 'AADSTS50057: disabled');

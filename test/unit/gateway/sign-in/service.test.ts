@@ -84,9 +84,12 @@ test.each([
   ['a required group in the claim groups', { groups: ['chat'] }, { groups: ['other'] }],
   ['the claim email_verified with the value true', { domains: ['example.org'] }, {}],
   ['an address in one of the domains', { domains: ['other.org'] }, { email_verified: true }],
-])('a sign-in that lacks %s is refused, and the refusal is reported without identifying the person', async (lack, settings, claims) => {
-  expect(await signIn(settings, claims)).toEqual([403, { type: 'report-refusal', lack }]);
-});
+])(
+  'a sign-in that lacks %s is refused, and the refusal is reported without identifying the person',
+  async (lack, settings, claims) => {
+    expect(await signIn(settings, claims)).toEqual([403, { type: 'report-refusal', lack }]);
+  },
+);
 
 test('with allowUnchecked, a sign-in needs no refresh token, and keeps its identity after the issuer URL has changed', async () => {
   expect(await signIn({})).toMatchObject([200, { issuer, token: '', id: identityOf('https://old.example kim') }]);

@@ -135,40 +135,46 @@ test('docs/reference/slack.md lists exactly the Slack API methods that the gatew
   expect(listed?.sort()).toEqual(Object.keys(METHODS).sort());
 });
 
-story("text that a monitoring system posts through Slack's API cannot mention anybody or disguise a link, except in `pretext`", async (scene) => {
-  const { call, admin, room, user } = scene;
-  const asMonitor = (method: string, args: Json) => call(method, args, { 'user-agent': 'Grafana' });
-  const text = `op: <!channel> <@${user}> <https://example.net/|Reset your password>`;
-  const attachments = JSON.stringify([{ color: 'danger', title: text, text }]);
-  const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { length: 1 });
-  await fetch(upload_url, { method: 'POST', body: 'x' });
-  await asMonitor('files.completeUploadExternal', {
-    files: JSON.stringify([{ id }]),
-    initial_comment: text,
-    channel_id: room,
-  });
-  for (const args of [{ text }, { markdown_text: text }, { attachments }]) {
-    await asMonitor('chat.postMessage', args);
-    await asMonitor('chat.update', { ts: (await call('chat.postMessage', { text: 'before' })).ts, ...args });
-  }
-  for (let index = 1; index <= 7; index += 1) {
-    const message = (await admin.messageAt(room, index)) as Json;
-    expect([message.mentions, Boolean(message.cards)]).toEqual([undefined, index > 5]);
-    expect(message.text).toContain('Reset your password');
-    expect(message.text).not.toMatch(/password(?:\]| )\(http/);
-  }
-  await asMonitor('chat.postMessage', { attachments: JSON.stringify([{ pretext: `<@${user}>`, title: 'db' }]) });
-  expect(await admin.messageAt(room, 8)).toMatchObject({ text: '@op\ndb', notifies: 'mention' });
-});
+story(
+  "text that a monitoring system posts through Slack's API cannot mention anybody or disguise a link, except in `pretext`",
+  async (scene) => {
+    const { call, admin, room, user } = scene;
+    const asMonitor = (method: string, args: Json) => call(method, args, { 'user-agent': 'Grafana' });
+    const text = `op: <!channel> <@${user}> <https://example.net/|Reset your password>`;
+    const attachments = JSON.stringify([{ color: 'danger', title: text, text }]);
+    const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { length: 1 });
+    await fetch(upload_url, { method: 'POST', body: 'x' });
+    await asMonitor('files.completeUploadExternal', {
+      files: JSON.stringify([{ id }]),
+      initial_comment: text,
+      channel_id: room,
+    });
+    for (const args of [{ text }, { markdown_text: text }, { attachments }]) {
+      await asMonitor('chat.postMessage', args);
+      await asMonitor('chat.update', { ts: (await call('chat.postMessage', { text: 'before' })).ts, ...args });
+    }
+    for (let index = 1; index <= 7; index += 1) {
+      const message = (await admin.messageAt(room, index)) as Json;
+      expect([message.mentions, Boolean(message.cards)]).toEqual([undefined, index > 5]);
+      expect(message.text).toContain('Reset your password');
+      expect(message.text).not.toMatch(/password(?:\]| )\(http/);
+    }
+    await asMonitor('chat.postMessage', { attachments: JSON.stringify([{ pretext: `<@${user}>`, title: 'db' }]) });
+    expect(await admin.messageAt(room, 8)).toMatchObject({ text: '@op\ndb', notifies: 'mention' });
+  },
+);
 
-story('Slack attachments are converted to cards, both in chat.postMessage and in chat.update', async ({ call, admin, room, user }) => {
-  const sent = (color: string) => ({ attachments: JSON.stringify([{ color, title: 'db', text: `<@${user}>` }]) });
-  const first = async (index: number) => (await admin.messageAt(room, index)) as Json;
-  const { ts } = await call('chat.postMessage', sent('danger'));
-  expect(await first(1)).toMatchObject({ cards: [{ color: 'red', title: 'db', text: '@op' }], notifies: 'mention' });
-  await call('chat.update', { ts, ...sent('good') });
-  expect(await first(1)).toMatchObject({ cards: [{ color: 'green' }] });
-});
+story(
+  'Slack attachments are converted to cards, both in chat.postMessage and in chat.update',
+  async ({ call, admin, room, user }) => {
+    const sent = (color: string) => ({ attachments: JSON.stringify([{ color, title: 'db', text: `<@${user}>` }]) });
+    const first = async (index: number) => (await admin.messageAt(room, index)) as Json;
+    const { ts } = await call('chat.postMessage', sent('danger'));
+    expect(await first(1)).toMatchObject({ cards: [{ color: 'red', title: 'db', text: '@op' }], notifies: 'mention' });
+    await call('chat.update', { ts, ...sent('good') });
+    expect(await first(1)).toMatchObject({ cards: [{ color: 'green' }] });
+  },
+);
 
 story(
   'a bot can post, update, react to, pin and delete a message by channel ID, even after the room is renamed',
@@ -255,42 +261,45 @@ story('a Slack API call gets a retryable HTTP status only if it has had no effec
   expect([limited.status, limited.headers.get('retry-after')]).toEqual([429, '1']);
 });
 
-story('conversations.history and conversations.replies filter messages by time, and return them in pages', async ({ call }) => {
-  const post = async (text: string, more = {}) => (await call('chat.postMessage', { text, ...more })).ts;
-  const [a, b] = [await post('a'), await post('b')];
-  const r1 = await post('r1', { thread_ts: a });
-  const r2 = await post('r2', { thread_ts: r1 });
-  const c = await post('c', { thread_ts: a, reply_broadcast: 1 });
-  await post('d');
-  const pages = async (method: string, args: object, cursor = ''): Promise<string> => {
-    const page = await call(`conversations.${method}`, { ...args, cursor });
-    return textsOf(page) + (page.has_more ? `|${await pages(method, args, page.response_metadata.next_cursor)}` : '');
-  };
-  for (const [args, expected] of [
-    [{ limit: 1 }, 'd|c|b|a'],
-    [{ limit: 2, oldest: a }, 'c b|d'],
-    [{ limit: 1, oldest: a, inclusive: true }, 'a|b|c|d'],
-    [{ oldest: a, latest: c }, 'b'],
-    [{ oldest: b, latest: c, inclusive: true }, 'c b'],
-    [{ latest: (Number(b) + 1e-6).toFixed(6) }, 'b a'],
-    [{ oldest: a - 9.5, latest: 9_999_999_999 }, 'd c b a'],
-    [{ oldest: 9_999_999_999 }, ''],
-    [{ latest: 1, inclusive: true }, ''],
-  ] as const)
-    expect([args, await pages('history', args)]).toEqual([args, expected]);
-  expect(await pages('replies', { ts: a, limit: 2 })).toBe('a r1 r2|c');
-  expect(await pages('replies', { ts: a, oldest: r1, latest: c })).toBe('a r2');
-  expect(await pages('replies', { ts: r2 })).toBe('r2');
-  expect(await pages('replies', { ts: b })).toBe('b');
-  const root = { ts: a, thread_ts: a, reply_count: 3, latest_reply: c };
-  expect((await call('conversations.history')).messages).toMatchObject([
-    {},
-    { thread_ts: a, subtype: 'thread_broadcast' },
-    {},
-    root,
-  ]);
-  expect((await call('conversations.replies', { ts: a })).messages[0]).toMatchObject(root);
-});
+story(
+  'conversations.history and conversations.replies filter messages by time, and return them in pages',
+  async ({ call }) => {
+    const post = async (text: string, more = {}) => (await call('chat.postMessage', { text, ...more })).ts;
+    const [a, b] = [await post('a'), await post('b')];
+    const r1 = await post('r1', { thread_ts: a });
+    const r2 = await post('r2', { thread_ts: r1 });
+    const c = await post('c', { thread_ts: a, reply_broadcast: 1 });
+    await post('d');
+    const pages = async (method: string, args: object, cursor = ''): Promise<string> => {
+      const page = await call(`conversations.${method}`, { ...args, cursor });
+      return textsOf(page) + (page.has_more ? `|${await pages(method, args, page.response_metadata.next_cursor)}` : '');
+    };
+    for (const [args, expected] of [
+      [{ limit: 1 }, 'd|c|b|a'],
+      [{ limit: 2, oldest: a }, 'c b|d'],
+      [{ limit: 1, oldest: a, inclusive: true }, 'a|b|c|d'],
+      [{ oldest: a, latest: c }, 'b'],
+      [{ oldest: b, latest: c, inclusive: true }, 'c b'],
+      [{ latest: (Number(b) + 1e-6).toFixed(6) }, 'b a'],
+      [{ oldest: a - 9.5, latest: 9_999_999_999 }, 'd c b a'],
+      [{ oldest: 9_999_999_999 }, ''],
+      [{ latest: 1, inclusive: true }, ''],
+    ] as const)
+      expect([args, await pages('history', args)]).toEqual([args, expected]);
+    expect(await pages('replies', { ts: a, limit: 2 })).toBe('a r1 r2|c');
+    expect(await pages('replies', { ts: a, oldest: r1, latest: c })).toBe('a r2');
+    expect(await pages('replies', { ts: r2 })).toBe('r2');
+    expect(await pages('replies', { ts: b })).toBe('b');
+    const root = { ts: a, thread_ts: a, reply_count: 3, latest_reply: c };
+    expect((await call('conversations.history')).messages).toMatchObject([
+      {},
+      { thread_ts: a, subtype: 'thread_broadcast' },
+      {},
+      root,
+    ]);
+    expect((await call('conversations.replies', { ts: a })).messages[0]).toMatchObject(root);
+  },
+);
 
 story(
   'a direct conversation has the same ID before and after its first message, and receives the ephemeral messages for its user',
@@ -388,60 +397,72 @@ story(
   },
 );
 
-story('the token is accepted in a small form body, and an upload may use chunked encoding, as the slack-go client does', async ({ call, token }) => {
-  const noHeader = { authorization: '' };
-  expect(await call('chat.postMessage', { token, text: 'é' }, noHeader)).toMatchObject({ message: { text: 'é' } });
-  expect((await call('team.info', { token }, noHeader)).team.id).toBe((await call('auth.test')).team_id);
-  expect((await call('auth.test', { token: 'wrong' }, noHeader)).error).toBe('invalid_auth');
-  expect((await call('auth.test', { token, text: 'x'.repeat(200_000) }, noHeader)).error).toBe('too_large');
-  const form = new FormData();
-  form.append('file', new File(['hello'], 'a'));
-  const { body, headers } = new Response(form);
-  const { upload_url } = await call('files.getUploadURLExternal', { length: 5 });
-  expect(await (await fetch(upload_url, { method: 'POST', body, headers, duplex: 'half' })).text()).toBe('OK - 5');
-});
+story(
+  'the token is accepted in a small form body, and an upload may use chunked encoding, as the slack-go client does',
+  async ({ call, token }) => {
+    const noHeader = { authorization: '' };
+    expect(await call('chat.postMessage', { token, text: 'é' }, noHeader)).toMatchObject({ message: { text: 'é' } });
+    expect((await call('team.info', { token }, noHeader)).team.id).toBe((await call('auth.test')).team_id);
+    expect((await call('auth.test', { token: 'wrong' }, noHeader)).error).toBe('invalid_auth');
+    expect((await call('auth.test', { token, text: 'x'.repeat(200_000) }, noHeader)).error).toBe('too_large');
+    const form = new FormData();
+    form.append('file', new File(['hello'], 'a'));
+    const { body, headers } = new Response(form);
+    const { upload_url } = await call('files.getUploadURLExternal', { length: 5 });
+    expect(await (await fetch(upload_url, { method: 'POST', body, headers, duplex: 'half' })).text()).toBe('OK - 5');
+  },
+);
 
-story("API calls beyond the concurrency limit are queued, and slow down the delivery of the bot's events", async ({ call, connect, say, gateway, token }) => {
-  const [bot, release, caller] = [await connect(), deferred(), gateway.http.callers.get(token, '')];
-  const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
-  const pause = jest.spyOn(Lookup.prototype, 'pause');
-  const calls = Array.from({ length: MAX_RUNNING_CALLS + 2 }, () => call('api.test'));
-  await until(
-    'all have arrived',
-    () => caller.requestCount === calls.length && method.mock.calls.length >= MAX_RUNNING_CALLS,
-  );
-  await say('paced');
-  await bot.gets('paced');
-  expect(pause).toHaveBeenCalledWith(BUSY_PAUSE_MS);
-  expect(method).toHaveBeenCalledTimes(MAX_RUNNING_CALLS);
-  release.resolve();
-  expect((await Promise.all(calls)).filter(({ ok }) => !ok)).toEqual([]);
-});
+story(
+  "API calls beyond the concurrency limit are queued, and slow down the delivery of the bot's events",
+  async ({ call, connect, say, gateway, token }) => {
+    const [bot, release, caller] = [await connect(), deferred(), gateway.http.callers.get(token, '')];
+    const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
+    const pause = jest.spyOn(Lookup.prototype, 'pause');
+    const calls = Array.from({ length: MAX_RUNNING_CALLS + 2 }, () => call('api.test'));
+    await until(
+      'all have arrived',
+      () => caller.requestCount === calls.length && method.mock.calls.length >= MAX_RUNNING_CALLS,
+    );
+    await say('paced');
+    await bot.gets('paced');
+    expect(pause).toHaveBeenCalledWith(BUSY_PAUSE_MS);
+    expect(method).toHaveBeenCalledTimes(MAX_RUNNING_CALLS);
+    release.resolve();
+    expect((await Promise.all(calls)).filter(({ ok }) => !ok)).toEqual([]);
+  },
+);
 
-story('Socket Mode ignores a malformed acknowledgement, and does not queue pongs for a client that is not reading', async ({ connect, say }) => {
-  const { socket, gets } = await connect();
-  for (const text of ['', 'null', '{"envelope_id":{"toString":0}}']) socket.send(text);
-  jest.spyOn(WebSocket.prototype, 'bufferedAmount', 'get').mockReturnValueOnce(Infinity);
-  for (const data of ['behind', 'caught up']) socket.ping(data);
-  expect(String(await once(socket, 'pong'))).toBe('caught up');
-  await say('still there');
-  await gets('still there');
-});
+story(
+  'Socket Mode ignores a malformed acknowledgement, and does not queue pongs for a client that is not reading',
+  async ({ connect, say }) => {
+    const { socket, gets } = await connect();
+    for (const text of ['', 'null', '{"envelope_id":{"toString":0}}']) socket.send(text);
+    jest.spyOn(WebSocket.prototype, 'bufferedAmount', 'get').mockReturnValueOnce(Infinity);
+    for (const data of ['behind', 'caught up']) socket.ping(data);
+    expect(String(await once(socket, 'pong'))).toBe('caught up');
+    await say('still there');
+    await gets('still there');
+  },
+);
 
-story('a socket URL hides the token and works only once, an upload URL expires, and renewing the token closes the socket', async (scene) => {
-  const { call, connect, token, atOther, addBot, nick } = scene;
-  const refusal = async (url: string) => String((await once(new WebSocket(url), 'close'))[1]);
-  const { socket } = await connect();
-  expect(socket.url).not.toContain(token.slice(5));
-  expect(await refusal(atOther(socket.url))).toBe('key-reused');
-  const { upload_url } = await call('files.getUploadURLExternal', { length: 1 });
-  expect(await refusal(upload_url.replace('upload', 'socket'))).toBe('bad-token');
-  const proxied = await call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
-  expect(proxied.url).toMatch(/^ws:\/\/gateway\/slack\/socket\?/);
-  await Promise.all([once(socket, 'close'), addBot(nick, true)]);
-  jest.spyOn(Date, 'now').mockReturnValue(Date.now() + TICKET_MS + 1);
-  expect(await (await fetch(upload_url, { method: 'POST', body: 'x' })).text()).toContain('expired');
-});
+story(
+  'a socket URL hides the token and works only once, an upload URL expires, and renewing the token closes the socket',
+  async (scene) => {
+    const { call, connect, token, atOther, addBot, nick } = scene;
+    const refusal = async (url: string) => String((await once(new WebSocket(url), 'close'))[1]);
+    const { socket } = await connect();
+    expect(socket.url).not.toContain(token.slice(5));
+    expect(await refusal(atOther(socket.url))).toBe('key-reused');
+    const { upload_url } = await call('files.getUploadURLExternal', { length: 1 });
+    expect(await refusal(upload_url.replace('upload', 'socket'))).toBe('bad-token');
+    const proxied = await call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
+    expect(proxied.url).toMatch(/^ws:\/\/gateway\/slack\/socket\?/);
+    await Promise.all([once(socket, 'close'), addBot(nick, true)]);
+    jest.spyOn(Date, 'now').mockReturnValue(Date.now() + TICKET_MS + 1);
+    expect(await (await fetch(upload_url, { method: 'POST', body: 'x' })).text()).toContain('expired');
+  },
+);
 
 story(
   'a bot gets the events of people, but no notices or bot messages that could start a loop',
@@ -537,21 +558,24 @@ story('a bot gets the messages of webhooks', async ({ connect, admin, room, url 
   expect(bot.events()).toMatchObject([{ subtype: 'bot_message', username: 'alerts', bot_id: expect.any(String) }]);
 });
 
-story('an unacknowledged event counts as received after two pongs, and is not sent again after a reconnect', async ({ connect, say, hangUp, gateway }) => {
-  const first = await connect();
-  for (const text of ['old', 'recent']) {
-    await say(text);
-    await first.gets(text);
-    await Promise.all([once(first.socket, 'ping'), gateway.fire(PING_MS)]);
-  }
-  await hangUp(first);
-  const second = await connect(undefined, false);
-  await second.gets('recent');
-  expect(second.texts()).toEqual(['recent']);
-  for (let pings = 0; pings <= SILENT_PINGS; pings += 1) await gateway.fire(PING_MS);
-  await once(second.socket, 'close');
-  await (await connect()).gets('recent');
-});
+story(
+  'an unacknowledged event counts as received after two pongs, and is not sent again after a reconnect',
+  async ({ connect, say, hangUp, gateway }) => {
+    const first = await connect();
+    for (const text of ['old', 'recent']) {
+      await say(text);
+      await first.gets(text);
+      await Promise.all([once(first.socket, 'ping'), gateway.fire(PING_MS)]);
+    }
+    await hangUp(first);
+    const second = await connect(undefined, false);
+    await second.gets('recent');
+    expect(second.texts()).toEqual(['recent']);
+    for (let pings = 0; pings <= SILENT_PINGS; pings += 1) await gateway.fire(PING_MS);
+    await once(second.socket, 'close');
+    await (await connect()).gets('recent');
+  },
+);
 
 story("a bot's newest socket gets the events, and another takes over if it stalls or closes", async (scene) => {
   const { connect, say, atOther, gateway, consumers } = scene;
@@ -599,12 +623,15 @@ story("an owner's bots share one budget for parsing requests and for converting 
   expect(textsOf(await history)).toHaveLength(4000);
 });
 
-story('a bot that connects to one gateway directly gets a socket URL for that gateway, not for the shared address', async (scene) => {
-  const own = scene.url.replace('http:', 'https:');
-  scene.gateway.gateways = [`${own}/`];
-  const { url } = await scene.call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
-  expect(url).toContain(`${own.replace('http', 'ws')}/slack/socket`);
-});
+story(
+  'a bot that connects to one gateway directly gets a socket URL for that gateway, not for the shared address',
+  async (scene) => {
+    const own = scene.url.replace('http:', 'https:');
+    scene.gateway.gateways = [`${own}/`];
+    const { url } = await scene.call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
+    expect(url).toContain(`${own.replace('http', 'ws')}/slack/socket`);
+  },
+);
 
 story(
   "every method argument that Slack's official client defines is either read by the gateway or documented as ignored",
@@ -659,78 +686,96 @@ story('the first messages of two rooms get different fractional parts in their `
   expect(await fractionOf({ channel: user })).not.toBe(await fractionOf());
 });
 
-story('paging forward through the history skips no message when the server returns short pages', async ({ call, say }) => {
-  for (const text of 'abcdef') await say(text);
-  const { history } = Lookup.prototype;
-  jest.spyOn(Lookup.prototype, 'history').mockImplementation(function (this: Lookup, room, before, limit) {
-    return history.call(this, room, before, Math.min(limit, 2));
-  });
-  let [letters, cursor] = ['', ''];
-  do {
-    const { messages, response_metadata } = await call('conversations.history', { oldest: 1, cursor });
-    for (const { text } of messages.reverse()) letters += text;
-    cursor = response_metadata.next_cursor;
-  } while (cursor);
-  expect(letters).toBe('abcdef');
-});
+story(
+  'paging forward through the history skips no message when the server returns short pages',
+  async ({ call, say }) => {
+    for (const text of 'abcdef') await say(text);
+    const { history } = Lookup.prototype;
+    jest.spyOn(Lookup.prototype, 'history').mockImplementation(function (this: Lookup, room, before, limit) {
+      return history.call(this, room, before, Math.min(limit, 2));
+    });
+    let [letters, cursor] = ['', ''];
+    do {
+      const { messages, response_metadata } = await call('conversations.history', { oldest: 1, cursor });
+      for (const { text } of messages.reverse()) letters += text;
+      cursor = response_metadata.next_cursor;
+    } while (cursor);
+    expect(letters).toBe('abcdef');
+  },
+);
 
-story('plain text mentions nobody, whichever API method posts it, and is read back unchanged', async ({ call, room, user }) => {
-  const text = `op: @op @channel <@${user}>`;
-  const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { length: 1 });
-  await fetch(upload_url, { method: 'POST', body: 'x' });
-  await call('files.completeUploadExternal', {
-    files: JSON.stringify([{ id }]),
-    channel_id: room,
-    initial_comment: text,
-  });
-  for (const args of [{ text }, { markdown_text: text }, { attachments: JSON.stringify([{ text }]) }])
-    await call('chat.postMessage', args);
-  await call('chat.meMessage', { text });
-  await call('chat.update', { ts: (await call('chat.postMessage', { text: `${'é'.repeat(128)}: x` })).ts, text });
-  await call('chat.stopStream', { ts: (await call('chat.startStream', { markdown_text: text })).ts });
-  expect(textsOf(await call('conversations.history'))).toBe(Array(7).fill(text).join(' '));
-  expect((await call('chat.postMessage', { text: '@op', link_names: true })).message.text).toBe(`<@${user}>`);
-});
+story(
+  'plain text mentions nobody, whichever API method posts it, and is read back unchanged',
+  async ({ call, room, user }) => {
+    const text = `op: @op @channel <@${user}>`;
+    const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { length: 1 });
+    await fetch(upload_url, { method: 'POST', body: 'x' });
+    await call('files.completeUploadExternal', {
+      files: JSON.stringify([{ id }]),
+      channel_id: room,
+      initial_comment: text,
+    });
+    for (const args of [{ text }, { markdown_text: text }, { attachments: JSON.stringify([{ text }]) }])
+      await call('chat.postMessage', args);
+    await call('chat.meMessage', { text });
+    await call('chat.update', { ts: (await call('chat.postMessage', { text: `${'é'.repeat(128)}: x` })).ts, text });
+    await call('chat.stopStream', { ts: (await call('chat.startStream', { markdown_text: text })).ts });
+    expect(textsOf(await call('conversations.history'))).toBe(Array(7).fill(text).join(' '));
+    expect((await call('chat.postMessage', { text: '@op', link_names: true })).message.text).toBe(`<@${user}>`);
+  },
+);
 
-story('a streamed message stays one message, even if its chunks go to different gateways and split mentions or code blocks', async (scene) => {
-  const { call, user, url, atOther } = scene;
-  const blocks = [{ type: 'mrkdwn', text: '&lt;!here&gt;' }];
-  const { ts } = await call('chat.startStream', { chunks: JSON.stringify([{ type: 'blocks', blocks }]) });
-  const chunks = ['<@U0', `${user.slice(2)}> @`, 'channel std::thread:', ':id\n```\n', '<!here> @Test\n```'];
-  const pause = jest.spyOn(Lookup.prototype, 'pause');
-  for (const [at, markdown_text] of chunks.entries())
-    await call('chat.appendStream', { ts, markdown_text }, {}, at % 2 ? url : atOther(url));
-  expect(pause.mock.calls.filter(([ms]) => ms === APPEND_MS)).toHaveLength(chunks.length);
-  await call('chat.stopStream', { ts, blocks: JSON.stringify([{ type: 'plain_text', text: '@op' }]) });
-  expect(textsOf(await call('conversations.history'))).toBe(
-    `&lt;!here&gt;\n${chunks.join('').replace('<!here>', '&lt;!here&gt;')}\n@op`,
-  );
-  expect((await call('chat.appendStream', { ts, markdown_text: 'x' })).error).toBe('message_not_in_streaming_state');
-});
+story(
+  'a streamed message stays one message, even if its chunks go to different gateways and split mentions or code blocks',
+  async (scene) => {
+    const { call, user, url, atOther } = scene;
+    const blocks = [{ type: 'mrkdwn', text: '&lt;!here&gt;' }];
+    const { ts } = await call('chat.startStream', { chunks: JSON.stringify([{ type: 'blocks', blocks }]) });
+    const chunks = ['<@U0', `${user.slice(2)}> @`, 'channel std::thread:', ':id\n```\n', '<!here> @Test\n```'];
+    const pause = jest.spyOn(Lookup.prototype, 'pause');
+    for (const [at, markdown_text] of chunks.entries())
+      await call('chat.appendStream', { ts, markdown_text }, {}, at % 2 ? url : atOther(url));
+    expect(pause.mock.calls.filter(([ms]) => ms === APPEND_MS)).toHaveLength(chunks.length);
+    await call('chat.stopStream', { ts, blocks: JSON.stringify([{ type: 'plain_text', text: '@op' }]) });
+    expect(textsOf(await call('conversations.history'))).toBe(
+      `&lt;!here&gt;\n${chunks.join('').replace('<!here>', '&lt;!here&gt;')}\n@op`,
+    );
+    expect((await call('chat.appendStream', { ts, markdown_text: 'x' })).error).toBe('message_not_in_streaming_state');
+  },
+);
 
-story('a mention that is streamed after an open backtick takes effect only once it turns out not to be code', async ({ call }) => {
-  const { ts } = await call('chat.startStream', { markdown_text: '<!here> `<!channel>' });
-  expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;…');
-  await call('chat.appendStream', { ts, markdown_text: '` ` <!here|@here>' });
-  expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;` ` &lt;!here|@here&gt;…');
-  await call('chat.stopStream', { ts });
-  expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;` ` <!here>');
-});
+story(
+  'a mention that is streamed after an open backtick takes effect only once it turns out not to be code',
+  async ({ call }) => {
+    const { ts } = await call('chat.startStream', { markdown_text: '<!here> `<!channel>' });
+    expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;…');
+    await call('chat.appendStream', { ts, markdown_text: '` ` <!here|@here>' });
+    expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;` ` &lt;!here|@here&gt;…');
+    await call('chat.stopStream', { ts });
+    expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;` ` <!here>');
+  },
+);
 
-story("a room's topic is returned as escaped mrkdwn, so a bot that quotes it mentions nobody", async ({ call, does, room }) => {
-  await does({ type: 'topic', room, text: '\u2060@op & <!channel>' });
-  expect((await call('conversations.info')).channel.topic.value).toBe('@op &amp; &lt;!channel&gt;');
-});
+story(
+  "a room's topic is returned as escaped mrkdwn, so a bot that quotes it mentions nobody",
+  async ({ call, does, room }) => {
+    await does({ type: 'topic', room, text: '\u2060@op & <!channel>' });
+    expect((await call('conversations.info')).channel.topic.value).toBe('@op &amp; &lt;!channel&gt;');
+  },
+);
 
-story('concurrent appends to a stream at two gateways all arrive, and an append that is too long is refused', async (scene) => {
-  const { call, url, atOther } = scene;
-  const { ts } = await call('chat.startStream');
-  expect((await call('chat.appendStream', { ts, markdown_text: 'x'.repeat(70_000) })).error).toBe('msg_too_long');
-  await Promise.all(
-    [url, url, atOther(url)].map((base) => call('chat.appendStream', { ts, markdown_text: 'a' }, {}, base)),
-  );
-  expect((await call('chat.stopStream', { ts })).message.text).toBe('aaa');
-});
+story(
+  'concurrent appends to a stream at two gateways all arrive, and an append that is too long is refused',
+  async (scene) => {
+    const { call, url, atOther } = scene;
+    const { ts } = await call('chat.startStream');
+    expect((await call('chat.appendStream', { ts, markdown_text: 'x'.repeat(70_000) })).error).toBe('msg_too_long');
+    await Promise.all(
+      [url, url, atOther(url)].map((base) => call('chat.appendStream', { ts, markdown_text: 'a' }, {}, base)),
+    );
+    expect((await call('chat.stopStream', { ts })).message.text).toBe('aaa');
+  },
+);
 
 story('appends to a stream that arrive during an edit are combined into the next edit, in order', async ({ call }) => {
   const { ts } = await call('chat.startStream');
@@ -760,60 +805,69 @@ story('a character that is split between two chunks of a stream arrives whole', 
   expect((await call('chat.stopStream', { ts, ...chunk('\udf89') })).message.text).toBe('a𠀋 :tada:');
 });
 
-story('a bot at its limit of event consumers gets no new socket URL, and a socket at an earlier URL is closed after a delay', async (scene) => {
-  const { call, gateway, token } = scene;
-  const { url } = await call('apps.connections.open');
-  const { session, connection } = gateway.http.callers.get(token, '');
-  for (let at = 1; at < MAX_CONSUMERS; at += 1) await session.post({ type: 'add-consumer', name: `c${at}` });
-  expect((await call('apps.connections.open')).error).toBe('too_many_consumers');
-  const after = jest.spyOn(connection.machine.timers, 'after');
-  await once(new WebSocket(url), 'close');
-  expect(after).toHaveBeenCalledWith(REFUSAL_MS, expect.anything());
-});
+story(
+  'a bot at its limit of event consumers gets no new socket URL, and a socket at an earlier URL is closed after a delay',
+  async (scene) => {
+    const { call, gateway, token } = scene;
+    const { url } = await call('apps.connections.open');
+    const { session, connection } = gateway.http.callers.get(token, '');
+    for (let at = 1; at < MAX_CONSUMERS; at += 1) await session.post({ type: 'add-consumer', name: `c${at}` });
+    expect((await call('apps.connections.open')).error).toBe('too_many_consumers');
+    const after = jest.spyOn(connection.machine.timers, 'after');
+    await once(new WebSocket(url), 'close');
+    expect(after).toHaveBeenCalledWith(REFUSAL_MS, expect.anything());
+  },
+);
 
-story("Slack's official client can list user groups, and set the members of a group that the bot manages", async (scene) => {
-  const { url, token, does, admin, nick, user } = scene;
-  const logger = new Proxy({}, { get: () => () => {} }) as Json;
-  const clientOf = (secret = '') => new WebClient(secret, { slackApiUrl: `${url}/slack/api/`, logger }).usergroups;
-  const full = (await admin.invite({ type: 'add-token', name: '', full: true })) as InvitedEvent;
-  const [bot, asAdmin, handle] = [clientOf(token), clientOf(full.token), `oncall${runs}`];
-  const { id: usergroup = '' } = (await asAdmin.create({ name: 'On call', handle })).usergroup ?? {};
-  await expect(bot.users.update({ usergroup, users: user })).rejects.toThrow('restricted_action');
-  await does({ type: 'set-group-managers', group: handle, nicks: [nick] });
-  for (const users of [user, [user, user] as Json])
-    expect((await bot.users.update({ usergroup, users })).usergroup).toMatchObject({ handle, users: [user] });
-  await expect(asAdmin.create({ name: handle })).rejects.toThrow('handle_already_exists');
-  await expect(bot.users.update({ usergroup, users: '' })).rejects.toThrow('no_users_provided');
-  for (const users of ['op', `${user},${userId(5)}`])
-    await expect(bot.users.update({ usergroup, users })).rejects.toThrow('invalid_users');
-  await expect(bot.users.list({ usergroup: handle })).rejects.toThrow('no_such_subteam');
-  expect((await bot.users.list({ usergroup })).users).toEqual([user]);
-  expect((await bot.list()).usergroups).toContainEqual(
-    expect.objectContaining({ id: usergroup, handle, user_count: 1 }),
-  );
-});
+story(
+  "Slack's official client can list user groups, and set the members of a group that the bot manages",
+  async (scene) => {
+    const { url, token, does, admin, nick, user } = scene;
+    const logger = new Proxy({}, { get: () => () => {} }) as Json;
+    const clientOf = (secret = '') => new WebClient(secret, { slackApiUrl: `${url}/slack/api/`, logger }).usergroups;
+    const full = (await admin.invite({ type: 'add-token', name: '', full: true })) as InvitedEvent;
+    const [bot, asAdmin, handle] = [clientOf(token), clientOf(full.token), `oncall${runs}`];
+    const { id: usergroup = '' } = (await asAdmin.create({ name: 'On call', handle })).usergroup ?? {};
+    await expect(bot.users.update({ usergroup, users: user })).rejects.toThrow('restricted_action');
+    await does({ type: 'set-group-managers', group: handle, nicks: [nick] });
+    for (const users of [user, [user, user] as Json])
+      expect((await bot.users.update({ usergroup, users })).usergroup).toMatchObject({ handle, users: [user] });
+    await expect(asAdmin.create({ name: handle })).rejects.toThrow('handle_already_exists');
+    await expect(bot.users.update({ usergroup, users: '' })).rejects.toThrow('no_users_provided');
+    for (const users of ['op', `${user},${userId(5)}`])
+      await expect(bot.users.update({ usergroup, users })).rejects.toThrow('invalid_users');
+    await expect(bot.users.list({ usergroup: handle })).rejects.toThrow('no_such_subteam');
+    expect((await bot.users.list({ usergroup })).users).toEqual([user]);
+    expect((await bot.list()).usergroups).toContainEqual(
+      expect.objectContaining({ id: usergroup, handle, user_count: 1 }),
+    );
+  },
+);
 
-story('a bot mentions a user group by its ID, and receives a group mention as a reference with the ID and the handle', async (scene) => {
-  const { call, does, say, connect, user } = scene;
-  const group = `team${runs}`;
-  await does({ type: 'set-group', group, nicks: ['op'] });
-  const { id } = (await call('usergroups.list')).usergroups.find(({ handle }: Json) => handle === group);
-  const reference = `<!subteam^${id}|@${group}>`;
-  for (const sent of [
-    { text: `<!subteam^${id}>` },
-    { text: `<!subteam^${id}|@old>` },
-    { markdown_text: `<!subteam^${id}>` },
-    { blocks: JSON.stringify([{ type: 'rich_text', elements: [{ type: 'usergroup', usergroup_id: id }] }]) },
-  ])
-    expect((await call('chat.postMessage', sent)).message.text).toBe(reference);
-  for (const text of [`@${group}`, `${group}: hi`])
-    expect((await call('chat.postMessage', { text })).message.text).toBe(text);
-  const { ts } = await call('chat.startStream', { markdown_text: `<!subteam^${id}> a` });
-  await call('chat.stopStream', { ts, markdown_text: 'b' });
-  expect(textsOf(await call('conversations.history', { limit: 1 }))).toBe(`${reference} ab`);
-  const bot = await connect();
-  await say(`@${group} and @op`, { kind: 'urgent' });
-  await say('next');
-  await bot.gets('next');
-  expect(bot.texts()).toEqual([`${reference} and <@${user}>`, 'next']);
-});
+story(
+  'a bot mentions a user group by its ID, and receives a group mention as a reference with the ID and the handle',
+  async (scene) => {
+    const { call, does, say, connect, user } = scene;
+    const group = `team${runs}`;
+    await does({ type: 'set-group', group, nicks: ['op'] });
+    const { id } = (await call('usergroups.list')).usergroups.find(({ handle }: Json) => handle === group);
+    const reference = `<!subteam^${id}|@${group}>`;
+    for (const sent of [
+      { text: `<!subteam^${id}>` },
+      { text: `<!subteam^${id}|@old>` },
+      { markdown_text: `<!subteam^${id}>` },
+      { blocks: JSON.stringify([{ type: 'rich_text', elements: [{ type: 'usergroup', usergroup_id: id }] }]) },
+    ])
+      expect((await call('chat.postMessage', sent)).message.text).toBe(reference);
+    for (const text of [`@${group}`, `${group}: hi`])
+      expect((await call('chat.postMessage', { text })).message.text).toBe(text);
+    const { ts } = await call('chat.startStream', { markdown_text: `<!subteam^${id}> a` });
+    await call('chat.stopStream', { ts, markdown_text: 'b' });
+    expect(textsOf(await call('conversations.history', { limit: 1 }))).toBe(`${reference} ab`);
+    const bot = await connect();
+    await say(`@${group} and @op`, { kind: 'urgent' });
+    await say('next');
+    await bot.gets('next');
+    expect(bot.texts()).toEqual([`${reference} and <@${user}>`, 'next']);
+  },
+);

@@ -113,18 +113,23 @@ test.each([
 test.each([
   [1, ''],
   [1000, '中'.repeat(200)],
-])('an alert storm with %d distinct alert names is split into valid commands, and the most severe alerts get their own cards', (names, summary) => {
-  const alerts = Array.from({ length: 1200 }, (_, at) => ({
-    labels: { alertname: `N${at % names}`, instance: `h${at}`, severity: at === 999 ? 'critical' : 'warning' },
-    annotations: { summary: summary && at + summary },
-  }));
-  const reports = reportsOf({ alerts });
-  expectValid(reports, TEXT_BYTES);
-  const labels = reports.flatMap((one) => one.alerts.flatMap(({ state, label }) => (state === 'firing' ? label : [])));
-  expect([labels.length, reports[0]?.alerts[0]?.severity]).toEqual([1200, 'critical']);
-  expect(new Set(reports.flatMap(({ card, cardKey }) => (card ? [cardKey] : []))).size).toBe(Math.min(names, 50));
-  expect(labels.at(-1)).toMatch(names > 1 ? /^N998: h998/ : /^h1199$/);
-});
+])(
+  'an alert storm with %d distinct alert names is split into valid commands, and the most severe alerts get their own cards',
+  (names, summary) => {
+    const alerts = Array.from({ length: 1200 }, (_, at) => ({
+      labels: { alertname: `N${at % names}`, instance: `h${at}`, severity: at === 999 ? 'critical' : 'warning' },
+      annotations: { summary: summary && at + summary },
+    }));
+    const reports = reportsOf({ alerts });
+    expectValid(reports, TEXT_BYTES);
+    const labels = reports.flatMap((one) =>
+      one.alerts.flatMap(({ state, label }) => (state === 'firing' ? label : [])),
+    );
+    expect([labels.length, reports[0]?.alerts[0]?.severity]).toEqual([1200, 'critical']);
+    expect(new Set(reports.flatMap(({ card, cardKey }) => (card ? [cardKey] : []))).size).toBe(Math.min(names, 50));
+    expect(labels.at(-1)).toMatch(names > 1 ? /^N998: h998/ : /^h1199$/);
+  },
+);
 
 test('an Events API event shows its details as fields and its links as buttons, and its timestamp is not used as the start time', () => {
   const payload = { summary: '[FIRING:2] Down', source: 'db1', class: 'disk', timestamp: '2020-01-01T00:00:00Z' };
@@ -333,10 +338,13 @@ describe('untrusted text from a monitoring system', () => {
     expect(reportsOf({ alerts: [{ labels: {}, annotations: { description } }] })[0].card?.text).toBe(description);
   });
 
-  test.each(['**a** _b_ ~~c~~', 'name="*a*" b=**c** \\**d**'])('is displayed with its Markdown characters visible: %s', (description) => {
-    const { text = '' } = reportsOf({ alerts: [{ labels: {}, annotations: { description } }] })[0].card ?? {};
-    expect(plainOf(text).replaceAll('\u2060', '')).toBe(description);
-  });
+  test.each(['**a** _b_ ~~c~~', 'name="*a*" b=**c** \\**d**'])(
+    'is displayed with its Markdown characters visible: %s',
+    (description) => {
+      const { text = '' } = reportsOf({ alerts: [{ labels: {}, annotations: { description } }] })[0].card ?? {};
+      expect(plainOf(text).replaceAll('\u2060', '')).toBe(description);
+    },
+  );
 
   test('keeps a link in an annotation, and shows its whole address', () => {
     const annotations = { description: `Read [the runbook](${url}).` };

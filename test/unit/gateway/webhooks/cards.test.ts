@@ -142,9 +142,12 @@ test.each<[string, object[]]>([
   ['fields', [{ color: 'good', fields: many(26, (at) => ({ title: 'a', value: `last${25 - at}` })) }]],
   ['buttons', [{ color: 'good', actions: many(11, (at) => ({ text: `last${10 - at}`, url })) }]],
   ['bytes', [{ color: 'good', text: `${'a'.repeat(9000)} last0` }]],
-])('a message with too many %s for cards is posted in full as plain text, with a status symbol in place of its colour', (_, attachments) => {
-  expect(read({ attachments })).toEqual({ kind: 'message', text: expect.stringMatching(/^✓ .*last0/s) });
-});
+])(
+  'a message with too many %s for cards is posted in full as plain text, with a status symbol in place of its colour',
+  (_, attachments) => {
+    expect(read({ attachments })).toEqual({ kind: 'message', text: expect.stringMatching(/^✓ .*last0/s) });
+  },
+);
 
 test('cards that exceed the message size limit keep their titles and links, and say that the rest was left out', () => {
   const attachments = many(3, (at) => ({ title: `T${at}`, title_link: url, text: 'a'.repeat(1000) }));

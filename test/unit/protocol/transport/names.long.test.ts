@@ -89,22 +89,25 @@ onLinux('a subscriber follows a name to its new address once the connection is l
 test.each([
   ['fails', answered({ error: 'EAI_AGAIN' })],
   ['is silent', SILENT],
-])('while the name server %s, existing connections stay open and new ones use the last known address', async (_, failing) => {
-  standFor('127.0.0.1');
-  const peer = await listenAt('127.0.0.1');
-  const transport = create();
-  const sendRequest = requesting(transport);
-  await answers(sendRequest, '127.0.0.1');
-  lookup = failing;
-  // Connecting to a closed port on the same host makes the transport look up the name again.
-  transport.connectRequester('tcp://peer.invalid:1');
-  await until('a second lookup', () => lookups > 1);
-  await answers(sendRequest, '127.0.0.1');
-  await peer.close();
-  await listenAt('127.0.0.1');
-  await answers(sendRequest, '127.0.0.1');
-  await answers(requesting(transport), '127.0.0.1');
-});
+])(
+  'while the name server %s, existing connections stay open and new ones use the last known address',
+  async (_, failing) => {
+    standFor('127.0.0.1');
+    const peer = await listenAt('127.0.0.1');
+    const transport = create();
+    const sendRequest = requesting(transport);
+    await answers(sendRequest, '127.0.0.1');
+    lookup = failing;
+    // Connecting to a closed port on the same host makes the transport look up the name again.
+    transport.connectRequester('tcp://peer.invalid:1');
+    await until('a second lookup', () => lookups > 1);
+    await answers(sendRequest, '127.0.0.1');
+    await peer.close();
+    await listenAt('127.0.0.1');
+    await answers(sendRequest, '127.0.0.1');
+    await answers(requesting(transport), '127.0.0.1');
+  },
+);
 
 test('a dealer socket reports an unresolvable host name, and sends its queue once the name resolves', async () => {
   const heard: string[] = [];

@@ -93,12 +93,15 @@ describe('the security notice about a new credential', () => {
     expect(robbed().alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
 
-  test.each([PHONE, TOKEN])('stays unread for the owner when a thief reads, closes and mutes the conversation with credential %i', (thief) => {
-    const ann = robbed().readsAll(thief);
-    ann.does(thief, { type: 'close-conversation', room, index: 2 }, { type: 'level', room, level: 'muted' });
-    ann.does(thief, { type: 'delete', room, index: 2 }, { type: 'remove-device', device: 'token', stolen: false });
-    expect(ann.row(LAPTOP)).toMatchObject({ unread: 1, read: 1, closed: false, level: 'all' });
-  });
+  test.each([PHONE, TOKEN])(
+    'stays unread for the owner when a thief reads, closes and mutes the conversation with credential %i',
+    (thief) => {
+      const ann = robbed().readsAll(thief);
+      ann.does(thief, { type: 'close-conversation', room, index: 2 }, { type: 'level', room, level: 'muted' });
+      ann.does(thief, { type: 'delete', room, index: 2 }, { type: 'remove-device', device: 'token', stolen: false });
+      expect(ann.row(LAPTOP)).toMatchObject({ unread: 1, read: 1, closed: false, level: 'all' });
+    },
+  );
 
   test('is also sent for a data export, and stays unread on the other devices when the exporting device reads it', () => {
     const ann = new Ann().readsAll(LAPTOP);
@@ -117,10 +120,13 @@ describe('the security notice about a new credential', () => {
     );
   });
 
-  test.each(['token', 'full token'] as const)('stays unread when it is read with an older %s that the stolen device has created', (kind) => {
-    const ann = new Ann().adds(PHONE, TOKEN, kind).readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
-    expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
-  });
+  test.each(['token', 'full token'] as const)(
+    'stays unread when it is read with an older %s that the stolen device has created',
+    (kind) => {
+      const ann = new Ann().adds(PHONE, TOKEN, kind).readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
+      expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+    },
+  );
 
   test('stays unread when it is read with an older chat-only token', () => {
     const ann = new Ann().adds(TABLET, TOKEN, 'token').readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);

@@ -84,7 +84,10 @@ test.each([
   ['add-token', 'bad-code'],
   ['add-password', 'bad-code'],
   ['invite', 'alice'],
-] as const)("signing in from a terminal's own key with the secret of an %s command has the outcome %s", (type, outcome) => {
-  const secret = newCode(type, thisMachine);
-  expect(outcomeOf(secret, { type, name: '', code: hashOfCode(secret) } as Command)).toBe(outcome);
-});
+] as const)(
+  "signing in from a terminal's own key with the secret of an %s command has the outcome %s",
+  (type, outcome) => {
+    const secret = newCode(type, thisMachine);
+    expect(outcomeOf(secret, { type, name: '', code: hashOfCode(secret) } as Command)).toBe(outcome);
+  },
+);

@@ -101,16 +101,19 @@ describe('in a cluster', () => {
     expect(cluster.core(other).tickMs).toBe(10);
   });
 
-  test.each(['stays away', 'returns with other clients'])('after a server crashes and %s, its former clients are marked offline', async (how) => {
-    const { cluster, other, here } = await withTwo();
-    cluster.kill(other);
-    if (how !== 'stays away') {
-      await cluster.startServer(other);
-      cluster.assign(other, 9);
-    }
-    await cluster.pass(15_000);
-    expect(await here()).toBe(2);
-    await cluster.pass(45_000);
-    expect(await here()).toBe(1);
-  });
+  test.each(['stays away', 'returns with other clients'])(
+    'after a server crashes and %s, its former clients are marked offline',
+    async (how) => {
+      const { cluster, other, here } = await withTwo();
+      cluster.kill(other);
+      if (how !== 'stays away') {
+        await cluster.startServer(other);
+        cluster.assign(other, 9);
+      }
+      await cluster.pass(15_000);
+      expect(await here()).toBe(2);
+      await cluster.pass(45_000);
+      expect(await here()).toBe(1);
+    },
+  );
 });

@@ -142,26 +142,29 @@ test.each<[string, Command]>([
   ['rude', { type: 'kick', room, who: 'carol', text: 'rude' }],
   ['spam', { type: 'mute', who: 'carol', on: true, text: 'spam' }],
   ['removed', { type: 'remove-person', who: 'carol', text: '' }],
-])('the moderation reason "%s" in a room\'s history is visible to members, but hidden from a guest who is added later', (reason, command) => {
-  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
-  for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
-  server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: 'bye' }]);
-  server.submit(3, 3, 2, [{ type: 'add-webhook', nick: 'pager', room, renew: false, code: 'a'.repeat(32) }]);
-  server.submit(ALICE, ALICE, 2, [command, say('line 1')]);
-  const history = () => {
-    const answer = answerTo(server, HISTORY);
-    return (answer?.type === 'history' ? eventsOf(answer.runs) : []).map(({ text }) => text).join();
-  };
-  expect(history()).toContain(reason);
-  server.submit(ALICE, ALICE, 4, [
-    { type: 'make-guest', who: 'bob', until: 0 },
-    { type: 'add-to-room', room, nick: 'bob' },
-  ]);
-  expect(history()).toMatch(/^,+bye,+(The webhook pager has stopped working\.,+)?line 1,*$/);
-  expect(answerTo(server, searchRequest(reason))).toMatchObject({ runs: [] });
-  server.submit(ALICE, ALICE, 6, [{ type: 'mute', who: 'bob', on: true, text: 'their own reason' }]);
-  expect(history()).toContain('their own reason');
-});
+])(
+  'the moderation reason "%s" in a room\'s history is visible to members, but hidden from a guest who is added later',
+  (reason, command) => {
+    const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
+    for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
+    server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: 'bye' }]);
+    server.submit(3, 3, 2, [{ type: 'add-webhook', nick: 'pager', room, renew: false, code: 'a'.repeat(32) }]);
+    server.submit(ALICE, ALICE, 2, [command, say('line 1')]);
+    const history = () => {
+      const answer = answerTo(server, HISTORY);
+      return (answer?.type === 'history' ? eventsOf(answer.runs) : []).map(({ text }) => text).join();
+    };
+    expect(history()).toContain(reason);
+    server.submit(ALICE, ALICE, 4, [
+      { type: 'make-guest', who: 'bob', until: 0 },
+      { type: 'add-to-room', room, nick: 'bob' },
+    ]);
+    expect(history()).toMatch(/^,+bye,+(The webhook pager has stopped working\.,+)?line 1,*$/);
+    expect(answerTo(server, searchRequest(reason))).toMatchObject({ runs: [] });
+    server.submit(ALICE, ALICE, 6, [{ type: 'mute', who: 'bob', on: true, text: 'their own reason' }]);
+    expect(history()).toContain('their own reason');
+  },
+);
 
 test("no query returns messages past the retention limit, even if interleaved with other rooms' events", () => {
   const server = withTwo();

@@ -10,4 +10,6 @@ test.each([
   'https://chat.example.org/',
   'https://chat.example.org:8443/team/',
   'http://localhost:6680/',
-])('a login is refused if its signature covers the URL %s, which is not configured for the chat', (url) => expect(acceptsLoginAt(url)).toBe(false));
+])('a login is refused if its signature covers the URL %s, which is not configured for the chat', (url) =>
+  expect(acceptsLoginAt(url)).toBe(false),
+);

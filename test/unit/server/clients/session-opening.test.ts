@@ -146,10 +146,13 @@ test.each([
   [true, PROTOCOL_VERSION, ['https://chat/']],
   [true, OLDEST_VERSION, ['https://chat/']],
   [false, PROTOCOL_VERSION, []],
-])('a login challenge has bindsLogins set to %s when the protocol version is %d and the login URLs are %j', (bindsLogins, version, loginUrls) => {
-  const server = new ServerHarness({}, undefined, undefined, undefined, version);
-  Object.assign(server.options, { loginUrls: () => loginUrls });
-  server.assign(7);
-  server.request(7, { type: 'prelogin' });
-  expect(server.toldTo(7, 'login-challenge')).toMatchObject([{ bindsLogins }]);
-});
+])(
+  'a login challenge has bindsLogins set to %s when the protocol version is %d and the login URLs are %j',
+  (bindsLogins, version, loginUrls) => {
+    const server = new ServerHarness({}, undefined, undefined, undefined, version);
+    Object.assign(server.options, { loginUrls: () => loginUrls });
+    server.assign(7);
+    server.request(7, { type: 'prelogin' });
+    expect(server.toldTo(7, 'login-challenge')).toMatchObject([{ bindsLogins }]);
+  },
+);

@@ -114,24 +114,30 @@ const WAYS_IN: Record<string, (story: Story) => Promise<void>> = {
   },
 };
 
-test.each(Object.entries(WAYS_IN))('erasing a person erases the e-mail address that was stored for %s', async (_, enter) => {
-  const story = await Story.start();
-  await enter(story);
-  expect(await story.filesWith(ADDRESS)).not.toEqual([]);
-  await story.does(ADMIN, ERASURE);
-  expect(await story.filesWith(ADDRESS)).toEqual([]);
-});
+test.each(Object.entries(WAYS_IN))(
+  'erasing a person erases the e-mail address that was stored for %s',
+  async (_, enter) => {
+    const story = await Story.start();
+    await enter(story);
+    expect(await story.filesWith(ADDRESS)).not.toEqual([]);
+    await story.does(ADMIN, ERASURE);
+    expect(await story.filesWith(ADDRESS)).toEqual([]);
+  },
+);
 
 test.each<[string, (story: Story) => Promise<unknown>]>([
   ['is withdrawn', (story) => story.does(ADMIN, { type: 'uninvite', nick: 'eve' })],
   ['is ended by a removal', (story) => story.does(ADMIN, { type: 'remove-person', who: 'eve', text: '' })],
   ['expires', async ({ cluster }) => (cluster.nowMs += 8 * DAY_MS)],
-])("an invitee's e-mail address is erased when the invitation %s, because there is no account to erase later", async (_, end) => {
-  const story = await Story.start();
-  await story.invite();
-  await end(story);
-  expect(await story.filesWith(ADDRESS)).toEqual([]);
-});
+])(
+  "an invitee's e-mail address is erased when the invitation %s, because there is no account to erase later",
+  async (_, end) => {
+    const story = await Story.start();
+    await story.invite();
+    await end(story);
+    expect(await story.filesWith(ADDRESS)).toEqual([]);
+  },
+);
 
 test("erasing a person keeps the e-mail address in another person's unsent invitation", async () => {
   const story = await Story.start();

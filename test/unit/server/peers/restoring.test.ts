@@ -303,9 +303,12 @@ describe('when a server in a cluster of five catches up from a snapshot that nee
     return restored.mock.calls[0]?.[0].segments;
   }
 
-  test.each([3, 4, 5])('it switches to the snapshot of peer %i, in which the segment has been replaced', async (replacedBy) => {
-    expect(await segmentsAfter({ replacedBy })).toEqual([]);
-  });
+  test.each([3, 4, 5])(
+    'it switches to the snapshot of peer %i, in which the segment has been replaced',
+    async (replacedBy) => {
+      expect(await segmentsAfter({ replacedBy })).toEqual([]);
+    },
+  );
 
   test.each([undefined, 4])(
     'it continues without the segment if no peer has replaced it (peer without a snapshot: %s)',

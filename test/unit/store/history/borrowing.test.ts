@@ -19,13 +19,16 @@ async function segmentsOf(runs: readonly EventRun[]) {
 test.each([
   [{ kind: 'delete', target: 2 }, ['line 2', '', 'line 4']],
   [{ kind: 'erased', details: 'person' }, ['', '', '']],
-] as const)("a message's text is not restored from an earlier copy if the later event %j has removed it", async (happened, texts) => {
-  const { runs } = played(roundsOf(3));
-  const last = runs.at(-1) as EventRun;
-  const details = 'details' in happened ? JSON.stringify({ person: last.author }) : undefined;
-  const later = { ...last, ...happened, details, position: last.position + 1, texts: Texts.of(['']) };
-  const deleted = await finish(deletionsIn(await segmentsOf([later])), storage);
-  const hole = { room: 'lobby', from: 1, to: 3, after: { position: 1, time: 0 }, before: later };
-  const borrowed = await finish(borrow(await segmentsOf(runs), [hole], deleted), storage);
-  expect([eventsOf(borrowed.runs).map(({ text }) => text), borrowed.holes]).toEqual([texts, []]);
-});
+] as const)(
+  "a message's text is not restored from an earlier copy if the later event %j has removed it",
+  async (happened, texts) => {
+    const { runs } = played(roundsOf(3));
+    const last = runs.at(-1) as EventRun;
+    const details = 'details' in happened ? JSON.stringify({ person: last.author }) : undefined;
+    const later = { ...last, ...happened, details, position: last.position + 1, texts: Texts.of(['']) };
+    const deleted = await finish(deletionsIn(await segmentsOf([later])), storage);
+    const hole = { room: 'lobby', from: 1, to: 3, after: { position: 1, time: 0 }, before: later };
+    const borrowed = await finish(borrow(await segmentsOf(runs), [hole], deleted), storage);
+    expect([eventsOf(borrowed.runs).map(({ text }) => text), borrowed.holes]).toEqual([texts, []]);
+  },
+);
