@@ -1,4 +1,4 @@
-/** Whatever a client asks, it gets only messages that it may read and that the room still keeps. */
+/** Tests that no kind of request returns messages that the client may not read, or that are past the room's retention. */
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
@@ -88,7 +88,7 @@ test('a member who has left a public room still gets its messages in a replay', 
   expect(messagesFor(server, REPLAY)).toEqual([1]);
 });
 
-/** Alice sends these commands while the server reads the disk to answer Bob. */
+/** Bob sends the query. While the server is reading the disk to answer it, Alice submits the given commands. */
 async function duringRead(query: ClientRequest, commands: readonly Command[]): Promise<ServerHarness> {
   const server = withTwo({ snapshotBytes: 4000 });
   server.submit(ALICE, ALICE, 2, [PRIVATE]);
@@ -99,7 +99,7 @@ async function duringRead(query: ClientRequest, commands: readonly Command[]): P
   }
   expect(answerTo(server, query)).toBeUndefined();
   server.submit(ALICE, ALICE, 13, commands);
-  // A search waits for the index, which reads one segment after the other.
+  // Take many steps, because a search must wait for the index, which reads one segment at a time.
   for (let step = 0; step < 20; step += 1) {
     server.pass(20);
     await server.work();
@@ -125,7 +125,7 @@ test.each([HISTORY, THREAD, SEARCH, REPLAY])(
   },
 );
 
-test('a guest finds a former member only by the username in their messages, and can stop ignoring them', () => {
+test("a guest can search for a former member's messages only by the old username, and can still stop ignoring that member", () => {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
   for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
   server.submit(ALICE, ALICE, 2, [{ type: 'make-guest', who: 'bob', until: 0 }]);
@@ -142,26 +142,29 @@ test.each<[string, Command]>([
   ['rude', { type: 'kick', room, who: 'carol', text: 'rude' }],
   ['spam', { type: 'mute', who: 'carol', on: true, text: 'spam' }],
   ['removed', { type: 'remove-person', who: 'carol', text: '' }],
-])('a guest who is added later does not read the reason "%s" in the history, but a member does', (reason, command) => {
-  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
-  for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
-  server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: 'bye' }]);
-  server.submit(3, 3, 2, [{ type: 'add-webhook', nick: 'pager', room, renew: false, code: 'a'.repeat(32) }]);
-  server.submit(ALICE, ALICE, 2, [command, say('line 1')]);
-  const history = () => {
-    const answer = answerTo(server, HISTORY);
-    return (answer?.type === 'history' ? eventsOf(answer.runs) : []).map(({ text }) => text).join();
-  };
-  expect(history()).toContain(reason);
-  server.submit(ALICE, ALICE, 4, [
-    { type: 'make-guest', who: 'bob', until: 0 },
-    { type: 'add-to-room', room, nick: 'bob' },
-  ]);
-  expect(history()).toMatch(/^,+bye,+(The webhook pager has stopped working\.,+)?line 1,*$/);
-  expect(answerTo(server, searchRequest(reason))).toMatchObject({ runs: [] });
-  server.submit(ALICE, ALICE, 6, [{ type: 'mute', who: 'bob', on: true, text: 'their own reason' }]);
-  expect(history()).toContain('their own reason');
-});
+])(
+  'the moderation reason "%s" in a room\'s history is visible to members, but hidden from a guest who is added later',
+  (reason, command) => {
+    const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
+    for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
+    server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: 'bye' }]);
+    server.submit(3, 3, 2, [{ type: 'add-webhook', nick: 'pager', room, renew: false, code: 'a'.repeat(32) }]);
+    server.submit(ALICE, ALICE, 2, [command, say('line 1')]);
+    const history = () => {
+      const answer = answerTo(server, HISTORY);
+      return (answer?.type === 'history' ? eventsOf(answer.runs) : []).map(({ text }) => text).join();
+    };
+    expect(history()).toContain(reason);
+    server.submit(ALICE, ALICE, 4, [
+      { type: 'make-guest', who: 'bob', until: 0 },
+      { type: 'add-to-room', room, nick: 'bob' },
+    ]);
+    expect(history()).toMatch(/^,+bye,+(The webhook pager has stopped working\.,+)?line 1,*$/);
+    expect(answerTo(server, searchRequest(reason))).toMatchObject({ runs: [] });
+    server.submit(ALICE, ALICE, 6, [{ type: 'mute', who: 'bob', on: true, text: 'their own reason' }]);
+    expect(history()).toContain('their own reason');
+  },
+);
 
 test("no query returns messages past the retention limit, even if interleaved with other rooms' events", () => {
   const server = withTwo();

@@ -41,7 +41,7 @@ class LosingDisk extends MemoryDisk {
 test.each([
   ['the last-write marker', async () => [LAST_WRITE_MARKER]],
   ['each journal file', async (disk: Disk) => (await disk.list('journal')).map((name) => `journal/${name}`)],
-])('when %s is deleted at any moment, writes go on, and the journal is written anew', async (_, choose) => {
+])('when %s is deleted at any moment, writes continue, and the journal is rewritten', async (_, choose) => {
   for (let calls = 1; ; calls += 1) {
     const disk = new LosingDisk(choose);
     await Journal.create(disk);
@@ -58,7 +58,7 @@ test.each([
   }
 });
 
-test('a real file that is deleted between its opening and its first durable write takes the write', async () => {
+test('a durable write succeeds on a real file that was deleted after it was opened', async () => {
   const disk = new FolderDisk(folders.next());
   await disk.makeFolder('');
   await using(await disk.open('file', true), async (file) => {
