@@ -1,16 +1,18 @@
 /**
- * Who may ask and do what. A new command or query fails here until it has a row. Write the row from what is right.
+ * Tests the access rules with two tables: which kind of user may send each command, and which may see the result of each query.
+ * A new command or query fails here until it has a row. Write that row from the intended rule, not from the test's output.
  *
- * R is a public room, P a private one, and C one's own conversation with Dora. Only the owner has one, and the removed and the lost.
+ * The letters in a cell are the places where access is allowed: R is a public room, P a private room, and C the user's own
+ * conversation with the member Dora. Only `owner`, `removed` and `lost` have such a conversation. The columns are:
  *
  *   admin     is in R                              reader    only reads, in an open cluster; all others are in a closed one
- *   owner     a member who runs R and P            invited   has a link and a place in P, and comes without the link
+ *   owner     a member who moderates R and P       invited   was invited to the chat and to P, but connects without the link
  *   member    is in R and P                        removed   was an admin, in R and P
- *   outsider  a member who is in R                 lost      a device of a recovered admin, who is in R and P
- *   anonymous is in R                              stranger  has the key file
- *   bot       the owner's; is in P                 webhook   the owner's; is in P, and whichever room it names means that one
+ *   outsider  a member who is only in R            lost      a revoked device of a recovered admin, who is in R and P
+ *   anonymous is in R                              stranger  has the cluster's key file, but no account
+ *   bot       belongs to `owner`; is in P          webhook   belongs to `owner`; posts to P, whichever room it names
  *
- * The guest is in P, and has no column: they may do what the member may, except in R, and except for `NOT_FOR_GUESTS`.
+ * A guest is in P, and has no column: a guest may do what `member` may, except in R, and except for `NOT_FOR_GUESTS`.
  */
 
 import { type Command, GroupCommand, type Open } from '../../../src/chat/api/commands';
@@ -178,7 +180,10 @@ const COMMANDS = `
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
 
-/** Whether each query's result reveals R, P or C. `similar` suggests Dora. `deliver` stands for live events. */
+/**
+ * The places (R, P or C) that each query reveals to each kind of user. For `similar`, the question is whether it suggests Dora. The row
+ * `deliver` is about live events, which need no query.
+ */
 const QUERIES = `
                      admin  owner  member outsider anonymous bot webhook reader  invited  removed  lost  stranger
   history            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -323,7 +328,7 @@ const PLACES = { R: 'public', P: 'private', C: '@dora' };
 const numberOf = (who: Who) => [...KINDS, 'dora', 'erin'].indexOf(who) + 1;
 
 interface Stage {
-  /** @param how its `code` is in plain text, not hashed */
+  /** Opens a session for this user. Pass `how.code` in plain text, not as a hash. */
   open(who: Who, how?: Partial<Pick<Open, 'code' | 'anonymous' | 'visit' | 'resume'>>): void;
   does(who: Who, ...commands: readonly Command[]): void;
 }
@@ -346,7 +351,7 @@ const lock = (name: string, room: string, text: string): Command => ({
 });
 
 const secretOf = (name: string) => idOfSecret(name);
-/** An upload that has all its chunks. */
+/** The row of an upload whose chunks have all arrived. */
 const WHOLE = {
   number: 1,
   share: '',
@@ -371,7 +376,7 @@ const HEARTBEAT = {
   ...{ isRestarted: false, isOverdue: false },
 };
 
-/** An urgent message that has called nobody. */
+/** The row of an urgent message that has not paged anybody. */
 const URGENT = {
   ...{ index: 1, position: 1, root: 1, author: 0, payer: keyFor(id(1)), people: [], groups: [], called: [] },
   state: 'waiting',
@@ -380,7 +385,7 @@ const URGENT = {
   keptUntil: 1,
 } as const;
 
-/** Dora posts in both rooms and in her conversations. */
+/** Makes Dora post in both rooms and in each of her conversations. The texts contain `when`. */
 function speak({ does }: Stage, when: string): void {
   const toPeople = ['owner', 'removed', 'lost'].map((nick) => direct(nick, `${when} in @dora`));
   does('dora', say('public', `${when} in public`), say('private', `${when} in private`), ...toPeople);
@@ -449,7 +454,7 @@ function setScene(stage: Stage): void {
   );
 }
 
-/** Tries to open a session for a role that has none. */
+/** Tries to open a session for the kinds of user that have none after the setup, such as `reader` and `stranger`. */
 function knock({ open }: Stage, who: Kind): void {
   if (who === 'reader') open(who, { visit: 'reading' });
   if (who === 'removed' || who === 'lost') open(who, { resume: true });
@@ -457,7 +462,7 @@ function knock({ open }: Stage, who: Kind): void {
     for (const how of [{}, { visit: 'reading' } as const]) open(who, how);
 }
 
-/** The rows of a table by their names. */
+/** Parses an access table into a map from each row's name to its cells. */
 function rowsOf(table: string): ReadonlyMap<string, readonly string[]> {
   const [head, ...rows] = table
     .trim()
@@ -470,7 +475,7 @@ function rowsOf(table: string): ReadonlyMap<string, readonly string[]> {
   return new Map(rows.map(([name = '', ...cells]) => [name, cells.toSpliced(1, 0, ofGuest(name, cells[2]))]));
 }
 
-/** Compares a row of an access table with the actual permissions. A row without letters concerns no room. */
+/** Compares a row of an access table with the actual permissions. A row with `yes` and `.` is for an action that involves no room. */
 function expectRow(cells: readonly string[], may: (who: Kind, place: string) => boolean): void {
   const cellOf = (who: Kind) => {
     if (cells.includes('.') || cells.includes('yes')) return may(who, '') ? 'yes' : '.';
@@ -485,7 +490,11 @@ const namesIn = (table: string) => new Set([...rowsOf(table).keys()].map((name) 
 
 // ---- Commands, against the state machine --------------------------------------------------------------------------
 
-/** @param own the sender's nick ↵ @param from the position of the sender's consumer */
+/**
+ * Builds a sample command for each row of the access table.
+ * @param own the sender's nick
+ * @param from the current position of the sender's event consumer
+ */
 function commandsFor(room: string, own: string, from: number): Readonly<Record<string, Command>> {
   const [who, nick, text, on, hash] = ['dora', 'dora', 'text', true, { code: code('another') }];
   const message = { type: 'say', room, text, kind: 'message' } as const;
@@ -627,7 +636,7 @@ function worldOf(mode: AccessRules['mode'], kinds: readonly Kind[]): World {
   return world;
 }
 
-/** Adds a gateway that sends mail, and gives a member or guest a mailbox and a code to confirm. */
+/** Adds a gateway that sends mail. If `by` is an admin, member or guest, also gives them an address and a pending confirmation code. */
 function addMail(state: ChatMachine, round: number, by: string): void {
   const [session, { role = 'anonymous' } = {}] = [id(0xd00), state.people.get(by)];
   const gateway = new World().opening(session, '', { visit: 'reading' });
@@ -689,7 +698,7 @@ describe('for commands,', () => {
   );
 });
 
-describe("an admin's credential that only chats", () => {
+describe("an admin's credential that is limited to the scope `chat`", () => {
   const world = worldOf('closed', KINDS);
   const session = id(numberOf('admin'));
   const device = keyFor(session);
@@ -697,7 +706,7 @@ describe("an admin's credential that only chats", () => {
   world.does(id(numberOf('owner')), { type: 'set-room-option', room: 'public', option: 'announcements', on: true });
   const NAMES = [...Object.values(PLACES), '', '*', '!audit', 'dora', 'owner', 'hidden', 'removed'];
 
-  /** The state in which the admin's device has the scope `chat`, and its person has this role. */
+  /** Returns a state in which the admin's device has the scope `chat`, and the admin's account has been given `role`. */
   function stateAs(role: 'admin' | 'member') {
     const state = restored(world.state);
     state.table(Credentials).merge({ id: state.credentialWithKey(device)?.id ?? 0, scope: 'chat' });
@@ -705,7 +714,7 @@ describe("an admin's credential that only chats", () => {
     return state;
   }
 
-  test.each([...namesIn(COMMANDS)] as string[])("has the effect of a member's with the command %s", (name) => {
+  test.each([...namesIn(COMMANDS)] as string[])("has only a member's rights for the command %s", (name) => {
     const outcomesAs = (role: 'admin' | 'member') =>
       Object.values(PLACES).map((place) => {
         const state = stateAs(role);
@@ -720,14 +729,14 @@ describe("an admin's credential that only chats", () => {
     expect(outcomesAs('admin')).toEqual(outcomesAs('member'));
   });
 
-  test.each([...QUERY_KINDS.keys()])("gets a member's answer to the query %s", (what) => {
+  test.each([...QUERY_KINDS.keys()])('gets the same answer as a member to the query %s', (what) => {
     const hidden = String(world.state.personNamed('hidden')?.number);
     const answersAs = (role: 'admin' | 'member') => {
       const context = { state: stateAs(role), ...sender(device, device) };
       const answers = [...NAMES, hidden].flatMap((name) =>
         queriesWith(what, name).map((query) => answerQuery(query, context).answer),
       );
-      // The wording of a refusal differs, and so does the role in the sender's own row.
+      // Ignores the expected differences: the wording of a refusal, and the role in the sender's own row.
       const rows = answers.map((answer) => ('rows' in answer ? answer.rows : answer.code));
       return JSON.stringify(rows).replaceAll(/"(admin|mayInvite)":true/g, '"$1":false');
     };
@@ -735,7 +744,7 @@ describe("an admin's credential that only chats", () => {
   });
 });
 
-describe("with a person's number in place of a nick,", () => {
+describe('when a request identifies a person by number instead of by nick,', () => {
   const world = worldOf('closed', KINDS);
   world.does(id(numberOf('admin')), { type: 'invite-person', nick: 'hidden', code: code('hidden') });
   const numberFor = (nick: string) => world.state.personNamed(nick)?.number ?? 0;
@@ -757,7 +766,7 @@ describe("with a person's number in place of a nick,", () => {
   }
 
   test.each(commands.filter(({ type }) => !/^add-(bot|webhook)$/.test(type)))(
-    '$type has the same effect',
+    'the command $type has the same effect as with the nick',
     ({ type, field }) => {
       const command = Object(commandsFor('public', 'admin', 0)[type]);
       const nick = command[field] || 'dora';
@@ -766,14 +775,14 @@ describe("with a person's number in place of a nick,", () => {
     },
   );
 
-  test('a client may send each query that takes a number', () => {
+  test("each query that names a person passes the client's validation", () => {
     for (const [what, { args }] of QUERY_KINDS) {
       const field = fieldIn(args);
       expect(field && problemIn(queryOf(what, { [field]: 7 }))).toBeUndefined();
     }
   });
 
-  test('a moderator withdraws the invitation of somebody who has not joined the chat', () => {
+  test('a moderator can withdraw the room invitation of somebody who has not joined the chat yet', () => {
     expect(
       outcomeOf('owner', { type: 'kick', room: 'private', who: numberFor('invited'), text: '' })[0],
     ).toBeUndefined();
@@ -803,7 +812,7 @@ describe("with a person's number in place of a nick,", () => {
 
 // ---- Queries, against a server ----------------------------------------------------------------------------------
 
-/** Opens a session with `login`, which reads the whole log and sends the groups. */
+/** Opens a session with one `login` request, which also asks for the whole log and submits the command groups. */
 function logIn(server: ServerHarness, who: Kind, assignment: number, groups: readonly Uint8Array[]): void {
   server.assign(assignment);
   server.request(assignment, { type: 'prelogin' });
@@ -1076,7 +1085,7 @@ describe('for queries,', () => {
   );
 });
 
-describe('for a login with requests,', () => {
+describe('when a login request also carries a read and posts,', () => {
   const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
   const serverFor = (who: Kind) => (who === 'reader' ? open : closed);
   const assignmentOf = (who: Kind) => 1000 + numberOf(who);
@@ -1091,13 +1100,13 @@ describe('for a login with requests,', () => {
     }
   });
 
-  test('its page shows what the access table allows for `read`', () => {
+  test('the returned events are limited to what the access table allows for `read`', () => {
     const hasRead = (who: Kind, room: string) =>
       textsIn(serverFor(who).toldTo(assignmentOf(who), 'page')).includes(`said in ${room}`);
     expectRow(rowsOf(QUERIES).get('read') as readonly string[], hasRead);
   });
 
-  test('its posts are accepted as the access table allows', () => {
+  test('the posts are accepted only where the access table allows them', () => {
     const hasPosted = (who: Kind, room: string) =>
       textsIn(serverFor(who).toldTo(numberOf('dora'), 'deliver')).includes(`${who} logs in to ${room}`);
     expectRow(rowsOf(COMMANDS).get('messages') as readonly string[], hasPosted);

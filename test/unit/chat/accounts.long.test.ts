@@ -16,7 +16,7 @@ const recover = (nick: string): Command => ({ type: 'recover', nick, ...LINK });
 const role = (who: string, to: 'admin' | 'member'): Command => ({ type: 'role', who, role: to });
 const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 
-/** A closed cluster. Alice is its admin. Bob has a second device, a private room, and a conversation with her. */
+/** Creates an invitation-only chat whose admin is Alice. Bob has a second device, a private room, and a conversation with Alice. */
 function team(): World {
   const world = World.withTwo({ offlineAfterMs: 1e12 }).governedBy(ALICE, { mode: 'closed' });
   world.does(
@@ -32,7 +32,7 @@ function team(): World {
 const roomsOfBob = ({ state }: World) => [...(state.people.get(keyFor(BOB))?.rooms.keys() ?? [])];
 
 describe('a removed person', () => {
-  test('loses all sessions and rooms, is told why, and stays out', () => {
+  test('loses all sessions and rooms, is told why, and cannot sign in again', () => {
     const world = team();
     const done = world.does(ALICE, remove('BOB', 'has left us'));
     const refusal = { code: 'removed', message: 'alice has removed you from this chat: has left us' };
@@ -66,7 +66,7 @@ describe('a removed person', () => {
     expect(runQuery(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', messages: 1 }]);
   });
 
-  test('has posts accepted before the removal, and refused after it in the same round', () => {
+  test('can post in the same log round before the removal, but not after it', () => {
     const world = team();
     const done = world.apply(
       world.group(BOB, say('lobby', 'before')),
@@ -78,7 +78,7 @@ describe('a removed person', () => {
     expect(done.events.filter(({ kind }) => kind === 'message').map(({ text }) => text)).toEqual(['before']);
   });
 
-  test('comes back by `recover` as a member with their rooms, but not with their old devices', () => {
+  test('regains their rooms as an ordinary member after `recover`, while their old devices stay revoked', () => {
     const world = team();
     world.does(ALICE, role('bob', 'admin'), remove('bob'), recover('bob'));
     expect(audited(world).at(-1)).toBe('alice let bob back in');
@@ -134,7 +134,7 @@ describe('a recovered account', () => {
     expect(world.knock(NEW, '', { code: code('finder') })).toBe('bad-code');
   });
 
-  test('is kept when the recovery link expires, and can get a new link', () => {
+  test('still exists after its recovery link has expired, and can get a new link', () => {
     const world = team();
     world.does(ALICE, recover('bob'));
     world.sweep(LINK_MS + 1);
@@ -171,7 +171,7 @@ describe('the last admin', () => {
     ['remove', remove, 'session-gone'],
     ['recover', recover, 'session-gone'],
     ['demote', (who: string) => role(who, 'member'), 'missing-role'],
-  ])('is whoever is first in the log when two admins try to %s each other at the same time', (_, against, second) => {
+  ])('is the one whose command is logged first when two admins try to %s each other at the same time', (_, against, second) => {
     const world = team();
     world.does(ALICE, role('bob', 'admin'));
     const done = world.apply(world.group(BOB, against('alice')), world.group(ALICE, against('bob')));
@@ -211,7 +211,7 @@ describe("admin rescue with a server's key", () => {
     expect(world.knock(id(3), '', LINK)).toBe('bad-code');
   });
 
-  test('creates a first admin only until one has joined, and never from an existing account', () => {
+  test('can create a first admin only until one has joined, and never turns an existing account into one', () => {
     const first = (world: World, nick: string, link = LINK) =>
       world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedMessages(world.state) });
     const world = new World();

@@ -1,4 +1,4 @@
-/** Alerts in the replicated state: one card for each, whom they call, storms, and heartbeats. */
+/** Tests alerts in the replicated state: their cards, whom they page, alert storms, and heartbeats of webhooks. */
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
@@ -34,7 +34,7 @@ const inboxOf = ({ state }: World, session: string) =>
   runQuery(state, keyFor(session), 'notifications')?.map(({ index }) => index);
 const numbered = (count: number, from = 0) => Array.from({ length: count }, (_, at) => ({ key: `k${from + at}` }));
 
-/** Sends a command about the first message, with what a server would look up about it. */
+/** Applies a command that refers to the lobby's first message, together with the result of the server's lookup of that message. */
 function aboutFirst(world: World, session: string, command: Command) {
   const { position, author } = world.history.find(({ kind }) => kind === 'message') ?? { position: 0, author: 0 };
   const messages = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted: false }];
@@ -42,7 +42,7 @@ function aboutFirst(world: World, session: string, command: Command) {
 }
 
 describe('an alert', () => {
-  test('is one message, whose repetitions add no event, and which says in the end how long it took', () => {
+  test('is posted once however often it is reported, and shows its duration once it is resolved', () => {
     const world = monitored();
     const card = { title: 'Disk full', text: 'web1 is at 95 %' };
     report(world, { key: 'disk' }, { card });
@@ -62,7 +62,7 @@ describe('an alert', () => {
     ]);
   });
 
-  test('whose end is repeated for days is not shown again', () => {
+  test('is not posted again when its monitor repeats the resolution for days', () => {
     const world = monitored();
     const event = { key: 'disk', startsAt: START_MS };
     report(world, event);
@@ -73,7 +73,7 @@ describe('an alert', () => {
     }
   });
 
-  test('that its monitor resolved by mistake fires again, once its repetition cannot be a late one', () => {
+  test('that was resolved by mistake fires again if its monitor still reports it over ten minutes later', () => {
     const world = monitored();
     const event = { key: 'disk', startsAt: START_MS };
     for (const state of ['firing', 'resolved'] as const) report(world, { ...event, state });
@@ -85,7 +85,7 @@ describe('an alert', () => {
     expect([6 * MINUTE_MS, 6 * MINUTE_MS].map(openAfter)).toEqual([0, 1]);
   });
 
-  test('shares its card with those that the same request brings, and the card counts those that still fire', () => {
+  test('shares a card with the other alerts of its group, and the card counts those that still fire', () => {
     const world = monitored();
     const [one, two] = [
       { key: 'a', label: 'web1' },
@@ -100,7 +100,7 @@ describe('an alert', () => {
     expect(threadOf(world, 1).map((text) => text.split('\n')[1])).toEqual(['✗ web2', '✓ web1']);
   });
 
-  test('keeps its card while it flaps, and is seen in the room again only after a pause', () => {
+  test('reuses its card while it flaps, and reappears in the room only if it fires again after a pause', () => {
     const world = monitored();
     const fireAfter = (ms: number) => {
       report(world, { key: 'a', ...RESOLVED });
@@ -116,14 +116,14 @@ describe('an alert', () => {
     ]);
   });
 
-  test('that is resolved without being known is shown only if its monitor says when it began', () => {
+  test('that is first reported as resolved is posted only if the report has a start time', () => {
     const world = monitored();
     expect(report(world, { key: 'job', ...RESOLVED }).events).toEqual([]);
     report(world, { key: 'a', ...RESOLVED, startsAt: START_MS - 5 * MINUTE_MS, endsAt: START_MS - 2 * MINUTE_MS });
     expect(roomOf(world)).toEqual(['[RESOLVED after 3 min] a']);
   });
 
-  test('with a start far in the future does not make later outages look old', () => {
+  test('with a start time far in the future does not cause later outages to be ignored as outdated', () => {
     const world = monitored();
     for (const state of ['firing', 'resolved'] as const)
       report(world, { key: 'a', state, startsAt: START_MS + DAY_MS });
@@ -144,7 +144,7 @@ describe('an alert', () => {
     expect(cardsOf(world)).toMatchObject([{ alert: { state: 'firing' } }]);
   });
 
-  test('notifies whom its card mentions once, and the followers of its thread of each change', () => {
+  test('notifies mentioned people once, and notifies the followers of its thread of each change', () => {
     const world = monitored();
     const card = { title: 'Down', text: 'ask @carol' };
     report(world, { key: 'a' }, { card });
@@ -156,7 +156,7 @@ describe('an alert', () => {
     expect(cardsOf(world)[0]?.notified).toEqual({ mention: [expect.any(Number)] });
   });
 
-  test('is forgotten with its message, so that the next repetition posts it again; and cannot be edited', () => {
+  test('cannot be edited, and is posted again at its next report if its message was deleted', () => {
     const world = monitored();
     post(world, BOT, alert({ key: 'a' }));
     expect(verdicts(aboutFirst(world, BOT, { type: 'edit', room: 'lobby', index: 1, text: 'fine' }))).toEqual([
@@ -168,7 +168,7 @@ describe('an alert', () => {
     expect(openAlerts(world)).toMatchObject([{ index: 2, sender: 'rota' }]);
   });
 
-  test('leaves no word in the history once its message is deleted, not even in the replies about its changes', () => {
+  test('leaves none of its text in the history once its message is deleted, not even in the replies about its state changes', () => {
     const world = monitored();
     for (const state of ['firing', 'resolved'] as const) report(world, { key: 'secret', label: 'secret', state });
     aboutFirst(world, ALICE, { type: 'delete', room: 'lobby', index: 1 });
@@ -176,14 +176,14 @@ describe('an alert', () => {
     expect(left.filter((one) => one.includes('secret'))).toEqual([]);
   });
 
-  test('of one sender cannot be resolved by another sender of the same key', () => {
+  test('cannot be resolved by another sender that uses the same alert key', () => {
     const world = monitored();
     report(world, { key: 'a' });
     post(world, BOT, alert({ key: 'a', ...RESOLVED }));
     expect(openAlerts(world)).toHaveLength(1);
   });
 
-  test('keeps to the limit of a message with the longest card and labels', () => {
+  test('stays within the message size limit even with the longest card and labels', () => {
     const world = monitored();
     const alerts = numbered(20).map((one) => ({ ...one, label: '€'.repeat(200), ...CRITICAL }));
     const more = { card: { text: 'x'.repeat(FIRST_LIMITS.textBytes) } };
@@ -198,8 +198,8 @@ describe('an alert', () => {
   });
 });
 
-describe('an alert of the severity that calls a group', () => {
-  test('calls once however often it is reported, and a repetition does not undo the acknowledgement', () => {
+describe('an alert that is severe enough to page a group', () => {
+  test('pages once however often it is reported, and a repeated report does not undo the acknowledgement', () => {
     const world = monitored();
     expect(urgencies(report(world, { key: 'mild' }))).toEqual([]);
     expect([1, 2].flatMap(() => urgencies(report(world, { key: 'a', ...CRITICAL })))).toEqual(['2 waiting']);
@@ -223,13 +223,13 @@ describe('an alert of the severity that calls a group', () => {
       (world: World) => report(world, { key: 'a', state: 'acknowledged' }),
       'acknowledged',
     ],
-  ])('is no longer repeated once it is %s', (_, end, state) => {
+  ])('stops paging once it is %s', (_, end, state) => {
     const world = monitored();
     report(world, { key: 'a', ...CRITICAL });
     expect([...urgencies(end(world)), ...urgencies(pass(world, 2 * HOUR_MS))]).toEqual([`1 ${state}`]);
   });
 
-  test('calls when it worsens, when it fires again, and when a new outage begins without an end of the last', () => {
+  test('pages when its severity rises, when it fires again, and when a new outage begins before the last was resolved', () => {
     const world = monitored();
     const calls = (event: Partial<AlertEvent>) => {
       const found = urgencies(report(world, { key: 'a', ...CRITICAL, ...event }));
@@ -246,7 +246,7 @@ describe('an alert of the severity that calls a group', () => {
     expect(events.map(calls)).toEqual(['', '1 waiting', '1 waiting', '', '1 waiting']);
   });
 
-  test('keeps its group from being removed, until the webhook no longer names it', () => {
+  test('prevents the removal of that group until the webhook no longer pages it', () => {
     const world = monitored();
     const remove = () => verdicts(world.does(ALICE, { type: 'remove-group', group: 'oncall' }));
     expect(remove()).toEqual(['not-allowed']);
@@ -254,7 +254,7 @@ describe('an alert of the severity that calls a group', () => {
     expect(remove()).toEqual(['ok']);
   });
 
-  test('that joins an acknowledged outage calls only after an hour', () => {
+  test('that is added to an acknowledged card pages only if an hour has passed', () => {
     const world = monitored();
     const join = (key: string) => urgencies(report(world, { key, ...CRITICAL }, { cardKey: 'group' }));
     join('a');
@@ -264,7 +264,7 @@ describe('an alert of the severity that calls a group', () => {
     expect(join('c')).toEqual(['1 waiting']);
   });
 
-  test('is held while three others call, and calls instead of one that is resolved unanswered', () => {
+  test('is held back while three other alerts page, and starts paging when one of them is resolved without an acknowledgement', () => {
     const world = monitored();
     const states = numbered(5).flatMap((one) => urgencies(report(world, { ...one, ...CRITICAL })));
     expect(states).toEqual(['1 waiting', '2 waiting', '3 waiting', '4 held', '5 held']);
@@ -275,7 +275,7 @@ describe('an alert of the severity that calls a group', () => {
     expect(urgencies(pass(world, MINUTE_MS))).toEqual([]);
   });
 
-  test('that is held does not call while a storm is resolved card by card', () => {
+  test('that is held back does not start paging while a storm of alerts is resolved one by one', () => {
     const world = monitored();
     for (const one of numbered(20)) report(world, { ...one, ...CRITICAL });
     const states = numbered(20).flatMap((one) => urgencies(report(world, { ...one, ...RESOLVED })));
@@ -285,7 +285,7 @@ describe('an alert of the severity that calls a group', () => {
   const script = (world: World, event: Parameters<typeof alert>[0]) =>
     urgencies(post(world, CAROL, alert(event, { card: { title: '@bob' }, urgent: true })));
 
-  test('calls as soon as the allowance is back, if others have spent it', () => {
+  test("pages as soon as its sender's hourly allowance of urgent messages is available again", () => {
     const world = monitored();
     for (const one of numbered(URGENT_PER_HOUR.member))
       for (const state of ['firing', 'resolved'] as const) script(world, { ...one, state });
@@ -294,22 +294,22 @@ describe('an alert of the severity that calls a group', () => {
     expect(states).toEqual(['11 over-allowance', '11 waiting']);
   });
 
-  test('calls at once although another has been flapping', () => {
+  test('pages at once, even if another alert of its sender has been flapping', () => {
     const world = monitored();
     for (let flaps = 0; flaps < 10; flaps += 1)
       for (const state of ['firing', 'resolved'] as const) script(world, { key: 'flapping', state });
     expect(script(world, { key: 'real' })).toEqual(['21 waiting']);
   });
 
-  test("calls whom it mentions if a person's script reports it as urgent", () => {
+  test("pages the people whom it mentions if a member's script reports it as urgent", () => {
     const world = monitored();
     const done = post(world, CAROL, alert({ key: 'a' }, { card: { title: 'Backup failed, @bob' }, urgent: true }));
     expect(urgencies(done)).toEqual(['1 waiting']);
   });
 });
 
-describe('a storm', () => {
-  test('of 5,000 requests posts 51 cards, calls three times, and lists every alert', () => {
+describe('an alert storm', () => {
+  test('of 5,000 requests posts 51 cards, pages for only three of them, and lists every alert as open', () => {
     const world = monitored();
     for (const one of numbered(5000)) {
       report(world, { ...one, ...CRITICAL });
@@ -333,7 +333,7 @@ describe('a storm', () => {
     expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
   });
 
-  test('beyond the rows of its sender says so, still calls, and forgets ended alerts first', () => {
+  test("that exceeds its sender's limit on stored alerts evicts resolved alerts first, then reports the overflow and still pages", () => {
     const world = monitored();
     const flood = (from: number, count: number, event = {}) =>
       report(
@@ -356,7 +356,7 @@ describe('a storm', () => {
   });
 });
 
-test("a storm that has ended leaves its rows to the other senders of its owner's budget", () => {
+test('resolved alerts of a storm do not block new alerts from other senders with the same budget owner', () => {
   const world = monitored();
   for (const state of ['firing', 'resolved'] as const)
     for (let from = 0; from < MAX_ALERTS.ofOne; from += 256)
@@ -369,7 +369,7 @@ test("a storm that has ended leaves its rows to the other senders of its owner's
   expect(openAlerts(world)).toMatchObject([{ key: 'disk', title: 'disk' }]);
 });
 
-describe('events that arrive twice, late and in any order', () => {
+describe('alert reports that arrive twice, late and in any order', () => {
   const key = fc.constantFrom('a', 'b', 'c');
   const state = fc.constantFrom('firing', 'resolved');
   type Event = Pick<AlertEvent, 'key' | 'state' | 'startsAt'>;
@@ -383,7 +383,7 @@ describe('events that arrive twice, late and in any order', () => {
       { maxLength: 16 },
     );
 
-  /** Checks after each request that exactly the expected keys fire, and that the cards say what the rows do. */
+  /** Checks after each request that exactly the expected keys fire, and that the cards agree with the table of open alerts. */
   function check(event: fc.Arbitrary<Event>, pauseMs: number, fires: (soFar: readonly Event[]) => boolean) {
     const property = fc.property(requestsOf(event, pauseMs), (requests) => {
       const world = monitored();
@@ -412,19 +412,19 @@ describe('events that arrive twice, late and in any order', () => {
     fc.assert(property, { numRuns: 60 });
   }
 
-  test('leave an alert firing exactly if its latest outage has not been resolved, where they say when it began', () => {
+  test('leave an alert firing exactly if its latest outage is unresolved, provided that they have start times', () => {
     check(fc.record({ key, state, startsAt: fc.integer({ min: 1, max: 3 }) }), 30_000, (events) => {
       const latest = events.filter(({ startsAt = 0 }) => events.every((other) => (other.startsAt ?? 0) <= startsAt));
       return latest.length > 0 && latest.every((one) => one.state === 'firing');
     });
   });
 
-  test('are decided by their order of arrival otherwise', () => {
+  test('are applied in their order of arrival if they have no start times', () => {
     check(fc.record({ key, state }), FLAPPING_MS, (events) => events.at(-1)?.state === 'firing');
   });
 });
 
-describe('a heartbeat', () => {
+describe("a webhook's heartbeat", () => {
   const expecting = (seconds: number): Command => ({ type: 'set-heartbeat', nick: 'monitor', seconds });
   const isFiring = (world: World) => openAlerts(world).length > 0;
   function everyHour(): World {
@@ -432,14 +432,14 @@ describe('a heartbeat', () => {
     world.does(ALICE, expecting(3600));
     return world;
   }
-  /** The minutes until the alert fires. */
+  /** Lets time pass until the alert about the missing heartbeat fires, and returns how many minutes that took. */
   function minutesLeft(world: World): number {
     let minutes = 0;
     for (; !isFiring(world) && minutes < 1000; minutes += 1) pass(world, MINUTE_MS);
     return minutes;
   }
 
-  test('posts none of its requests, calls when one is overdue, and is resolved by the next', () => {
+  test('posts nothing while requests arrive on time, pages when one is overdue, and is resolved by the next request', () => {
     const world = everyHour();
     const cards: Command = { type: 'post-cards', room: '', cards: [{ title: 'alive' }], urgent: false };
     for (const beat of [say('', 'done'), alert({ key: 'Watchdog' }), cards, { type: 'heartbeat' } as const]) {
@@ -455,14 +455,14 @@ describe('a heartbeat', () => {
     expect(minutesLeft(world)).toBe(60);
   });
 
-  test('fires again if its card is deleted while it is overdue', () => {
+  test('fires its alert again if the card is deleted while the heartbeat is still overdue', () => {
     const world = everyHour();
     pass(world, HOUR_MS);
     aboutFirst(world, ALICE, { type: 'delete', room: 'lobby', index: 1 });
     expect([isFiring(world), minutesLeft(world)]).toEqual([false, 1]);
   });
 
-  test('is refused while its alert could not be posted, so that the sender does not rely on it', () => {
+  test('is refused while the room is archived, so that the sender knows that no alert could be posted', () => {
     const world = everyHour();
     const archive = (on: boolean) =>
       world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'archived', on });
@@ -472,7 +472,7 @@ describe('a heartbeat', () => {
     expect(verdicts(world.does(HOOK, { type: 'heartbeat' }))).toEqual(['ok']);
   });
 
-  test('is not given by a report that only resolves', () => {
+  test('is not renewed by a report that only resolves alerts', () => {
     const world = everyHour();
     pass(world, 50 * MINUTE_MS);
     report(world, { key: 'Watchdog', ...RESOLVED, startsAt: 1 });
@@ -482,7 +482,7 @@ describe('a heartbeat', () => {
   test.each([
     ['without a majority', 'timeMs'],
     ['with all servers stopped', 'jumpMs'],
-  ] as const)('gets a whole interval after a time %s, but only once', (_, clock) => {
+  ] as const)('gets a whole new interval after an outage %s, but not after a second outage', (_, clock) => {
     const world = everyHour();
     pass(world, 50 * MINUTE_MS);
     world[clock] += 3 * HOUR_MS;
@@ -491,7 +491,7 @@ describe('a heartbeat', () => {
     expect(minutesLeft(world)).toBe(11);
   });
 
-  test('is refused for a webhook with open alerts, and its removal resolves its alert', () => {
+  test('cannot be enabled while the webhook has open alerts, and disabling it resolves its own alert', () => {
     const world = monitored();
     report(world, { key: 'a' });
     expect(verdicts(world.does(ALICE, expecting(60)))).toEqual(['not-allowed']);

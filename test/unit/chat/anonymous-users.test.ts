@@ -25,7 +25,7 @@ function withAnonymousUsers(limits = {}): World {
   return world;
 }
 
-/** @returns the key of the person */
+/** Lets an anonymous user enter the chat, and returns their person key. */
 function enter(world: World, session: SessionId, nick: string): string {
   world.open(session, nick, { anonymous: true });
   return world.state.personOf(keyFor(session));
@@ -62,13 +62,13 @@ test.each([true, false])(
     const now = state.personOf(keyFor(ANONYMOUS));
     expect([state.conversations(now), missedRanges(state, now, 0)]).toEqual([[], []]);
     expect(verdicts(world.join(ANONYMOUS, room))).toEqual(['invite-only']);
-    // Bob can still read what was written to him.
+    // Bob can still read the direct message that the departed user sent him.
     expect(runQuery(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, messages: 1 }]);
     expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
   },
 );
 
-test('an anonymous user who is removed is told so, and forgotten at once', () => {
+test('an anonymous user who is removed is told so, and their account is deleted at once', () => {
   const world = withAnonymousUsers();
   enter(world, ANONYMOUS, 'gus');
   const { closed } = world.does(ALICE, { type: 'remove-person', who: 'gus', text: '' });
@@ -104,7 +104,7 @@ test('anonymous users are refused once half of the limit on people is used', () 
   expect(refusals.map((refusal) => refusal?.code)).toEqual([undefined, 'too-many-people', undefined]);
 });
 
-test('anonymous users who come, talk and go do not make the state grow', () => {
+test('anonymous users who join, post and leave do not make the state grow', () => {
   const world = withAnonymousUsers({ rooms: 10_000 });
   const { state } = world;
   for (let visit = 0; visit < MAX_ORPHANED + 20; visit += 1) {

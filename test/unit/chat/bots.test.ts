@@ -1,4 +1,4 @@
-/** Bots and webhooks: who may make them, what they may do and read, and what ends them. */
+/** Tests bots and webhooks: who may create them, what they may do and read, and when they lose access. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { MAX_BOT_LEAVE_EVENTS } from '../../../src/chat/rules/bot-owners';
@@ -166,7 +166,7 @@ describe('a bot', () => {
   const namesIn = ({ state }: World, room: string) =>
     runQuery(state, keyFor(CAROL), 'names', { room })?.map(({ name }) => name);
 
-  test('leaves a private room with its owner, and a webhook stays', () => {
+  test('leaves a private room when its owner does, whereas a webhook stays', () => {
     const world = withStaff();
     world.does(BOB, add('webhook', 'builds', 'staff'));
     expect(told(world.does(BOB, { type: 'leave', room: 'staff', text: '' })).slice(1)).toEqual([
@@ -176,14 +176,14 @@ describe('a bot', () => {
     expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: '' }))).toEqual(['leave lobby bob']);
   });
 
-  test('is kicked from any room with its owner, and so is a webhook', () => {
+  test('is kicked from a room together with its owner, and so is a webhook', () => {
     const world = withStaff();
     for (const room of ['lobby', 'staff']) world.does(ALICE, { type: 'kick', room, who: 'bob', text: '' });
     expect([namesIn(world, 'lobby'), namesIn(world, 'staff')]).toEqual([['alice', 'carol'], ['carol']]);
     expect(verdicts(world.say(WEBHOOK, 'lobby', 'still here'))).toEqual(['not-in-room']);
   });
 
-  test('leaves a room that becomes private without its owner, and cannot be let in again', () => {
+  test('leaves a room that becomes private while its owner is not in it, and cannot be added again', () => {
     const world = scene();
     world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
     expect(verdicts(world.does(ALICE, makePrivate('lobby'), letIn('lobby', 'robot')))).toEqual(['ok', 'not-allowed']);
@@ -282,7 +282,7 @@ describe('a webhook', () => {
     ]);
   });
 
-  test('can be moved to another room only after it has lost its own', () => {
+  test('can be moved to another room only once it is no longer in its original room', () => {
     const world = scene();
     expect(verdicts(world.does(BOB, { type: 'join', room: 'garden' }, letIn('garden', 'alerts')))).toEqual([
       'ok',

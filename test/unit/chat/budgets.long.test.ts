@@ -1,4 +1,7 @@
-/** A member gains nothing by making bots, and little by inviting themselves. A removal frees what they have taken. */
+/**
+ * Tests the quotas that a member shares with their bots. Creating bots must not give a member more resources, inviting further accounts
+ * must give only a bounded amount more, and removing a member must free what they used.
+ */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { Files } from '../../../src/chat/features/files/uploads';
@@ -23,7 +26,7 @@ import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/
 import { brokenPromises } from './promises';
 import { ALICE, code, id, restored, say, told, verdicts, World } from './world';
 
-/** Alice is the admin, and Calm and Mal are members. All accounts are in the lobby, and are called by their nicks. */
+/** A chat with the admin Alice and the members Calm and Mal. All accounts are in the lobby, and the methods identify them by nick. */
 class Team {
   readonly world: World;
   private readonly sessions = new Map([['alice', ALICE]]);
@@ -40,7 +43,7 @@ class Team {
     return this.world.does(this.sessions.get(nick) as string, ...commands);
   }
 
-  /** @returns `ok`, or the code of the refusal */
+  /** Sends a command as this account, and returns `ok` or the code of the refusal. */
   tries(nick: string, command: Command): string {
     return verdicts(this.does(nick, command))[0] as string;
   }
@@ -67,7 +70,7 @@ class Team {
     return people.get(nicks.holderOf(nick) ?? '') as Person;
   }
 
-  /** Repeats a command until it is refused. @returns how often it was carried out */
+  /** Repeats a command until it is refused, and returns how often it was accepted. */
   takesAll(nick: string, commandOf: (name: string) => Command): number {
     let count = 0;
     while (this.tries(nick, commandOf(this.newName())) === 'ok') count += 1;
@@ -80,7 +83,9 @@ class Team {
     return `x${this.made}`.replace(/\d/g, (digit) => 'abcdefghjk'[Number(digit)] as string);
   }
 
-  /** A person invites as many as they can, and so does each invitee. Each makes a bot. @returns all these accounts */
+  /**
+   * Lets a person invite as many people as allowed, and each invitee likewise. Each of them also creates a bot. Returns all the accounts.
+   */
   multiply(nick: string): readonly string[] {
     const bot = this.newName();
     expect(this.addBot(nick, bot)).toBe('ok');
@@ -150,7 +155,7 @@ describe('a bot', () => {
     expect(restored(team.world.state).table(OwnBudgets).rows()).toEqual([{ key: team.person('robot').key }]);
   });
 
-  test("starts conversations at the expense of its owner's quota", () => {
+  test("counts the conversations that it starts against its owner's room quota", () => {
     const team = new Team({ foundedPerPerson: 2 });
     team.addBot('mal', 'robot');
     team.does('mal', found('own'));
@@ -198,7 +203,7 @@ describe('a bot', () => {
     expect(team.tries('alice', { type: 'unlock', name: '*', claim: '', nick: 'mal' })).toBe('ok');
   });
 
-  test('of a removed owner cannot be taken over, because that owner knows its token', () => {
+  test('of a removed owner cannot be taken over, because the removed owner knows its token', () => {
     const team = new Team();
     team.addBot('mal', 'robot');
     team.does('alice', remove('mal'));
@@ -240,7 +245,7 @@ describe('a bot', () => {
 describe('an idempotency key', () => {
   const isRemembered = (team: Team, nick: string, number: number) => team.does(nick, keyed(number)).events.length === 0;
 
-  test('over the quota evicts the oldest key of the owner or their bot, whichever has the most', () => {
+  test('that exceeds the quota evicts the oldest key of whichever account has the most, the owner or their bot', () => {
     const team = new Team();
     team.addBot('mal', 'robot');
     team.hasKeys('calm', 1);
@@ -426,13 +431,13 @@ describe('a webhook', () => {
     ]);
   });
 
-  test('that an admin has taken over goes on when its former owner is removed', () => {
+  test('that an admin has taken over keeps working when its former owner is removed', () => {
     const team = withPager();
     expect(['calm', 'alice'].map((nick) => team.tries(nick, takeOver))).toEqual(['missing-role', 'ok']);
     expect([noticesOf(team.does('alice', remove('mal'))), team.tries('pager', say('', 'alert'))]).toEqual([[], 'ok']);
   });
 
-  test('that has ended with its owner cannot be taken over, as its URL is revoked', () => {
+  test('cannot be taken over after its owner was removed, because the removal has revoked its URL', () => {
     const team = withPager();
     team.does('alice', remove('mal'));
     expect([team.knock('pager'), team.tries('alice', takeOver), team.knock('pager')]).toEqual([

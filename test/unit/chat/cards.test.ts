@@ -26,7 +26,7 @@ const FULL: Card = {
   footer: 'CI',
 };
 
-test('the text of cards has all their words and links, and a sign for the colour', () => {
+test('the plain text of a card message contains all words and links of its cards, and a symbol for each colour', () => {
   expect(textOfCards([FULL, { color: 'green', text: '- a list' }]).split('\n')).toEqual([
     ...[
       '✗ Build failed (https://ci.example.org/7)',
@@ -39,7 +39,7 @@ test('the text of cards has all their words and links, and a sign for the colour
   ]);
 });
 
-test('a message of cards mentions people, and can be urgent, as its text would', () => {
+test('a card message can mention people and be urgent, like a text message', () => {
   const done = post(monitored(), HOOK, posting([FULL], true));
   const [message] = done.events;
   expect(message?.text).toBe(textOfCards([FULL]));
@@ -63,7 +63,7 @@ test.each<[string, readonly Card[], string]>([
   expect(verdicts(post(monitored(), HOOK, posting(cards)))).toEqual([code]);
 });
 
-describe('what an erasure leaves of cards', () => {
+describe('after the pending erasure has run, the stored history of a card message', () => {
   function storedAfter(command: Command): string {
     const world: World = monitored();
     const [{ position = 0, author = 0 } = {}] = post(world, BOT, posting([FULL])).events;
@@ -76,11 +76,11 @@ describe('what an erasure leaves of cards', () => {
   test.each<Command>([
     { type: 'delete', room: 'lobby', index: 1 },
     { type: 'edit', room: 'lobby', index: 1, text: 'new' },
-  ])('is nothing after $type', (command) => {
+  ])('contains nothing of the cards if the command was $type', (command) => {
     expect(storedAfter(command)).not.toMatch(/Build|cards/);
   });
 
-  test('is the new cards after they were replaced', () => {
+  test('contains only the new cards if they were replaced', () => {
     const stored = storedAfter({
       type: 'edit-cards',
       room: 'lobby',

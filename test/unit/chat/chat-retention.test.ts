@@ -1,4 +1,4 @@
-/** The retention of the whole chat, and what goes on when its message expires (ADR 90). */
+/** Tests the retention limit for the whole chat, and what happens to reminders, alerts and pins whose message expires (ADR 90). */
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
@@ -33,7 +33,7 @@ const chat = (version?: number) => {
 };
 
 const texts = ({ events }: { readonly events: readonly { text: string }[] }) => events.map(({ text }) => text);
-/** Applies a command about the lobby's first message, as after a lookup. */
+/** Applies a command that refers to the lobby's first message, together with the result of the server's lookup of that message. */
 function aboutFirst(world: World, command: Command, who = BOB) {
   const { position, author } = world.history.find(
     ({ room, kind }) => room === 'lobby' && kind === 'message',
@@ -43,7 +43,7 @@ function aboutFirst(world: World, command: Command, who = BOB) {
 }
 
 describe('the retention of the whole chat', () => {
-  test('ignores a mark from the leader that comes late, or that a longer retention has not reached', () => {
+  test("ignores the leader's expiry entry if it is outdated, or if its messages are not old enough yet", () => {
     const world = chat();
     world.does(ALICE, forChat(DAY_MS), say('@bob', 'one'), say('@bob', 'two'));
     const { position, monotonicTime: time } = world.state;
@@ -57,7 +57,7 @@ describe('the retention of the whole chat', () => {
     expect([expire(-1), expire(0), expire(1)]).toEqual([0, 2, 2]);
   });
 
-  test('counts what it would delete, then deletes that in rooms and direct messages, but not in the audit room', () => {
+  test('first reports how many messages it would delete, then deletes them in rooms and direct messages, but not in the audit room', () => {
     const world = chat();
     world.does(ALICE, forChat(100 * DAY_MS), say('lobby', 'old'), say('@bob', 'old'), say('@bob', 'old too'));
     world.timeMs += 2 * DAY_MS;
@@ -74,7 +74,7 @@ describe('the retention of the whole chat', () => {
     expect(audited(world).at(-1)).toContain('set retention of the whole chat: 1 day (before: 100 days)');
   });
 
-  test('cannot be lengthened in a room, whose settings and events name the limit that applies', () => {
+  test("cannot be exceeded by a room's own limit, and the room's settings and events show the limit that applies", () => {
     const world = chat();
     const shown = () => runQuery(world.state, keyFor(BOB), 'settings', { room: 'lobby' })?.[0]?.retentionMs;
     world.does(ALICE, forRoom(9 * DAY_MS), forChat(DAY_MS));
@@ -84,7 +84,7 @@ describe('the retention of the whole chat', () => {
     expect(told(world.does(ALICE, forRoom(0)))).toEqual(['retain lobby alice: 1 day']);
   });
 
-  test('deletes no direct message early and none much too late, also after a restart', () => {
+  test('deletes no direct message too early, and none more than 10% too late, even after a restart', () => {
     const pauses = fc.array(fc.integer({ min: 1, max: 3000 }), { minLength: 1, maxLength: 300, size: 'max' });
     const check = fc.property(pauses, (all) => {
       const world = chat();
@@ -104,7 +104,7 @@ describe('the retention of the whole chat', () => {
     fc.assert(check, { seed: 90, numRuns: 15 });
   });
 
-  test('expires a bounded number of rooms in one sweep, and the rest in the next', () => {
+  test('processes a bounded number of rooms in one sweep, and the rest in the next', () => {
     const world = chat();
     for (let at = 0; at <= MAX_EXPIRING_ROOMS; at += 1) {
       const application = world.state.newApplication(1, 1, 1);
@@ -120,7 +120,7 @@ describe('the retention of the whole chat', () => {
   });
 });
 
-describe('when its message expires', () => {
+describe('when retention deletes a message,', () => {
   function withReminder(version?: number): World {
     const world = chat(version);
     world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'call the bank'));
@@ -134,7 +134,7 @@ describe('when its message expires', () => {
     return world;
   }
 
-  test('a reminder still comes due, can be postponed, and goes with its room', () => {
+  test('a reminder about it still comes due, can be postponed, and is deleted with the room', () => {
     const world = withReminder();
     const listed = () => runQuery(world.state, keyFor(BOB), 'reminders');
     world.sweep(DAY_MS);
@@ -145,11 +145,11 @@ describe('when its message expires', () => {
     expect(world.state.table(Reminders).size).toBe(0);
   });
 
-  test('a reminder is deleted in rounds from before the switch to 0.5.0', () => {
+  test('a reminder about it is deleted too under the rules of 0.4.0', () => {
     expect(withReminder(VERSION_0_5 - 1).state.table(Reminders).size).toBe(0);
   });
 
-  test('an alert gets a new card without its text, goes on calling, and regains the text when it is repeated', () => {
+  test('an open alert gets a placeholder card, keeps paging, and regains its text when it is reported again', () => {
     const world = monitored();
     const [event, card] = [
       { key: 'k', severity: 'critical', label: 'secret host' } as const,
@@ -169,7 +169,7 @@ describe('when its message expires', () => {
     expect(floorIn(world, 'lobby')).toBe(world.state.roomsByKey.get('lobby')?.messages);
   });
 
-  test('an urgent message goes on calling with a note, which can be acknowledged', () => {
+  test('an urgent message is replaced by a placeholder that keeps paging and can be acknowledged', () => {
     const world = team();
     world.does(ALICE, forChat(MINUTE_MS));
     post(world, ALICE, { type: 'say', room: 'lobby', text: '@bob the secret', kind: 'urgent' });
@@ -181,7 +181,7 @@ describe('when its message expires', () => {
     expect(world.state.table(UrgentMessages).size).toBe(0);
   });
 
-  test('an unanswered urgent message stays in the inbox as a note, for its usual week', () => {
+  test('an unanswered urgent message stays in the inbox as a placeholder for the usual week', () => {
     const world = team();
     world.does(ALICE, forChat(2 * HOUR_MS));
     post(world, ALICE, { type: 'say', room: 'lobby', text: '@bob the secret', kind: 'urgent' });
@@ -195,7 +195,7 @@ describe('when its message expires', () => {
   test.each([
     ['once under a retention of a moment', 1, 1],
     ['each time under a retention of an hour', HOUR_MS, 3],
-  ])('an alert that is not repeated gets a new card %s', (_, ageMs, expected) => {
+  ])('an open alert that is not reported again gets a placeholder card %s', (_, ageMs, expected) => {
     const world = monitored();
     world.does(ALICE, forChat(ageMs));
     report(world, { key: 'k' });
@@ -210,7 +210,7 @@ describe('when its message expires', () => {
     expect(texts(pass(world, 4 * HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);
   });
 
-  test('under a retention below an hour, a summary card and an unanswered urgent message end with one note', () => {
+  test('a summary card or unanswered urgent message is dropped with one notice if the retention limit is below an hour', () => {
     const [alerting, calling] = [monitored(), team()];
     for (const world of [alerting, calling]) world.does(ALICE, forChat(10 * MINUTE_MS));
     report(alerting, { key: 'k' }, { card: undefined });
@@ -224,7 +224,7 @@ describe('when its message expires', () => {
   test.each([
     [VERSION_0_5, ['The retention limit has deleted 1 pinned message.']],
     [VERSION_0_5 - 1, []],
-  ])('a pin goes with it, and under version %i the room is told: %j', (version, expected) => {
+  ])('its pin is removed, and under protocol version %i the room gets the notices %j', (version, expected) => {
     const world = chat(version);
     world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'the door code'));
     aboutFirst(world, { type: 'pin', room: 'lobby', index: 1 });
@@ -236,7 +236,7 @@ describe('when its message expires', () => {
     [VERSION_0_5, 'erase', 1],
     [VERSION_0_5 - 1, 'delete', 0],
     [VERSION_0_5 - 1, 'erase', 0],
-  ])('under version %i, an earlier %s leaves %i reminders of it', (version, how, left) => {
+  ])('under protocol version %i, a manual %s before the expiry leaves %i reminders about it', (version, how, left) => {
     const world = chat(version);
     world.open(CAROL, 'carol');
     world.join(CAROL, 'lobby');
@@ -250,7 +250,7 @@ describe('when its message expires', () => {
     expect(verdicts(aboutFirst(world, { ...later, at: 2 * DAY_MS })).includes('ok')).toBe(left > 0);
   });
 
-  test('a card whose monitor has chosen the title of an expired one still counts as its text', () => {
+  test("an alert's card is replaced even if the monitor gave it the same title as a placeholder card", () => {
     const world = monitored();
     world.does(ALICE, forChat(MINUTE_MS));
     report(world, { key: 'k' }, { card: { title: 'An alert whose card has expired' } });
@@ -258,7 +258,7 @@ describe('when its message expires', () => {
     expect(openAlerts(world)).toMatchObject([{ key: 'k', index: 2 }]);
   });
 
-  test("an announcement's thread can be answered, but members cannot start one, which the room would show", () => {
+  test('members can reply in the existing thread of an expired announcement, but cannot start one, which would show in the room', () => {
     const world = chat();
     world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
     const follow = (index: number): Command => ({ type: 'follow', room: 'lobby', index, on: true });

@@ -1,4 +1,4 @@
-/** Random logs, with repeated commands, gaps, reconnects and jumps in time. */
+/** Checks invariants of the state machine on random logs, which contain repeated commands, gaps, reconnects and jumps in time. */
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -68,8 +68,8 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 );
 
 /**
- * A group of a client. `back`: how many of its earlier commands it repeats; negative: how many it skips. `unknown`:
- * for how many earlier commands it has no outcome.
+ * Generates a client's group of commands. `back` is how many earlier commands the group repeats; if negative, how many sequence numbers it
+ * skips. `unknown` is the number of earlier commands whose outcome the client has not received.
  */
 const group = fc.record({
   type: fc.constant('group' as const),
@@ -104,7 +104,7 @@ const step: fc.Arbitrary<Step> = fc
     fc.oneof(
       { weight: 40, arbitrary: fc.constant(0) },
       { weight: 10, arbitrary: fc.integer({ min: -100, max: 4000 }) },
-      // Long enough for a person to be forgotten.
+      // This pause is long enough for the account of an offline anonymous user to be deleted.
       { weight: 1, arbitrary: fc.constant(2 * ANONYMOUS_MS) },
     ),
     fc.oneof(
@@ -116,7 +116,7 @@ const step: fc.Arbitrary<Step> = fc
   .map(([ms, what]) => ({ ms, ...what }));
 const steps = fc.array(step, { minLength: 5, maxLength: 80, size: 'max' });
 
-/** Remembers what each session sent, so that a sequence always has the same command. */
+/** Remembers what each session has sent, so that a repeated sequence number always carries the same command. */
 class Clients {
   private readonly sent = new Map<SessionId, Command[]>();
 
@@ -125,7 +125,7 @@ class Clients {
     this.sent.set(who, sent);
     const firstSeq = Math.max(1, sent.length + 1 - back);
     const whole = commands.map((made, offset) => sent[firstSeq - 1 + offset] ?? fitted(state, who, made));
-    // A group that overtakes others is not remembered: the missing commands come later.
+    // A group that skips sequence numbers is not remembered, because the skipped commands are generated later.
     if (firstSeq <= sent.length + 1) sent.push(...whole.slice(Math.max(0, sent.length + 1 - firstSeq)));
     return groupOf(who, firstSeq, unknown, whole);
   }
@@ -277,7 +277,7 @@ test("an event consumer's position only moves forward, as requested, and fencing
         before = now;
         for (const { kind, details = '' } of events.filter(({ kind }) => kind === 'locked')) {
           const next = (decodeDetails(kind, details) as { readonly fence: number }).fence;
-          // Each room with a claim gets the event.
+          // A token can repeat, because the same event goes to each room that has a claim on the lock.
           expect(next).toBeGreaterThanOrEqual(fence);
           fence = next;
         }
@@ -304,7 +304,7 @@ test("the rooms' member lists match the people's room lists", () => {
   );
 });
 
-test('a client that resumes gets the events that it would have received', () => {
+test('a client that resumes its session gets the same events as if it had stayed connected', () => {
   fc.assert(
     fc.property(steps, (all) => {
       const { state, history, audiences } = play(all, () => {});

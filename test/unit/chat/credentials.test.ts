@@ -22,7 +22,7 @@ const joinLink: Command = { type: 'add-join-link', days: 7, uses: 9, rooms: [], 
 const waiting = ({ state }: World) => runQuery(state, keyFor(ALICE), 'waiting-accounts') ?? [];
 const confirm = (ids: readonly number[], on = true): Command => ({ type: 'confirm-accounts', ids, on });
 
-/** Alice is the admin. Bob's laptop has added his phone, which has made a token and, a day later, invited Eve. */
+/** Alice is the admin. Bob added his phone from his laptop. The phone created a token and, a day later, invited Eve. */
 function prepared(version?: number): World {
   const world = World.withTwo({ sessions: 30, sessionsPerPerson: 4, people: 30 }, version).governedBy(ALICE, {
     mode: 'closed',
@@ -39,7 +39,7 @@ function prepared(version?: number): World {
 const tryAll = (world: World) => [BOB, PHONE, TOKEN, EVE].map((one) => world.knock(one, ''));
 
 describe('a token without the full scope', () => {
-  test('chats, but neither makes nor removes credentials', () => {
+  test('can post, but can neither create nor remove credentials', () => {
     const sent = [say('lobby', 'hi'), invite('mal'), addPasskey(1), remove('laptop', { stolen: false })];
     expect(verdicts(prepared().does(TOKEN, ...sent))).toEqual(['ok', 'not-allowed', 'not-allowed', 'not-allowed']);
   });
@@ -54,13 +54,13 @@ describe('a token without the full scope', () => {
 const noticesIn = ({ history }: World) => history.filter(({ kind }) => kind === 'notice');
 const firstSentences = (world: World) => noticesIn(world).map(({ text }) => text.split('.')[0]);
 
-test('a person is told only of a new way into their account, and only if another device can see it', () => {
+test('a person gets a security notice only about a new credential of their own account, and only if they have another device to see it', () => {
   const world = prepared();
   expect(noticesIn(world).map(({ room }) => room)).toEqual([conversationKey(keyFor(BOB), keyFor(BOB))]);
   expect(firstSentences(world)).toEqual(['New token `script`, added with your device `phone`']);
 });
 
-test("all that was made with a person's credentials is listed for them, newest first and ended ones last", () => {
+test('a person can list everything that was created with their credentials, newest first and revoked ones last', () => {
   const world = prepared();
   world.does(PHONE, { type: 'add-webhook', nick: 'pager', room: 'lobby', renew: false, code: code('pager') });
   world.does(BOB, remove('script', { stolen: false }));
@@ -72,7 +72,7 @@ test("all that was made with a person's credentials is listed for them, newest f
   ]);
 });
 
-describe('in rounds from before the switch to 0.5.0,', () => {
+describe('under the rules of 0.4.0,', () => {
   test('a person is told of each new credential and link, but not of their first device', () => {
     expect(firstSentences(prepared(VERSION_0_5 - 1))).toEqual([
       'New device code, added with your device `laptop`',
@@ -82,7 +82,7 @@ describe('in rounds from before the switch to 0.5.0,', () => {
     ]);
   });
 
-  test("an admin's token that only chats keeps an admin's rights, until the switch", () => {
+  test("an admin's chat-only token has an admin's rights until the cluster is upgraded", () => {
     const world = prepared(VERSION_0_5 - 1);
     const mute: Command = { type: 'mute', who: 'eve', on: true, text: '' };
     world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
@@ -92,8 +92,8 @@ describe('in rounds from before the switch to 0.5.0,', () => {
   });
 });
 
-describe('reporting a device whose maker was signed out', () => {
-  /** The phone adds a device with a similar name, and signs out. */
+describe('reporting a device as stolen after the device that added it has signed out', () => {
+  /** Lets Bob's phone add a device with a similar name and then sign out, as a thief would do to hide. */
   function imitated(): World {
     const world = prepared();
     world.does(PHONE, { type: 'invite', code: code('imitation') });
@@ -102,7 +102,7 @@ describe('reporting a device whose maker was signed out', () => {
     return world;
   }
 
-  test('also ends what that maker has made', () => {
+  test('also revokes everything else that the signed-out device created', () => {
     const world = imitated();
     world.does(BOB, remove('phone 2', { stolen: true }));
     expect(tryAll(world)).toEqual(['in', 'device-removed', 'device-removed', 'account-unconfirmed']);
@@ -112,28 +112,28 @@ describe('reporting a device whose maker was signed out', () => {
     ['more than 30 days ago', 31 * DAY_MS, {}, 'in'],
     ['more than 30 days ago, but after the theft began', 31 * DAY_MS, { since: DAY_MS }, 'account-unconfirmed'],
     ['before the theft began', DAY_MS, { since: DAY_MS + 1 }, 'in'],
-  ])('%s ends what that maker has made only if the theft may have begun before', (_, afterMs, more, outcome) => {
+  ])("%s revokes the signed-out device's invitee only if the sign-out falls within the period of the theft", (_, afterMs, more, outcome) => {
     const world = imitated();
     world.timeMs += afterMs;
     expect(verdicts(world.does(BOB, remove('phone 2', { stolen: true, ...more })))).toEqual(['ok']);
     expect(world.knock(EVE, '')).toBe(outcome);
   });
 
-  test('spares the makers of the device that reports it', () => {
+  test('spares the credentials of the signed-out device if that device also added the one that reports the theft', () => {
     const world = imitated();
     world.does(OTHER, { type: 'add-token', name: 'leaked', code: code('leaked') }, remove('leaked', { stolen: true }));
     expect(world.knock(TOKEN, '')).toBe('in');
   });
 });
 
-describe('removing a device that has made others', () => {
-  test('is refused without a reason', () => {
+describe('removing a device that has created other credentials', () => {
+  test('is refused unless the user says whether it was stolen', () => {
     expect(verdicts(prepared().does(BOB, remove('phone')))).toEqual(['reason-needed']);
   });
 
   test.each([
-    ['as unused ends only that device', { stolen: false }, 'in', 'in'],
-    ['as stolen ends them too', { stolen: true }, 'device-removed', 'account-unconfirmed'],
+    ['as unused revokes only that device', { stolen: false }, 'in', 'in'],
+    ['as stolen revokes those credentials too', { stolen: true }, 'device-removed', 'account-unconfirmed'],
     ['as stolen spares what is older than the theft', { stolen: true, since: 1 }, 'in', 'account-unconfirmed'],
     ['together with all other devices spares tokens', { stolen: false, device: '*' }, 'in', 'in'],
   ])('%s', (_, how, ...others) => {
@@ -142,7 +142,7 @@ describe('removing a device that has made others', () => {
     expect(tryAll(world)).toEqual(['in', 'device-removed', ...others]);
   });
 
-  test('as stolen spares what is kept from the list, also after the thief has signed out', () => {
+  test('as stolen spares the credentials that the user chooses to keep, even if the thief has already signed out', () => {
     const world = prepared();
     world.does(PHONE, remove('phone', { stolen: false }));
     expect(runQuery(world.state, keyFor(BOB), 'devices', { removed: true })).toMatchObject([{ name: 'phone' }]);
@@ -152,7 +152,7 @@ describe('removing a device that has made others', () => {
     expect(tryAll(world)).toEqual(['in', 'device-removed', 'device-removed', 'in']);
   });
 
-  test('as stolen spares the device that asks, and what that has made', () => {
+  test('as stolen spares the device that reports the theft, and the credentials that this device created', () => {
     const world = prepared();
     world.does(PHONE, remove('laptop', { stolen: true }));
     expect(tryAll(world)).toEqual(['device-removed', 'in', 'in', 'in']);
@@ -184,7 +184,7 @@ describe('removing a device that has made others', () => {
   });
 });
 
-test('links expire during an outage, and work again if it was only a wrong clock', () => {
+test('links expire when the clock jumps ahead, and work again once the clock is corrected', () => {
   const world = prepared();
   world.does(ALICE, invite('ken'), joinLink, { type: 'invite', code: code('own') });
   const tryLinks = () => ['ken', 'team', 'own'].map((one, at) => world.knock(id(20 + at), 'new', { code: code(one) }));
@@ -195,14 +195,14 @@ test('links expire during an outage, and work again if it was only a wrong clock
   expect(tryLinks()).toEqual(['in', 'in', 'in']);
 });
 
-test("a passkey's ID is no code, and a code is no passkey", () => {
+test("a passkey's ID is not accepted as a sign-in code, nor a sign-in code as a passkey", () => {
   const world = prepared();
   world.does(BOB, addPasskey(1), { type: 'invite', code: code('own') });
   const ways = [{ code: addPasskey(1).id }, { code: code('own'), isPasskey: true }];
   expect(ways.map((way) => world.knock(OTHER, '', way))).toEqual(['bad-code', 'bad-code']);
 });
 
-describe('with an imported account that waits', () => {
+describe('when an imported account has not been claimed yet,', () => {
   const asKen = { code: code('team') };
   function imported(): World {
     const world = prepared();
@@ -219,7 +219,7 @@ describe('with an imported account that waits', () => {
     ['kaz', ''],
     ['ken-adams', ''],
     ['kenny', 'ken adams'],
-  ])('joining as %s (%s) asks for it, and an admin confirms', (nick, fullName) => {
+  ])('using a join link with the username %s (full name: %s) requests that account, and an admin can confirm the request', (nick, fullName) => {
     const world = imported();
     const join = (device: string) => world.knock(device, nick, { ...asKen, fullName });
     expect([KEN, KEN, OTHER].map(join)).toEqual(new Array(3).fill('account-requested'));
@@ -236,21 +236,21 @@ describe('with an imported account that waits', () => {
     ]);
   });
 
-  test('a first name is enough only if no full name was imported', () => {
+  test('a matching first name requests the account only if no full name was imported', () => {
     const world = imported();
     expect(world.knock(OTHER, 'ken-lee', asKen)).toBe('in');
     updateProfile(world.state, keyFor(id(99)), { name: 'kenny' });
     expect(world.knock(KEN, 'ken-adams', asKen)).toBe('account-requested');
   });
 
-  test('a request ends with its join link', () => {
+  test('a request for the account is dropped when its join link is revoked', () => {
     const world = imported();
     world.open(KEN, 'ken', asKen);
     world.does(ALICE, { type: 'revoke-join-link', number: 1 });
     expect(waiting(world)).toEqual([]);
   });
 
-  test('only an admin learns beforehand which role and private rooms its link would give', () => {
+  test('only an admin can preview which role and private rooms an invitation link for it would give', () => {
     const world = imported();
     const room = 'hr';
     world.does(
@@ -269,7 +269,7 @@ describe('with an imported account that waits', () => {
   });
 });
 
-test('a thief cannot put a decoy under the name of the stolen device', () => {
+test('reporting a device as stolen works even if the thief has given its name to a decoy device', () => {
   const world = prepared();
   world.does(PHONE, { type: 'invite', code: code('next') }, remove('phone', { stolen: false }));
   world.open(OTHER, '', { code: code('next'), device: 'phone' });
@@ -281,13 +281,13 @@ test.each([
   ['laptop keep 1', 'laptop-keep 1'],
   ['laptop\u200b', 'laptop 2'],
   ['2', '2 2'],
-])('a token cannot be named %j, which would select another credential', (name, given) => {
+])('a token that asks for the name %j is renamed, because that name would select another credential', (name, given) => {
   const world = prepared();
   world.does(PHONE, { type: 'add-token', name, code: code('next') });
   expect(world.state.credentialWithHash(code('next'))?.name).toBe(given);
 });
 
-test('the recovery of a removed member suspends their invitees', () => {
+test('recovering the account of a removed member suspends their invitees', () => {
   const world = prepared();
   world.does(
     ALICE,
@@ -297,7 +297,7 @@ test('the recovery of a removed member suspends their invitees', () => {
   expect(world.knock(EVE, '')).toBe('account-unconfirmed');
 });
 
-test('a former admin can suspend only the five people who came last', () => {
+test("a former admin's theft report suspends only the five invitees who joined last", () => {
   const world = prepared();
   const nicks = ['n2', 'n3', 'n4', 'n5', 'n6', 'n7'];
   world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });

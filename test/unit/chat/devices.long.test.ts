@@ -64,7 +64,7 @@ describe('a new device with a device code', () => {
     expect(listDevices(world.state, keyFor(ALICE))).toHaveLength(2);
   });
 
-  test('joins only with the latest code', () => {
+  test('is accepted only with the most recently created code', () => {
     const world = World.withTwo();
     world.does(ALICE, invite(code('first')), invite(code('second')));
     expect([refused(world, PHONE, { code: code('first') }), refused(world, PHONE, { code: code('second') })]).toEqual([
@@ -91,7 +91,7 @@ describe('a new device with a device code', () => {
     expect(told(world.say(PHONE, 'lobby', 'here'))).toEqual(['message lobby alice: here']);
   });
 
-  test('can join after a snapshot', () => {
+  test('can still join after the state was restored from a snapshot', () => {
     const world = World.withTwo();
     world.does(ALICE, invite());
     const later = Object.assign(new World(), { state: restored(world.state), round: world.round });
@@ -151,7 +151,7 @@ describe('a removed device', () => {
     expect(verdicts(world.does(PHONE, remove('phone'), say('lobby', 'x')))).toEqual(['ok', 'session-gone']);
   });
 
-  test('cannot use a code that it made before', () => {
+  test('cannot sign in again with a device code that it created before its removal', () => {
     const world = withPhone();
     world.does(PHONE, invite());
     world.does(ALICE, remove('phone'));
@@ -266,7 +266,7 @@ describe('a password', () => {
     ['the account is recovered', BOB, { type: 'recover', nick: 'alice', code: CODE }],
     ['its person is removed', BOB, { type: 'remove-person', who: 'alice', text: '' }],
   ] as const)('is revoked when %s:', (_, who, command) => {
-    test.each([true, false])('it then has no session and cannot sign in (password used before: %s)', (isUsed) => {
+    test.each([true, false])('its session ends, and it cannot sign in again (password used before: %s)', (isUsed) => {
       const world = World.withTwo().governedBy(BOB);
       world.does(ALICE, add);
       if (isUsed) world.open(IRC, '', { code: PASSWORD });
@@ -292,7 +292,7 @@ test('when two devices of a person both join or both leave a room, only the firs
   expect(names()).toEqual([]);
 });
 
-test('after years away a member has the same nick, rooms and rights, and a removed device is still out', () => {
+test('after years offline, a member has the same nick, rooms and rights, and their removed device is still refused', () => {
   const world = withPhone().governedBy(ALICE);
   world.does(PHONE, { type: 'nick', nick: 'ann' }, remove('laptop'), { type: 'close' });
   for (const { id, assignment } of world.state.sessions.values())

@@ -41,7 +41,7 @@ test('the state digest differs between the notification levels "muted" and "all"
   expect(digests[0]).not.toBe(digests[1]);
 });
 
-test('the digest covers a profile, a keyword and an away text, and tells nothing about them once their person is erased', () => {
+test("the digest covers a person's profile, keywords and away text, and reveals nothing about them once the person is erased", () => {
   const digestsWith = (secret: string) => {
     const world = World.withTwo().governedBy(ALICE);
     world.does(
@@ -71,7 +71,7 @@ function variantsOf<Value>(schema: Schema<Value>): readonly (readonly [field: st
 }
 
 test.each(TABLES)('each field of the table $name changes the digest, and a deleted row leaves no trace', (declared) => {
-  // Without `onDelete`, which may write other tables.
+  // The table is created without its `onDelete` hook, which could write to other tables.
   const table = new Table(declared);
   const ignored = variantsOf(declared.row).filter(([, ...rows]) => {
     const [first, changed] = rows.map((row) => {

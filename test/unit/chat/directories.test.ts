@@ -16,7 +16,7 @@ const invite = (nick: string): Command => ({ type: 'invite-person', nick, code: 
 const personOf = ({ state }: World, session: string) => state.personOf(keyFor(session));
 
 const CROWD = DIRECTORY_ROWS + 10;
-/** Alice, who is an admin, Bob, and many people who each have one of everything that can be listed. */
+/** A chat with the admin Alice, Bob, and many more people, each of whom has one item of every kind that a query can list. */
 const crowd = World.withTwo({ people: 9999, sessions: 9999, rooms: 9999 }).governedBy(ALICE);
 for (let at = 1; at <= CROWD; at += 1) {
   const [who, name] = [id(0x1000 + at), at === CROWD ? 'nna' : `anna${at}`];

@@ -1,4 +1,4 @@
-/** Idempotency keys and consumers: a command counts once, whichever session sends it. */
+/** Tests idempotency keys and event consumers, which ensure that a command takes effect once, whichever session sends it. */
 
 import type { AnswerCommand, Command, CommandOf, Entry, PlainCommand } from '../../../src/chat/api/commands';
 import { MAX_KEYS_OF_PERSON, UsedKeys } from '../../../src/chat/features/programs/exactly-once';
@@ -34,7 +34,7 @@ function scene(limits = {}): World {
 }
 
 describe('an idempotency key', () => {
-  test("makes its person's retry return the original position, in any session and after a restart", () => {
+  test('makes a retry by the same person return the original log position, in any session and after a restart', () => {
     const world = scene();
     const [first] = world.does(BOB, once(say('deploy'))).events;
     expect(told(world.does(ALICE, once(say('mine'))))).toEqual(['message lobby alice: mine']);

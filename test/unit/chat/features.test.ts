@@ -76,7 +76,7 @@ test('a client skips unknown kinds of events, and ignores unknown details', () =
 test.each(PUBLIC_COMMANDS)('the command $type can be sent as JSON', (described) => {
   fc.assert(
     fc.property(valuesOf(described), (invented) => {
-      // JSON takes only names.
+      // The JSON API refers to people and rooms only by name, so numeric IDs are converted to strings.
       const names = Object.entries(described.fields).filter(
         ([, { holds }]) => Object(holds).orId ?? Object(holds).item?.holds.orId,
       );

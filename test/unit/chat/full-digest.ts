@@ -12,7 +12,7 @@ export function fullDigest(machine: ChatMachine): string {
 
 const HASHERS = TABLES.map(({ name, row }) => ({ name, hash: hasherOf(row, name) }));
 
-/** Computes from all rows what the state maintains with each write. They differ if a row was changed without its table. */
+/** Recomputes the sum of row hashes that the state updates with each write. The two differ if a row was changed bypassing its table. */
 export function sumOfRowHashes({ lists }: ChatImage): number {
   return HASHERS.flatMap(({ name, hash }) => lists[name]?.map(hash) ?? []).reduce(addHashes, 0);
 }

@@ -79,7 +79,7 @@ describe('an unused invitation link that a member created', () => {
 });
 
 describe('a guest', () => {
-  test('starts in one room, and sees only that room and its people, until they leave it', () => {
+  test('starts in one room, and can see only that room and its members, and only while being in it', () => {
     const { world, state, gus } = withGuest();
     const seen = () =>
       (['rooms', 'directory'] as const).flatMap((what) => runQuery(state, gus, what)?.map(({ name }) => name));
@@ -89,7 +89,7 @@ describe('a guest', () => {
     expect([verdicts(back), seen()]).toEqual([['ok', 'invite-only'], ['gus']]);
   });
 
-  test('has an allowlist that names only existing commands and queries', () => {
+  test('is limited by an allowlist whose commands and queries all exist', () => {
     expect(GroupCommand.members.map(({ type }) => type)).toEqual(expect.arrayContaining([...GUEST_COMMANDS]));
     expect([...GUEST_QUERIES].filter((what) => !QUERIES.has(what as QueryKind))).toEqual([]);
   });
@@ -158,7 +158,7 @@ describe('a guest', () => {
     expect([ALICE, CAROL].map((one) => maySee(state, gus, keyFor(one)))).toEqual([true, false]);
   });
 
-  test('is invited to a public room by any member, added to others only by a moderator, and never moderates', () => {
+  test('can be invited to the chat through a public room by any member, is added to further rooms only by a moderator, and cannot moderate', () => {
     const { world } = withGuest();
     const promote: Command = { type: 'set-moderator', room: 'project', who: 'gus', on: true };
     expect(verdicts(world.does(BOB, add('gus', 'board'), promote))).toEqual(['missing-role', 'not-allowed']);
@@ -193,7 +193,7 @@ describe('a guest', () => {
     expect(mayRead(state, asPerson(gus), 'board')).toBe(true);
   });
 
-  test('who has not joined keeps role and end date on a new link, and leaves the room if uninvited', () => {
+  test('who has not joined yet keeps their role and end date when the link is renewed, and leaves the room when it is revoked', () => {
     const { world, state } = withGuest();
     world.timeMs = 10;
     const again: Command = { type: 'invite-person', nick: 'ivy', code: code('again') };
@@ -250,7 +250,7 @@ describe('adding a person to a room', () => {
     expect([told(done)[1], ...done.changed.values()]).toEqual(['join project carol: bob: 2', 'carol']);
   });
 
-  test('only invites them if they have just left, ignore the sender, or the sender is no member', () => {
+  test('sends an invitation instead if they have just left the room, if they ignore the sender, or if the sender is not a full member', () => {
     const { world } = withGuest();
     world.does(BOB, { type: 'leave', room: 'board', text: '' });
     expect(kinds(world, CAROL, add('bob', 'board'))).toEqual(['invitation']);

@@ -91,7 +91,7 @@ describe('a health notice as an alert', () => {
     };
     return world.apply(entry, entry);
   };
-  /** The first lines of somebody's new messages. */
+  /** Returns the first line of each message that this session's person received in these results. */
   const toldTo = ({ events }: Done, session: string) =>
     events.flatMap(({ kind, room, text }) =>
       kind === 'message' && room.includes(keyFor(session)) ? text.replace(/\n.*/s, '') : [],
@@ -102,7 +102,7 @@ describe('a health notice as an alert', () => {
       .rows()
       .filter(({ state }) => state === 'firing');
 
-  test('is one card for each admin, with an unread message for its beginning, its news and its end', () => {
+  test('has one card for each admin, who gets an unread message when it fires, changes and is resolved', () => {
     const world = chat();
     const steps = [announce(world, 'firing'), announce(world, 'firing', ['disk 1', 'disk 2'])];
     expect(firing(world)).toHaveLength(4);
@@ -120,7 +120,7 @@ describe('a health notice as an alert', () => {
     expect(steps.flatMap((done) => toldTo(done, CAROL))).toEqual([]);
   });
 
-  test("is told to a new admin when it ends, and a former admin's card ends too", () => {
+  test('announces its resolution to an admin who was promoted meanwhile, and also resolves the card of a demoted admin', () => {
     const world = chat();
     announce(world, 'firing');
     world.does(ALICE, { type: 'role', who: 'carol', role: 'admin' }, { type: 'role', who: 'bob', role: 'member' });
@@ -128,7 +128,7 @@ describe('a health notice as an alert', () => {
     expect(firing(world)).toEqual([]);
   });
 
-  test('that an admin has resolved by hand stays open for the others, and its real end is still told', () => {
+  test('that one admin has resolved manually stays open for the others, and that admin is still told of its real resolution', () => {
     const world = chat();
     announce(world, 'firing');
     world.does(ALICE, { type: 'resolve-alert', room: '@_synod', index: 1 });
@@ -136,13 +136,13 @@ describe('a health notice as an alert', () => {
     expect(toldTo(announce(world, 'resolved'), ALICE)).toEqual(['plainly resolved']);
   });
 
-  test('is told as a plain message if the admin has got too many cards', () => {
+  test('is sent as a plain message if the admin has received too many cards', () => {
     const world = chat();
     for (let at = 0; at <= 50; at += 1) announce(world, 'firing', [`server ${at}`], `host ${at}`);
     expect(toldTo(announce(world, 'firing'), ALICE)).toEqual(['plainly firing']);
   });
 
-  test('tells of a loss until it is acknowledged, while a repair is only a message', () => {
+  test('about lost data keeps firing until it is acknowledged, whereas a repair causes only a plain message', () => {
     const world = chat();
     const reported = world.apply(
       { type: 'incident', id: '1', kind: 'loss', text: '3 messages are lost' },
@@ -157,7 +157,7 @@ describe('a health notice as an alert', () => {
   });
 });
 
-test('an incident that finds its round full is left out, and counts when its server proposes it again', () => {
+test('a disk event is skipped if its log round has no work budget left, and is recorded when its server proposes it again', () => {
   const world = chat();
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 1024 } });
   const incidents = ['1', '2'].map((id) => ({ type: 'incident', id, kind: 'loss', text: `loss ${id}` }) as const);
@@ -177,7 +177,7 @@ test('a snapshot keeps the time of the last backup, and a duplicate backup repor
   expect(restored(world.state).table(LastBackup).of()).toEqual({ round: 7, at: 2000, time: 2000 });
 });
 
-test('a failed backup keeps the time of its last success, and a new subject displaces the one that reported longest ago', () => {
+test('a failed backup keeps the time of its last success, and at the limit a new backup subject evicts the one with the oldest report', () => {
   const world = chat();
   const report = (subject: string, problem = '') => {
     world.timeMs += 1000;

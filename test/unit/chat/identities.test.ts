@@ -37,7 +37,7 @@ class Chat extends World {
     this.apply({ type: 'sign-in-rules', rules: { ...RULES, ...rules } });
   }
 
-  /** @returns the nick that the device gets, or the refusal */
+  /** Signs in through single sign-on, and returns the nick that the device gets, or the refusal. */
   signIn(...[subject, session, more]: Parameters<typeof vouching>): string {
     const { outcomes } = this.does(GATEWAY, vouching(subject, session, { attempt: String(this.round), ...more }));
     return outcomes[0]?.refusal?.message ?? this.state.nickOf(this.state.personOf(keyFor(session)));
@@ -106,7 +106,7 @@ test('an email address matches a sign-in only to an unused account, and is erase
   expect(JSON.stringify([chat.state.beginSnapshot().image.lists, audited(chat)])).not.toMatch(/maria|:"token"/i);
 });
 
-test('an erased guest who never used single sign-on cannot join by it, until an admin frees the address', () => {
+test("an erased guest's email address cannot be used to join through single sign-on until an admin releases it", () => {
   const chat = new Chat();
   for (const who of ['gus', 'again']) {
     const erase = { type: 'erase-person', who, confirmed: true } as const;
@@ -133,7 +133,7 @@ test("linking an identity to an account needs the member's consent, and again af
   expect([chat.signIn('robert', PHONE), chat.signIn('robert', OTHER)]).toEqual(['bob', 'bob']);
 });
 
-test('a suspension covers devices, tokens, codes and bots, but not webhooks, and a sign-in ends it only for that device', () => {
+test('a suspension blocks devices, tokens, codes and bots, but not webhooks, and a new sign-in lifts it only for the device used', () => {
   const chat = new Chat();
   chat.signIn('maria', MARIA);
   chat.open(MARIA, '');
@@ -201,7 +201,7 @@ test('an invited admin must use required single sign-on', () => {
   expect(chat.knock(OTHER, '', { code: code('link') })).toBe('not-allowed');
 });
 
-test('a member who removes their single sign-on is still checked, and cannot link another identity', () => {
+test('a member who removes their single sign-on credential is still checked with the provider, and cannot link another identity', () => {
   const chat = new Chat();
   chat.signIn('maria', MARIA);
   chat.open(MARIA, '');
@@ -215,7 +215,7 @@ test('a member who removes their single sign-on is still checked, and cannot lin
   expect(chat.knock(MARIA, '')).toBe('suspended');
 });
 
-test("neither unlinking nor a recovery lets a suspended person in, but a server's key does", () => {
+test("a suspended person stays locked out after an unlinking or a recovery, but not after a rescue with a server's key", () => {
   const chat = new Chat({ isRequired: true });
   chat.signIn('eve', OTHER);
   chat.suspend('eve');
@@ -300,7 +300,7 @@ test("taking over a suspended person's bot does not revive the token that they k
   expect(chat.knock(BOT, '', { code: code('renewed') })).toBe('in');
 });
 
-test('recovering a suspended person whose link is older than 30 days keeps the suspension', () => {
+test('a suspended person stays suspended after a recovery if their identity was linked more than 30 days ago', () => {
   const [chat, consent] = [new Chat(), code('consent')];
   chat.ok(BOB, { type: 'invite', code: consent });
   chat.signIn('robert', BOB, { consent });
@@ -332,7 +332,7 @@ test('with required single sign-on, a recovery code does not let a member remove
   chat.ok(BOB, { type: 'remove-device', device: 'recovery code' });
 });
 
-describe("when a thief has linked their own identity with Bob's phone,", () => {
+describe("when a thief has used a stolen phone to link their own single sign-on identity to a member's account,", () => {
   const THIEF = 'mallory@example.org';
   const recover: Command = { type: 'recover', nick: 'bob', code: code('link') };
   const report: Command = { type: 'remove-device', device: 'phone', stolen: true };
@@ -362,7 +362,7 @@ describe("when a thief has linked their own identity with Bob's phone,", () => {
     ],
     ['after a removal', (chat) => chat.ok(ALICE, { type: 'remove-person', who: 'bob', text: '' })],
     ['after an admin has unlinked it', (chat) => chat.ok(ALICE, { type: 'unlink-identity', who: 'bob' })],
-  ])('a recovery %s ends the identity and its address, and Bob can link his own', (_, meanwhile) => {
+  ])('a recovery %s unlinks the identity and its email address, and the member can link their own', (_, meanwhile) => {
     const chat = robbed();
     meanwhile(chat);
     chat.ok(ALICE, recover);
@@ -376,7 +376,7 @@ describe("when a thief has linked their own identity with Bob's phone,", () => {
     expect(statusOf(chat)).toMatchObject({ status: 'linked', email: 'robert@example.org' });
   });
 
-  test('a recovery also ends an identity that was linked under 0.4.0', () => {
+  test('a recovery also unlinks an identity that was linked under 0.4.0', () => {
     const chat = robbed(new Chat({}, VERSION_0_5 - 1));
     chat.apply({ type: 'version', version: VERSION_0_5 });
     chat.ok(ALICE, recover);
@@ -392,14 +392,14 @@ describe("when a thief has linked their own identity with Bob's phone,", () => {
     expect(statusOf(chat)).toMatchObject({ status: 'not linked', email });
   });
 
-  test("a recovery takes back the admin's role that the thief's group gave", () => {
+  test("a recovery revokes the admin role that came from the thief's group at the provider", () => {
     const chat = robbed(new Chat(), { inAdminGroup: true });
     expect(chat.state.isAdmin(keyFor(BOB))).toBe(true);
     chat.ok(ALICE, recover);
     expect(chat.state.isAdmin(keyFor(BOB))).toBe(false);
   });
 
-  test("Bob's report of the phone ends the identity and its address, and the admins are told", () => {
+  test('reporting the phone as stolen unlinks the identity and its email address, and notifies the admins', () => {
     const chat = robbed();
     expect(statusOf(chat)).toMatchObject({ status: 'linked', email: THIEF });
     chat.ok(BOB, report);
@@ -410,9 +410,9 @@ describe("when a thief has linked their own identity with Bob's phone,", () => {
 
   test.each<[string, () => Chat]>([
     ['single sign-on is required', () => robbed(new Chat({ isRequired: true }))],
-    ['the identity has made him an admin', () => robbed(new Chat(), { inAdminGroup: true })],
-    ['the link is older than a theft', () => Object.assign(robbed(), { timeMs: THEFT_MS + 1 })],
-  ])("Bob's report does not end the provider's checks if %s, and the admins are asked to decide", (_, prepare) => {
+    ['the identity has made the member an admin', () => robbed(new Chat(), { inAdminGroup: true })],
+    ['the identity was linked over 30 days ago', () => Object.assign(robbed(), { timeMs: THEFT_MS + 1 })],
+  ])('reporting the phone as stolen keeps the identity linked if %s, and asks the admins to decide', (_, prepare) => {
     const chat = prepare();
     chat.ok(BOB, report);
     expect(toldAdmins(chat)).toMatch(/people recover bob/);
@@ -421,7 +421,7 @@ describe("when a thief has linked their own identity with Bob's phone,", () => {
   });
 });
 
-test('a suspension ends the join link by which the person came', () => {
+test('suspending a person revokes the join link with which they joined', () => {
   const [chat, consent] = [new Chat(), code('consent')];
   chat.ok(ALICE, { type: 'add-join-link', days: 7, uses: 9, rooms: [], code: code('team') });
   chat.open(MARIA, 'maria', { code: code('team') });

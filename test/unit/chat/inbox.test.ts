@@ -1,4 +1,4 @@
-/** The bounds of inboxes and followed threads. */
+/** Tests the limits on the size of inboxes and on followed threads. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { attentionIn, Inbox, MAX_INBOX, Settled, setRecipients } from '../../../src/chat/features/notifications/inbox';
@@ -84,7 +84,7 @@ test('hundreds of replies in a thread evict no mention from the inbox', () => {
   post(world, BOB, 'well', 1);
   for (let at = 0; at < 300; at += 1) post(world, EVE, 'no', 1);
   const { mentions, replies } = attentionIn(world.state, world.state.people.get(keyFor(BOB)) as Person, 'lobby');
-  // Bob has settled the first mention by answering it.
+  // Bob's reply has marked the first of the 300 mentions as handled.
   expect([mentions.length, replies]).toEqual([299, 300]);
 });
 
@@ -180,12 +180,12 @@ test('a message that mentions 70 people counts once for each, even after one of 
   expect(mentions()).toEqual(Array(70).fill(0));
 });
 
-test('a reply settles mentions in the order of the log, even if trimming has reordered the index of recipients', () => {
+test('a reply marks mentions as handled in log order, even if trimming has reordered the index of recipients', () => {
   const world = World.withTwo(FIRST_LIMITS);
   post(world, ALICE, 'plan');
   for (const text of ['@bob one', '@bob two']) post(world, ALICE, text, 1);
   const inbox = world.state.table(Inbox);
-  // Dropping the recipients on both sides of Bob moves the row to the end of his index. A restart undoes that.
+  // Removing the recipients before and after Bob moves the row to the end of his index, whereas a restart would restore the order.
   for (const row of inbox.rows().slice(0, 1)) {
     inbox.put({ ...row, to: [98, ...row.to, 99] });
     inbox.put(row);

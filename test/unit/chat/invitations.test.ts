@@ -24,7 +24,7 @@ test('an invitation link admits one device, and reserves the nick until then', (
   ]);
   expect([visit(world, PHONE), visit(world, PHONE), visit(world, LAPTOP)]).toEqual(['in', 'in', 'bad-code']);
   expect(told(world.join(PHONE, 'lobby'))).toEqual(['join lobby eve']);
-  // Once Eve has joined, her inviter can neither get a new link to her account nor uninvite her.
+  // Once Eve has joined, her inviter can neither get a new link to her account nor revoke the invitation.
   expect(verdicts(world.does(ALICE, invite('eve', 'again'), uninvite))).toEqual(['nick-in-use', 'bad-code']);
 });
 

@@ -108,7 +108,7 @@ test('people who joined by a link have the default invitation allowance, even af
   expect(invitationsLeft(world.state, world.state.personNamed('eve') as Person)).toBe(1);
 });
 
-test('at the limit on links, a new link replaces only an ended one, and gets a new number', () => {
+test('at the limit on join links, a new link replaces only one that is no longer valid, and gets a new number', () => {
   const world = closed();
   const number = JOIN_LINKS.maxLinks;
   for (let at = 0; at < number; at += 1) world.does(ALICE, add({ code: code(`link ${at}`) }));
@@ -129,7 +129,7 @@ test('/people link parses its days, number of uses and rooms, and rejects values
   for (const terms of ['0', '366', '7 10001', '1 2 3']) expect(actionOf(`link ${terms}`).type).toBe('problem');
 });
 
-describe('when Eve has come by one of two join links,', () => {
+describe('when a member has joined with one of two join links,', () => {
   const OTHER = { code: code('other') };
   const [OPEN, ENDED] = ['in', 'bad-code'];
   const remove = (who: string): Command => ({ type: 'remove-person', who, text: '' });
@@ -144,18 +144,18 @@ describe('when Eve has come by one of two join links,', () => {
   }
 
   test.each<[string, Command, readonly string[]]>([
-    ['removing her ends both', remove('eve'), [ENDED, ENDED]],
-    ['removing another member ends both', remove('bob'), [ENDED, ENDED]],
-    ['erasing her ends both', { type: 'erase-person', who: 'eve', confirmed: true }, [ENDED, ENDED]],
-    ['making her a guest ends the one that she used', { type: 'make-guest', who: 'eve', until: 0 }, [ENDED, OPEN]],
-    ['an admin can remove her and keep both', { type: 'remove-keeping-links', who: 'eve', text: '' }, [OPEN, OPEN]],
-    ['removing a bot ends neither', remove('robot'), [OPEN, OPEN]],
-    ['removing somebody who never joined ends neither', remove('tom'), [OPEN, OPEN]],
+    ['removing that member revokes both links', remove('eve'), [ENDED, ENDED]],
+    ['removing another member revokes both links', remove('bob'), [ENDED, ENDED]],
+    ['erasing that member revokes both links', { type: 'erase-person', who: 'eve', confirmed: true }, [ENDED, ENDED]],
+    ['making that member a guest revokes the used link', { type: 'make-guest', who: 'eve', until: 0 }, [ENDED, OPEN]],
+    ['an admin can remove that member and keep both links', { type: 'remove-keeping-links', who: 'eve', text: '' }, [OPEN, OPEN]],
+    ['removing a bot revokes neither link', remove('robot'), [OPEN, OPEN]],
+    ['removing an invitee who never joined revokes neither link', remove('tom'), [OPEN, OPEN]],
   ])('%s', (_, command, outcomes) => {
     expect(afterCommand(command)).toEqual(outcomes);
   });
 
-  test('removing her leaves both links open in rounds from before the switch to 0.5.0', () => {
+  test('removing that member leaves both links valid under the rules of 0.4.0', () => {
     expect(afterCommand(remove('eve'), VERSION_0_5 - 1)).toEqual([OPEN, OPEN]);
   });
 });

@@ -1,4 +1,4 @@
-/** A window does not load everybody, however large its room is. */
+/** A client loads only a limited part of a large room's member list. */
 
 import { answerQuery, type RowsOf } from '../../../src/chat/api/queries';
 import { MAX_LOADED_MEMBERS } from '../../../src/chat/values/limits';

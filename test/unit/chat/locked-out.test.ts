@@ -1,4 +1,4 @@
-/** What becomes of the timed work of an account that loses its access (ADR 98). */
+/** Tests what happens to pending pages, alerts and heartbeats when their account loses access, for example by a removal (ADR 98). */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
@@ -73,7 +73,7 @@ const LOCK_OUTS: Record<string, (world: World) => unknown> = {
 const urgent = (session: string) => (world: World) =>
   post(world, session, { type: 'say', room: 'lobby', text: '@carol wake up', kind: 'urgent' });
 
-/** Three cards page, and the fourth is held. */
+/** Reports four urgent alerts. Three of them page, and the fourth is held back. */
 const storm = (session: string) => (world: World) => {
   for (const key of ['a', 'b', 'c', 'd'])
     post(world, session, alert({ key }, { card: { title: '@carol' }, urgent: true }));
@@ -81,7 +81,10 @@ const storm = (session: string) => (world: World) => {
 
 const heartbeat = (world: World) => must(world, MAX, { type: 'set-heartbeat', nick: 'hook', seconds: 3600 });
 
-/** For each table with timed work: how Max or his bots start that work, or why it needs no end besides its own. */
+/**
+ * Has an entry for each table with scheduled work. The entry either says how the member Max or his bots start that work, or gives the
+ * reason why the work need not be stopped when the account loses access.
+ */
 const TIMED_TABLES: Record<string, string | Record<string, (world: World) => unknown>> = {
   urgentMessages: { 'urgent message': urgent(MAX), "bot's urgent message": urgent(BOT) },
   alertCards: { 'own alerts': storm(MAX), "bot's alerts": storm(BOT), "webhook's alerts": storm(HOOK) },
@@ -111,9 +114,9 @@ const noticesTo = ({ history, state }: World, session: string) =>
 const repliesIn = ({ runs }: World) =>
   runs.filter((run) => run.room === 'lobby' && /lost access/.test(run.texts.at(0)));
 
-test('each table that a sweep acts on, or that has a deadline, says what happens when its account is locked out', () => {
+test('the scenarios cover each table that has scheduled work or a deadline, or give a reason why it needs none', () => {
   const ofTimedWork = FEATURES.flatMap(({ timedWork, tables }) => (timedWork ? tables : []));
-  // A row with `expiresAt` is only deleted at its time.
+  // Tables with `expiresAt` are skipped, because their deadline only deletes the row.
   const withDeadline = TABLES.filter(
     ({ row, expiresAt }) => !expiresAt && /(due|retry|again)At|until/i.test(JSON.stringify(row.holds)),
   );
@@ -123,14 +126,14 @@ test('each table that a sweep acts on, or that has a deadline, says what happens
 
 const SCENARIOS = Object.values(TIMED_TABLES).flatMap((one) => (typeof one === 'string' ? [] : Object.entries(one)));
 
-describe.each(SCENARIOS)("Max's %s", (name, start) => {
-  test('would page within two hours if he stayed', () => {
+describe.each(SCENARIOS)("a member's %s", (name, start) => {
+  test('would page within two hours if the member kept access', () => {
     const world = withMax();
     start(world);
     expect(pagesIn(pass(world, 2 * HOUR_MS))).not.toEqual([]);
   });
 
-  test.each(Object.entries(LOCK_OUTS))('will page nobody and leave no work once he is %s', (_, lockOut) => {
+  test.each(Object.entries(LOCK_OUTS))('will page nobody and leave no scheduled work once the member is %s', (_, lockOut) => {
     const world = withMax();
     start(world);
     lockOut(world);
@@ -141,14 +144,14 @@ describe.each(SCENARIOS)("Max's %s", (name, start) => {
     expect(sweepDue(world.state, world.timeMs)).toBe(false);
   });
 
-  test('will go on after the provider has suspended him only if a webhook sends it', () => {
+  test('will keep paging after the identity provider has suspended the member only if a webhook is the sender', () => {
     const world = withMax();
     start(world);
     suspendAtProvider(world);
     expect(pagesIn(pass(world, 2 * HOUR_MS)).length > 0).toBe(name.startsWith('webhook'));
   });
 
-  test('will outlast a removal under the rules of 0.5.0, and end with the upgrade', () => {
+  test("will keep paging after the member's removal under the rules of 0.5.0, and stop when the cluster is upgraded", () => {
     const world = withMax(VERSION_0_5);
     start(world);
     must(world, ALICE, REMOVAL);
@@ -159,7 +162,7 @@ describe.each(SCENARIOS)("Max's %s", (name, start) => {
   });
 });
 
-test("a former member's urgent message ends with their last day as a guest", () => {
+test('an urgent message stops paging when its sender has become a guest and their end date passes', () => {
   const world = withMax();
   post(world, CAROL, { type: 'say', room: 'lobby', text: '@bob wake up', kind: 'urgent' });
   must(world, ALICE, { type: 'make-guest', who: 'carol', until: world.timeMs + MINUTE_MS });
@@ -167,7 +170,7 @@ test("a former member's urgent message ends with their last day as a guest", () 
   expect(repliesIn(world)).toHaveLength(1);
 });
 
-test("a thief's pages do not resume when the owner of the recovered account returns at once", () => {
+test("pages that a thief started do not resume when the account's owner signs in right after the recovery", () => {
   const world = withMax();
   storm(MAX)(world);
   must(world, ALICE, { type: 'recover', nick: 'max', code: code('recovery') });
@@ -183,7 +186,7 @@ test('a group whose only member is suspended escalates to its fallback at once',
   expect(listedFor(world, CAROL)).toHaveLength(1);
 });
 
-test('a held alert whose turn has come does not page if its sender is suspended before the sweep', () => {
+test('a held alert that is due to start paging does not page if its sender is suspended before the next sweep', () => {
   const world = withMax();
   storm(HOOK)(world);
   post(world, HOOK, alert({ key: 'a', state: 'resolved' }));
@@ -191,7 +194,7 @@ test('a held alert whose turn has come does not page if its sender is suspended 
   expect(pagesIn(world.sweep(0))).toEqual([]);
 });
 
-test('pages that do not fit into the round of the removal end in the sweeps that follow at once', () => {
+test("if a removal's log round has no budget to cancel all of the person's pages, the next sweeps cancel the rest at once", () => {
   const world = withMax();
   for (const session of [MAX, BOT, HOOK]) urgent(session)(world);
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 1024 } });
@@ -201,15 +204,15 @@ test('pages that do not fit into the round of the removal end in the sweeps that
   expect(repliesIn(world)).toHaveLength(3);
 });
 
-test("the end of a removed person's urgent message does not notify its recipient once more", () => {
+test("cancelling a removed person's urgent message does not notify its recipient again", () => {
   const world = withMax();
   urgent(MAX)(world);
   must(world, ALICE, REMOVAL);
   expect(repliesIn(world).map((run) => storedDetails(run).notified?.mention)).toEqual([[]]);
 });
 
-describe('alerts whose pages end', () => {
-  test('say so in replies, which notify those who were paged, and the admins get one notice', () => {
+describe('alerts that stop paging because their sender has lost access', () => {
+  test('get a reply that notifies those who were paged, and the admins get one notice', () => {
     const world = withMax();
     storm(HOOK)(world);
     expect(urgencies(must(world, ALICE, REMOVAL))).toEqual(['1 unanswered', '2 unanswered', '3 unanswered']);
@@ -225,14 +228,14 @@ describe('alerts whose pages end', () => {
     expect(noticesTo(world, ALICE)).toEqual([expect.stringMatching(/^hook has lost access.* 4 open alert cards/)]);
   });
 
-  test('are reported to an owner who still has access, and not to the admins', () => {
+  test("are reported to the webhook's owner if the owner still has access, and not to the admins", () => {
     const world = withMax();
     storm(HOOK)(world);
     must(world, MAX, { type: 'remove-bot', nick: 'hook' });
     expect([noticesTo(world, MAX).length, noticesTo(world, ALICE).length]).toEqual([1, 0]);
   });
 
-  test('page again for a new alert on their card once the webhook is renewed', () => {
+  test('page again when the renewed webhook adds a new alert to their card', () => {
     const world = withMax();
     post(world, HOOK, alert({ key: 'a' }));
     must(world, ALICE, REMOVAL, RENEWAL);
@@ -254,17 +257,17 @@ describe('alerts whose pages end', () => {
 test.each<[string, readonly Command[]]>([
   ['renews the webhook', [RENEWAL]],
   ['takes the webhook over before removing its owner', [{ type: 'take-over-bot', nick: 'hook' }, REMOVAL]],
-])('alerts go on paging if an admin %s', (_, commands) => {
+])("a webhook's alerts keep paging if an admin %s", (_, commands) => {
   const world = withMax();
   post(world, HOOK, alert({ key: 'a' }));
   must(world, ALICE, ...commands);
   expect(pagesIn(pass(world, 6 * MINUTE_MS))).toEqual(['1 waiting']);
 });
 
-test('a heartbeat is paused with one notice during a suspension, and gets a whole interval when that is undone', () => {
+test("a suspension pauses a webhook's heartbeat with one notice, and lifting it starts a whole new interval", () => {
   const world = withMax();
   heartbeat(world);
-  // The first outage restarts the interval. A pause must do so even after that.
+  // Only the first outage of the cluster restarts the interval. A suspension must restart it even after such an outage.
   world.sweep(10 * MINUTE_MS);
   pass(world, 50 * MINUTE_MS);
   reportTheft(world);
@@ -276,7 +279,7 @@ test('a heartbeat is paused with one notice during a suspension, and gets a whol
   expect(pagesIn(pass(world, 2 * MINUTE_MS))).toHaveLength(1);
 });
 
-test("the replies to one account's many held alerts are spread over several rounds", () => {
+test('when an account with many held alerts is removed, the replies that say so are spread over several log rounds', () => {
   const world = withMax();
   for (let key = 0; key < 40; key += 1) post(world, HOOK, alert({ key: `${key}` }));
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 4096 } });

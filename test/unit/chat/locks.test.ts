@@ -1,4 +1,4 @@
-/** Locks: who holds one, who waits, who may end a claim, and who sees what. */
+/** Tests locks: who holds one, who waits for it, who may release it, and who can see its details. */
 
 import type { Command, CommandOf, Entry } from '../../../src/chat/api/commands';
 import { Locks, MAX_CLAIMS, MAX_LOCKS, MAX_QUEUE, SHARE_OF_QUEUE } from '../../../src/chat/features/programs/locks';
@@ -17,7 +17,7 @@ const unlockOf = (nick: string, name = 'staging'): Command => ({ type: 'unlock',
 const many = (count: number, one: (at: number) => Command) => Array.from({ length: count }, (_, at) => one(at));
 const RENEW: Command = { type: 'renew', name: 'staging', claim: 'job' };
 
-/** Alice is the admin. She, Bob and Carol are in the lobby. */
+/** Alice is the admin. Alice, Bob and Carol are in the lobby. */
 function scene(limits = {}): World {
   const world = World.withTwo(limits).governedBy(ALICE, { anonymousUsers: true });
   world.open(CAROL, 'carol');
@@ -33,7 +33,7 @@ function withBot(limits = {}): World {
   return world;
 }
 
-/** The holder, then those who wait. */
+/** Returns the lock's holder, followed by those who wait for it. */
 const queue = ({ state }: World) =>
   runQuery(state, keyFor(ALICE), 'locks', { name: 'staging' })?.map(({ nick }) => nick);
 const fence = ({ state }: World) => state.table(Locks).byKey.get('staging')?.claims[0]?.fence ?? 0;
@@ -253,7 +253,7 @@ describe("releasing another person's lock", () => {
     expect([[...world.state.table(Locks).byKey.keys()], queue(world)]).toEqual([['staging'], ['carol']]);
   });
 
-  test('by removing the person passes it to the next waiter, not to their own queued claim', () => {
+  test("by removing its holder passes the lock to the next person in the queue, not to the holder's own second claim", () => {
     const world = scene();
     world.does(BOB, lock(), lock({ claim: 'second' }));
     world.does(CAROL, lock());

@@ -14,7 +14,7 @@ import { ALICE, BOB, code, id, told, verdicts, World } from './world';
 const [FIRST, SECOND, EVE] = [id(0xd00), id(0xd01), id(0xe)];
 const offer = (problem = ''): Command => ({ type: 'send-mail', problem });
 
-/** The first of two gateways sends the pushes. */
+/** Creates a chat with two gateways, of which the first is the sender of push notifications. */
 function withGateways(version?: number): World {
   const world = World.withTwo(FIRST_LIMITS, version).governedBy(ALICE, { gatewayKey: keyFor(FIRST) });
   world.apply({ type: 'sign-in-rules', rules: RULES });
@@ -29,7 +29,7 @@ test.each([
   ['a failing one', 'a failing one', 'down', 'down', FIRST],
   ['a working one', 'a working one', '', '', FIRST],
 ])(
-  'of a sender with %s and a gateway with %s, the first with the best mail server sends',
+  "if the current sender's mail server is %s and another gateway has %s, the other takes over only if its mail server is better",
   (_, __, first, second, sender) => {
     const world = withGateways();
     if (first !== undefined) world.does(FIRST, offer(first));
@@ -43,11 +43,11 @@ test('the admins get one notice about a mail server that fails again and again',
   expect(told(done)).toEqual([expect.stringContaining('no mail is sent')]);
 });
 
-describe('an address that single sign-on has verified', () => {
+describe('an email address that single sign-on has verified', () => {
   const email = 'eve@example.org';
   const addressOf = ({ state }: World, session: string) => mailboxOf(state, keyFor(session))?.endpoint;
 
-  test('becomes the mailbox, but not again after its owner has removed it', () => {
+  test("becomes the person's contact method, but is not added again after the person has removed it", () => {
     const world = withGateways();
     world.does(FIRST, offer(), vouching('eve', EVE, { email }));
     expect(addressOf(world, EVE)).toBe(email);
@@ -57,7 +57,7 @@ describe('an address that single sign-on has verified', () => {
     expect(addressOf(world, EVE)).toBeUndefined();
   });
 
-  test('needs no code, but has to be chosen, if a device has linked the identity', () => {
+  test('needs no confirmation code, but is not added automatically, if the identity was linked to an existing account', () => {
     const world = withGateways();
     world.does(BOB, { type: 'invite', code: code('consent') });
     expect(verdicts(world.does(FIRST, offer(), vouching('bob', BOB, { email, consent: code('consent') })))).toEqual([
@@ -69,7 +69,7 @@ describe('an address that single sign-on has verified', () => {
     expect(addressOf(world, BOB)).toBe(email);
   });
 
-  test('is not one that an admin has set', () => {
+  test('is the only kind that needs no confirmation: an address that an admin has set does not count as verified', () => {
     const world = withGateways();
     world.does(FIRST, offer());
     world.does(ALICE, { type: 'set-email', who: 'bob', email });
@@ -78,7 +78,7 @@ describe('an address that single sign-on has verified', () => {
   });
 });
 
-test('an anonymous user who leaves causes no erasure of the disks', () => {
+test('deleting a departed anonymous user schedules no erasure of data on the disks', () => {
   const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { anonymousUsers: true });
   expect(world.knock(EVE, 'eve', { anonymous: true })).toBe('in');
   world.does(EVE, { type: 'close' });
@@ -86,7 +86,7 @@ test('an anonymous user who leaves causes no erasure of the disks', () => {
   expect([world.state.people.size, world.state.unerased.isEmpty]).toEqual([2, true]);
 });
 
-test('the address of an invitee who was erased under the rules of 0.5.0 is erased with the upgrade', () => {
+test("an invitee's email address that survived their erasure under 0.5.0 is erased when the cluster is upgraded", () => {
   const world = withGateways(VERSION_0_5);
   const hasAddress = () => JSON.stringify(world.state.image().lists).includes('eve@example.org');
   world.does(FIRST, offer());

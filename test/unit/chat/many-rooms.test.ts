@@ -1,4 +1,4 @@
-/** What idle rooms cost. */
+/** Tests that idle rooms use little memory and processing time. */
 
 import { MAX_UNPACKED_ROOMS } from '../../../src/chat/machine';
 import { unpackMarks } from '../../../src/chat/state/retention';

@@ -1,4 +1,4 @@
-/** Which words of a text are mentions or keywords, and how they are drawn. */
+/** Tests which words of a message count as mentions or notification keywords, and how they are highlighted. */
 
 import { KeywordIndex } from '../../../src/chat/values/keywords';
 import { findMentions, mayMention } from '../../../src/chat/values/mentions';

@@ -1,4 +1,4 @@
-/** Several messages in one command have the same effect as one by one. */
+/** Tests that several messages batched into one command have the same effect as when they are sent one by one. */
 
 import fc from 'fast-check';
 import { toGroupCommands } from '../../../src/chat/api/commands';
@@ -44,7 +44,7 @@ function bobs(world: World, texts: readonly string[], room: string, firstSeq: nu
   return world.apply({ type: 'group', session: BOB, firstSeq, settled: 0, commands: [messages] });
 }
 
-/** The lobby and Bob's last sequence afterwards. */
+/** Returns the parts of the state that the test compares, such as the lobby and Bob's last sequence number. */
 function after({ roomsByKey, sessions, position }: ChatMachine) {
   const room = roomsByKey.get('lobby');
   return { room, position, lastSeq: sessions.get(BOB)?.lastSeq };

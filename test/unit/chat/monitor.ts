@@ -1,4 +1,4 @@
-/** A chat with a webhook that reports alerts, and what its room shows of them. */
+/** Test helpers: a chat with a webhook that reports alerts, and functions that return what its room shows. */
 
 import type { CommandOf } from '../../../src/chat/api/commands';
 import type { AlertEvent, AlertReport } from '../../../src/chat/values/alerts';
@@ -10,10 +10,10 @@ import { runQuery } from './queries';
 import { ALICE, code, type Done, id, sweepDue, type World } from './world';
 
 export const HOOK = id(0x400c);
-/** A time at which the log's clocks start, so that monitors can name earlier ones. */
+/** The time at which the log's clocks start. It is far above 0, so that reports can have earlier start times. */
 export const START_MS = 1_000_000_000;
 
-/** The webhook is the admin's, and its critical alerts call Bob. */
+/** Creates a chat with a webhook that the admin owns. Its critical alerts page Bob. */
 export function monitored(): World {
   const world = team();
   world.does(ALICE, { type: 'add-webhook', nick: 'monitor', room: 'lobby', renew: false, code: code('monitor') });
@@ -26,7 +26,7 @@ export function monitored(): World {
 
 type Given = Partial<AlertEvent> & Pick<AlertEvent, 'key'>;
 
-/** A report whose card is named after its first alert. */
+/** Builds an `alert` command. The title of its card is the key of the first alert. */
 export function alert(events: Given | readonly Given[], more: Partial<AlertReport> = {}): CommandOf<'alert'> {
   const alerts = [events].flat().map((one): AlertEvent => ({ state: 'firing', severity: 'error', label: '', ...one }));
   return { type: 'alert', room: 'lobby', alerts, card: { title: alerts[0]?.key }, urgent: false, ...more };
@@ -36,7 +36,7 @@ export function report(world: World, ...given: Parameters<typeof alert>): Done {
   return post(world, HOOK, alert(...given));
 }
 
-/** The messages of the lobby with their latest edits, as a client that has just come gets them. */
+/** Returns the lobby's messages with their latest edits applied, as a newly connected client would get them. */
 function messagesOf({ runs }: World) {
   const ofLobby = runs.filter(({ room }) => room === 'lobby');
   const messages = withEdits(ofLobby, ofLobby).filter(({ kind }) => kind === 'message');
@@ -49,7 +49,7 @@ function messagesOf({ runs }: World) {
 }
 
 export const cardsOf = (world: World) => messagesOf(world).filter((one) => one.alert);
-/** The texts in the lobby itself, without the replies that stay in threads. */
+/** Returns the texts that the lobby shows, without the replies that appear only in threads. */
 export const roomOf = (world: World) => messagesOf(world).flatMap((one) => (one.threadOnly ? [] : one.text));
 export const threadOf = (world: World, index: number) =>
   messagesOf(world).flatMap((one) => (one.target === index ? one.text : []));
@@ -58,7 +58,7 @@ export function openAlerts({ state }: World) {
   return runQuery(state, keyFor(ALICE), 'alerts', { room: 'lobby' }) ?? [];
 }
 
-/** Each change of an urgent message's state, after the message's index. */
+/** Lists each state change of an urgent message as the message's index and the new state, such as `2 waiting`. */
 export function urgencies({ events }: Pick<Done, 'events'>): readonly string[] {
   return events.flatMap(({ kind, target, details = '' }) =>
     kind === 'urgency' ? `${target} ${JSON.parse(details).state}` : [],

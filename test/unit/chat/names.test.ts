@@ -201,7 +201,7 @@ describe('lookalike detection', () => {
     expect(new Set(nicks.map(skeletonOf)).size).toBe(1);
   });
 
-  test('keeps Eva and Ena distinct, although the Greek Ενα resembles both', () => {
+  test('keeps the Latin nicks Eva and Ena distinct, although the Greek Ενα resembles both', () => {
     expect(skeletonsOf('Ενα')).toEqual(['ena', 'eva']);
     expect(skeletonsOf('ΕΝΑ')).toEqual(['ena']);
     expect(skeletonsOf('Eva')).toEqual(['eva']);

@@ -1,4 +1,4 @@
-/** What the servers write to people about their accounts. */
+/** Tests the notices that the servers send to people about their accounts. */
 
 import { tell } from '../../../src/chat/rules/notices';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';

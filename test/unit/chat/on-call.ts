@@ -23,7 +23,7 @@ export const setFallback = (group: string, fallback: string, afterMinutes = 7): 
   ...{ group, fallback, afterMinutes },
 });
 
-/** Alice is the admin. All but the outsider are in the lobby, and the bot is Bob's. */
+/** Creates a chat whose admin is Alice. Everybody except the user `outsider` is in the lobby, and Bob owns the bot. */
 export function team(): World {
   const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
   for (const [session, nick] of [

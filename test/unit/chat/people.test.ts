@@ -1,4 +1,4 @@
-/** Who has a nick, who may connect, and what admins can do. */
+/** Tests who owns a nick, who may connect, and what admins can do. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { LINK_MS } from '../../../src/chat/features/accounts/invitations';
@@ -16,7 +16,7 @@ const AUDIT = '!audit';
 
 const mute = (who: string, on = true, text = ''): Command => ({ type: 'mute', who, on, text });
 
-/** Why an open was refused; '' when it was not. */
+/** Opens a session, and returns why that was refused, or '' if it was accepted. */
 function refused(world: World, ...open: Parameters<World['open']>): string {
   return world.open(...open).opened[0]?.refusal?.code ?? '';
 }
@@ -199,7 +199,7 @@ describe('an anonymous user', () => {
     expect(without.closed.map(({ session }) => session)).toContain(CAROL);
   });
 
-  test('is forgotten a minute after leaving, and the nick is free', () => {
+  test('is deleted a minute after leaving, which frees the nick', () => {
     const world = World.withTwo({ offlineAfterMs: 1e9 });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     world.open(CAROL, 'carol', { anonymous: true });
@@ -237,7 +237,7 @@ describe('admins', () => {
     expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['ok']);
   });
 
-  test('remove somebody from a room, who can join again', () => {
+  test('can kick somebody from a room, who may then join it again', () => {
     const world = governed();
     const applied = world.does(ALICE, { type: 'kick', room: '#Lobby', who: 'BOB', text: 'cool down' });
     expect(told(applied).slice(0, 1)).toEqual(['kick lobby bob: 2: alice: cool down']);
@@ -249,7 +249,7 @@ describe('admins', () => {
     expect(verdicts(world.does(ALICE, nobody, nowhere))).toEqual(['no-such-person', 'bad-room']);
   });
 
-  test('mute a person, who is told and can post nowhere', () => {
+  test('can mute a person, who is told so and cannot post anywhere', () => {
     const world = governed();
     expect(told(world.does(ALICE, mute('bob', true, 'enough'))).slice(0, 1)).toEqual([
       'mute lobby bob: 2: alice: enough',

@@ -1,4 +1,4 @@
-/** What admins allow others to do, what the admin page asks for, and what a room with guests is told. */
+/** Tests the permissions that admins can set, the queries of the admin page, and what is hidden from rooms that have guests. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { keyFor } from '../../support/people';
@@ -30,13 +30,13 @@ test.each<Command>([
   expect([isOffered(), refusalOf(world, BOB, command)]).toEqual([true, undefined]);
 });
 
-test('a moderator deletes a room without messages', () => {
+test('a moderator can delete a room that has no messages', () => {
   const world = chat();
   world.join(BOB, 'typo');
   expect(verdicts(world.does(BOB, { type: 'delete-room', room: 'typo', confirmed: false }))).toEqual(['ok']);
 });
 
-test('a member invites once all members may, and not even with invitations left once only admins may', () => {
+test('a member can invite if the permission is `members`, but not if it is `admins`, even with invitations left', () => {
   const world = chat();
   const give: Command = { type: 'set-invitations', who: 'bob', count: 5 };
   expect(refusalOf(world, BOB, invite('cat'))).toMatch(/no invitations/);
@@ -50,7 +50,7 @@ test('a member invites once all members may, and not even with invitations left 
   expect(refusalOf(world, ALICE, invite('dan'))).toBeUndefined();
 });
 
-test('the directory is filtered by state and role, and a filter shows a member no invitees', () => {
+test('the directory can be filtered by state and role, and no filter reveals pending invitees to a member', () => {
   const world = chat();
   world.does(ALICE, invite('cat'));
   expect(runQuery(world.state, keyFor(ALICE), 'directory', { state: 'invited' })).toMatchObject([{ name: 'cat' }]);
@@ -58,7 +58,7 @@ test('the directory is filtered by state and role, and a filter shows a member n
   expect(runQuery(world.state, keyFor(BOB), 'directory', { state: 'invited' })).toEqual([]);
 });
 
-test('an admin gets the time of the last backup, and each alert until it is resolved', () => {
+test('the health query shows an admin the time of the last backup, and each health notice until it is resolved', () => {
   const world = chat();
   world.timeMs = 5000;
   const health = () => runQuery(world.state, keyFor(ALICE), 'health');
@@ -70,7 +70,7 @@ test('an admin gets the time of the last backup, and each alert until it is reso
   expect(health()).toEqual([{ lastBackup: 5000, alerts: [] }]);
 });
 
-test("a room with a guest is not told of a removal, not even by the notice about the person's webhook", () => {
+test('a room with a guest is not told that a person was removed, not even by the notice that their webhook has stopped', () => {
   const world = chat();
   world.join(ALICE, 'dev');
   world.does(ALICE, GUEST);

@@ -1,4 +1,4 @@
-/** Random commands about nicks and devices, commands of admins and of programs, and ways to open a session. */
+/** Generators for property tests: commands about nicks and devices, commands of admins and programs, and requests to open a session. */
 
 import fc from 'fast-check';
 import type { AnswerCommand, Command, Entry, Open } from '../../../src/chat/api/commands';
@@ -17,18 +17,18 @@ import { LEVELS } from '../../../src/chat/values/notification-levels';
 import { keyFor } from '../../support/people';
 import { code, id } from './world';
 
-/** Hashes of codes for devices. */
+/** The hashes of the device codes that random commands use. */
 export const CODES = ['one', 'two', 'three'].map(code);
 const hash = fc.constantFrom(...CODES);
 const secret = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
 const file = secret.map(idOfSecret);
 const until = fc.constantFrom(0, 2000, 50_000);
 const NAMES = ['laptop', 'phone'];
-/** Sessions that are not open at first, and the keys of their devices, which belong to nobody yet. */
+/** Sessions that are not open at the start of a log. Their device keys do not belong to any person yet. */
 export const SPARE = [0xd1, 0xd2].map(id);
 export const SPARE_KEYS: readonly PersonKey[] = SPARE.map(keyFor);
 
-/** Most sessions are opened by a device of their own, some by others; with a code or without. */
+/** Generates entries that open a session, with or without a code. Most use the session's own device key, and some use another. */
 export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>): fc.Arbitrary<Open> {
   const all = [...sessions, ...SPARE, ...SPARE];
   const fields = fc.record({
@@ -51,7 +51,7 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
   return fc.tuple(fields, other).map(([open, key]) => ({ ...open, key: key ?? keyFor(open.session) }));
 }
 
-/** @param key generates the keys of people's first devices */
+/** Generates commands about devices. @param key generates the keys of people's first devices */
 export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Command> {
   const nick = fc.constantFrom('eve', 'bob');
   const device = fc.oneof(fc.constantFrom(...NAMES, ...SPARE_KEYS), key);
@@ -114,7 +114,7 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
   );
 }
 
-/** @param who nicks and keys */
+/** Generates commands about people. @param who generates the nicks and keys by which the commands refer to a person */
 export function personCommands(
   nick: fc.Arbitrary<string>,
   who: fc.Arbitrary<string>,
@@ -190,7 +190,10 @@ export function personCommands(
 const lockName = fc.constantFrom('staging', 'Staging', 'prod');
 const claim = fc.constantFrom('', 'job');
 
-/** Bots, webhooks, consumers, keys and locks. Here `from` and `to` of an `advance` count from where its consumer is: see `fitted`. */
+/**
+ * Generates commands about bots, webhooks, consumers, idempotency keys and locks. The `from` and `to` of an `advance` command are relative
+ * to the consumer's position until `fitted` resolves them.
+ */
 export function programCommands(
   nick: fc.Arbitrary<string>,
   room: fc.Arbitrary<string>,
@@ -271,7 +274,7 @@ export function programCommands(
   );
 }
 
-/** Makes a random command of a session fit the state to which it will be applied. */
+/** Replaces the relative positions and numbers in a random command with real ones from the state to which it will be applied. */
 export function fitted(state: ChatState, session: SessionId, command: Command): Command {
   const numbers = [...state.table(Pushes).byKey.values()].flatMap((one) =>
     one.subscriptions.map(({ number }) => number),
@@ -290,7 +293,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   return { ...command, from: position + command.from, to: position + command.to };
 }
 
-/** Entries that servers propose. `audited` and `round` say how stale an entry is, until `timed` resolves them. */
+/** Generates entries that servers propose. Their `audited` and `round` say how outdated the entry is, until `timed` resolves them. */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({
@@ -312,7 +315,7 @@ export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<Pers
   );
 }
 
-/** Makes a random entry fit the state to which it will be applied. */
+/** Replaces the relative values in a random server entry with real ones from the state to which it will be applied. */
 export function timed(state: ChatState, entry: Entry): Entry {
   if (entry.type === 'expire') {
     const lease = state

@@ -12,7 +12,7 @@ const unpin = (index: number, room = 'lobby'): Command => ({ type: 'unpin', room
 const listed = ({ state }: World, room = 'lobby') =>
   runQuery(state, keyFor(ALICE), 'pins', { room })?.map(({ index }) => index);
 
-/** The entry for commands whose messages the server has looked up. */
+/** Builds the log entry for commands that refer to messages, including the result of the server's lookup of those messages. */
 function checked(world: World, session: SessionId, ...commands: readonly Command[]) {
   const { state, history } = world;
   const group = world.group(session, ...commands);
@@ -29,7 +29,7 @@ function checked(world: World, session: SessionId, ...commands: readonly Command
 const does = (world: World, session: SessionId, ...commands: readonly Command[]) =>
   world.apply(checked(world, session, ...commands));
 
-/** Alice is an admin. She wrote the messages 1 and 3, and Bob wrote 2. */
+/** Alice is an admin. She wrote messages 1 and 3, and Bob wrote message 2. */
 function withMessages(): World {
   const world = World.withTwo({ sessionWindow: 4096 }).governedBy(ALICE, { anonymousUsers: true });
   for (const session of [ALICE, BOB, ALICE]) {

@@ -1,4 +1,4 @@
-/** Profiles: in the state, and on their way to clients. */
+/** Tests how profiles are stored in the state, and how they are sent to clients. */
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
@@ -31,7 +31,7 @@ test.each([
   ...['ann lee', 'Аnn Lее', 'Ann Lée', 'AnnLee.', 'Ann Le\u200de', '𝐀nn Lee', 'Ꭺnn Lee', 'A1ice', '\u200d'].map(
     (name) => [name, `${name} (@bob)`],
   ),
-])("when alice is named Ann Lee, bob's display name %j is shown as %j", (name, shown) => {
+])('if another person is named Ann Lee, the display name %j of the user bob is shown as %j', (name, shown) => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
   expect(world.does(BOB, set({ name })).events).toEqual([]);
@@ -129,7 +129,7 @@ test('a display name padded with blanks to hide its end is shown with the userna
   expect(rowOf(world.state, 'bob').displayName).toMatch(/\(@bob\)$/);
 });
 
-test('an invitee who is in no room is not announced to those who watch profiles', () => {
+test('a new invitee who is in no room is not announced to profile subscribers', () => {
   const server = new ServerHarness();
   for (const [at, nick] of ['ann', 'bob'].entries()) server.enter(at + 1, at + 1, nick);
   server.request(2, { type: 'query', id: 1, what: 'profiles', args: {} });
@@ -140,8 +140,8 @@ test('an invitee who is in no room is not announced to those who watch profiles'
   expect(['Ann Lee', 'Maria Lopez'].filter((name) => sent.includes(name))).toEqual(['Ann Lee']);
 });
 
-describe('when bob is shown as bobby, and his full name is Bob Okafor', () => {
-  /** Whom a text of Alice mentions, and what she is told. */
+describe('when the user bob has the display name bobby and the full name Bob Okafor,', () => {
+  /** Gives Alice this display name, and returns whom her text mentions and which warnings she gets about people who were missed. */
   function mention(ownName: string, text: string) {
     const world = World.withTwo();
     world.does(BOB, set({ name: 'bobby', realName: 'Bob Okafor' }));
@@ -170,7 +170,7 @@ describe('when bob is shown as bobby, and his full name is Bob Okafor', () => {
     ['김민수', '@김민수님', '@김민수=alice'],
     ['bob', '@bob hi', '@bob=bob'],
     ['', 'x@bobby `@bobby` @bobby/tool @bobby@host @5pm', ''],
-  ])('and alice as %j, %j mentions %j', (name, text, found) => {
+  ])('and the user alice has the display name %j, the text %j has the mentions %j', (name, text, found) => {
     expect(mention(name, text).found).toBe(found);
   });
 
@@ -182,18 +182,18 @@ describe('when bob is shown as bobby, and his full name is Bob Okafor', () => {
     ['Bob I', '@Bob I agree', '@Bob=bob', /write @alice$/],
     ['Bob van Dyke', '@Bob van Dyke hi', '@Bob van Dyke=alice', /bobby was not notified; write @bob/],
     ['bob please', '@bob please sign', '@bob=bob', /fits several.*write @alice$/],
-  ])('and alice as %j, the sender of %j is told who was missed', (name, text, found, told) => {
+  ])('and the user alice has the display name %j, the sender of %j is told who was not notified', (name, text, found, told) => {
     expect(mention(name, text)).toMatchObject({ found, told: expect.stringMatching(told) });
   });
 
-  test('a search finds him by his full name', () => {
+  test('a search finds that user by the full name', () => {
     const { state } = mention('', '');
     expect(runQuery(state, keyFor(ALICE), 'find-profiles', { text: 'okafor' })).toMatchObject([{ name: 'bobby' }]);
     expect(parseQuery('from:"Bob Okafor" plan', ANYTHING)).toMatchObject({ from: 'Bob Okafor', text: ' plan' });
   });
 });
 
-test('a status stays while its person is offline, until its end', () => {
+test('a status is kept while its person is offline, and is cleared at its end time', () => {
   const world = World.withTwo();
   const status = () => runQuery(restored(world.state), keyFor(ALICE), 'profile', { nick: 'bob' })?.[0]?.status;
   expect(verdicts(world.does(BOB, { type: 'away', text: 'Off', until: 2 ** 52 }))).toEqual(['not-allowed']);
@@ -205,7 +205,7 @@ test('a status stays while its person is offline, until its end', () => {
   expect(status()).toBeUndefined();
 });
 
-test('the rooms of a recovered person learn that they are not online yet', () => {
+test('a recovered person is shown as offline in their rooms until they connect', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
   const { changed } = world.does(ALICE, { type: 'recover', nick: 'bob', code: code('x') });

@@ -40,7 +40,7 @@ describe('the gateway that sends push notifications', () => {
     expect(verdicts(world.does(GATEWAY, { type: 'join', room: 'lobby' }))).toEqual(['not-invited']);
   });
 
-  test('is unique, and another gateway takes over when it disconnects', () => {
+  test('is only one at a time, and another gateway takes over when it disconnects', () => {
     const world = withSender();
     world.open(OTHER_GATEWAY, '', AS_GATEWAY);
     expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['not-allowed']);
@@ -69,7 +69,7 @@ describe('a push subscription', () => {
     (wrong) => expect(verdicts(withSender().does(BOB, subscribing('one', wrong)))).toEqual(['bad-text']),
   );
 
-  test("replaces its person's subscription with the same endpoint or web app, or at the limit their oldest", () => {
+  test("replaces the person's subscription for the same endpoint or web app, or their oldest one if they are at the limit", () => {
     const world = withSender();
     world.does(ALICE, subscribing('irc'));
     const web = (name: string) => subscribing(name, { form: 'web' });
@@ -107,7 +107,7 @@ describe('a push subscription', () => {
     expect(positions()).toHaveLength(MAX_NOTIFICATIONS);
   });
 
-  test("beyond the cluster's limit is accepted only from admins", () => {
+  test("is accepted only from admins once the cluster's limit is reached", () => {
     const world = withSender();
     const subscribe = (session: string, count: number) =>
       verdicts(world.does(session, ...Array.from({ length: count }, (_, at) => subscribing(`n${at}`))));

@@ -20,13 +20,13 @@ import { isConversation } from '../../../src/chat/values/names';
 import { isRequired, type JsonSchema, jsonSchemaOf } from '../../../src/gateway/http/json-schema';
 import { sender } from '../../support/people';
 
-/** @returns undefined: the query was refused */
+/** Runs a query as this person, and returns its rows, or undefined if the query was refused. */
 export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, args?: ArgsOf<What>) {
   const { answer } = answerQuery(queryOf(what, args), { state, ...sender(person, person) });
   return 'code' in answer ? undefined : (answer.rows as readonly RowOf<What>[]);
 }
 
-/** The lines of the answer, without its title. */
+/** Runs a query, and returns the lines of its formatted result, without the title. */
 export function formattedQuery<What extends QueryKind>(
   state: ChatState,
   person: PersonKey,
@@ -39,7 +39,7 @@ export function formattedQuery<What extends QueryKind>(
   return lines.slice(1).map((line) => line.trim());
 }
 
-/** The requests that put `name` into each subset of a query's optional fields, and into all of its required ones. */
+/** Builds one request for each subset of a query's optional fields. `name` is put into these fields, and into all required ones. */
 export function queriesWith(what: QueryKind, name: string) {
   let all: readonly object[] = [{}];
   for (const [field, schema] of Object.entries(QUERIES.get(what)?.args ?? {})) {

@@ -41,7 +41,7 @@ test("a person's reaction counts once per emoji, even after a nick change, and o
   expect(titles(world)).toEqual(['❤️ alice']);
 });
 
-test('a ninth reaction of one person replaces one of theirs, and those of others stay', () => {
+test("a person's ninth reaction to a message replaces one of their own, and leaves other people's reactions alone", () => {
   const world = withMessage();
   world.does(ALICE, react('a'));
   world.does(BOB, ...[...'abcdefghi'].map((emoji) => react(emoji)));

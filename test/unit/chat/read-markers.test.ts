@@ -19,7 +19,7 @@ const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text
 const known = (state: ChatMachine, session = ALICE) =>
   runQuery(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
 
-/** Alice with a second client, three messages in the lobby, one in a conversation with Bob. */
+/** Creates a chat in which Alice has a second client. The lobby has three messages, and her conversation with Bob has one. */
 function talked(): World {
   const world = World.withTwo();
   world.open(LAPTOP, '', { key: keyFor(ALICE) });
@@ -139,7 +139,7 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
 });
 
 describe('however many read markers a person has,', () => {
-  test('each is kept until they leave its room', () => {
+  test('each marker is kept until the person leaves its room', () => {
     const world = talked();
     world.apply({ type: 'limits', limits: FIRST_LIMITS });
     const rooms = Array.from({ length: FIRST_LIMITS.roomsPerPerson - 1 }, (_, at) => `r${at}`);

@@ -21,7 +21,10 @@ const SIGN_OUT = { ...REPORT, stolen: false } as const;
 const JOIN_LINK: Command = { type: 'add-join-link', days: 7, uses: 9, rooms: [], code: code('team') };
 const bot = (nick: string): Command => ({ type: 'add-bot', nick, room: '', renew: false, code: code(nick) });
 
-/** Alice, Bob and Carl have long been admins. Bob's phone invited Tina then, and Alice invited Max and Nora. Now the phone is stolen. */
+/**
+ * A chat in which Bob's phone has just been stolen. Alice, Bob and Carl have been admins for 40 days. At that time, Bob's phone invited
+ * Tina, and Alice invited Max and Nora.
+ */
 class Team extends World {
   private readonly devices = new Map([['alice', ALICE]]);
 
@@ -74,7 +77,7 @@ class Team extends World {
     this.as(name, { type: 'confirm-accounts', ids: waiting.map((row) => row.id), on: true });
   }
 
-  /** The last text in Bob's conversation with himself. */
+  /** The last notice about Bob's account. Such notices go to his conversation with himself. */
   get noticeOfBob() {
     return this.history.findLast(({ room }) => room === conversationKey(keyFor(BOB), keyFor(BOB)))?.text;
   }
@@ -84,7 +87,7 @@ class Team extends World {
   }
 }
 
-/** What a thief does, and the devices that must be suspended afterwards. */
+/** Theft scenarios: a description, what the thief does, and the devices that a recovery must suspend afterwards. */
 const THEFTS: readonly (readonly [string, (team: Team) => void, readonly string[]])[] = [
   ['promotes a member', (team) => team.as('phone', role('max', 'admin')), ['max']],
   [
@@ -178,7 +181,7 @@ const THEFTS: readonly (readonly [string, (team: Team) => void, readonly string[
 ];
 
 describe.each(THEFTS)('after a thief %s,', (_, steal, expected) => {
-  test('a recovery suspends only the accounts of the theft, and one command lets them back in', () => {
+  test("recovering the victim's account suspends only the accounts involved in the theft, and one command lifts the suspensions", () => {
     const team = new Team();
     steal(team);
     team.as('alice', RECOVER);
@@ -187,7 +190,7 @@ describe.each(THEFTS)('after a thief %s,', (_, steal, expected) => {
     expect(team.suspended).toEqual([]);
   });
 
-  test('a report of the device suspends the same accounts', () => {
+  test('reporting the device as stolen suspends only the accounts involved in the theft', () => {
     const team = new Team();
     const since = team.timeMs;
     steal(team);
@@ -196,7 +199,7 @@ describe.each(THEFTS)('after a thief %s,', (_, steal, expected) => {
   });
 });
 
-describe("after a thief has recovered Carl's account, and taken the link,", () => {
+describe("after a thief has recovered a second admin's account and used its recovery link,", () => {
   function takenOver(): Team {
     const team = new Team();
     team.as('phone', { type: 'recover', nick: 'carl', code: code('taken') });
@@ -209,7 +212,7 @@ describe("after a thief has recovered Carl's account, and taken the link,", () =
   test.each<[string, Command]>([
     ['alice', RECOVER],
     ['bob', REPORT],
-  ])('%s signs that account out, so that no confirmation can give it to the thief', (who, command) => {
+  ])('the response of %s to the theft signs the second account out, so that confirming it cannot return it to the thief', (who, command) => {
     const team = takenOver();
     team.as('taken', {
       type: 'remove-device',
@@ -223,7 +226,7 @@ describe("after a thief has recovered Carl's account, and taken the link,", () =
     expect(team.effect()).toMatchObject([{ name: 'carl', status: 'recovered' }]);
   });
 
-  test('Carl is only suspended if an honest admin has recovered him again', () => {
+  test('the second account is only suspended, not signed out, if an honest admin has since recovered it again', () => {
     const team = takenOver();
     team.as('phone', role('carl', 'member'));
     team.as(
@@ -239,8 +242,8 @@ describe("after a thief has recovered Carl's account, and taken the link,", () =
   });
 });
 
-describe('the recovery of an admin', () => {
-  test("ends the victim's bot that an account of the thief has taken over, also if that account has no device left", () => {
+describe('recovering the account of an admin whose device was stolen', () => {
+  test("revokes a bot of the victim that the thief's account has taken over, even if that account has no device left", () => {
     const team = new Team();
     team.as('phone', bot('robot'));
     team.enters('robot');
@@ -283,7 +286,7 @@ describe('the recovery of an admin', () => {
     );
   });
 
-  test('names the accounts before and afterwards, with the command that undoes it', () => {
+  test('lists the affected accounts before and afterwards, and names the command that lifts their suspension', () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.as('max', JOIN_LINK);
@@ -295,14 +298,14 @@ describe('the recovery of an admin', () => {
     expect(team.enters('eve', 'team')).not.toBe('in');
   });
 
-  test('is shown only to admins', () => {
+  test('can be previewed only by admins', () => {
     expect(runQuery(new Team().state, keyFor(id(99)), 'recovery-effect', { nick: 'bob' })).toBeUndefined();
   });
 
   test.each([
     ['before the team came', 0, ['max', 'tina']],
     ['after the promotion', 41 * DAY_MS, []],
-  ])('with a time %s suspends those who came since', (_, since, expected) => {
+  ])('with a theft time %s suspends the accounts that the stolen device invited or promoted since then', (_, since, expected) => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.timeMs += 2 * DAY_MS;
@@ -310,14 +313,14 @@ describe('the recovery of an admin', () => {
     expect(team.suspended).toEqual(expected);
   });
 
-  test('with a time in the future is refused, because such a typing error would spare the thief', () => {
+  test('with a theft time in the future is refused, because such a typing error would spare the thief', () => {
     const team = new Team();
     team.knock(ALICE, '');
     const command = { ...RECOVER, type: 'recover-since', since: team.timeMs + DAY_MS } as Command;
     expect(verdicts(team.does(ALICE, command))).not.toEqual(['ok']);
   });
 
-  test('spares a new admin who does it, with their other devices and their invitees', () => {
+  test('spares the newly promoted admin who performs the recovery, including their other devices and their invitees', () => {
     const team = new Team();
     team.invites('phone', 'dora');
     team.as('phone', role('dora', 'admin'));
@@ -328,7 +331,7 @@ describe('the recovery of an admin', () => {
     expect(team.suspended).toEqual([]);
   });
 
-  test('whom the thief has demoted suspends the thief, but not the team', () => {
+  test("suspends the thief but not the victim's earlier invitees, even if the thief has demoted the victim", () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.as('max', role('bob', 'member'));
@@ -338,7 +341,7 @@ describe('the recovery of an admin', () => {
     expect(team.suspended).toEqual(['max']);
   });
 
-  test('whom the thief has removed leaves the team in', () => {
+  test("suspends the thief but not the victim's earlier invitees, even if the thief has removed the victim", () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.as('max', { type: 'remove-person', who: 'bob', text: '' });
@@ -349,7 +352,7 @@ describe('the recovery of an admin', () => {
   test.each([
     ['the thief', 'max', 'device-removed'],
     ['an honest admin', 'alice', 'in'],
-  ])('ends their bot that %s has taken over only in the first case', (_, owner, outcome) => {
+  ])("after %s has taken over the victim's bot revokes the bot only if the thief controls it", (_, owner, outcome) => {
     const team = new Team();
     team.as('phone', role('max', 'admin'), bot('robot'));
     team.open(id(2), '', { code: code('robot') });
@@ -358,7 +361,7 @@ describe('the recovery of an admin', () => {
     expect(team.knock(id(2), '')).toBe(outcome);
   });
 
-  test('ends the invitation of somebody whom the thief promoted before they joined', () => {
+  test('revokes the invitation of somebody whom the thief promoted before they joined', () => {
     const team = new Team();
     team.as('alice', { type: 'invite-person', nick: 'eve', code: code('eve') });
     team.as('phone', role('eve', 'admin'));
@@ -366,11 +369,11 @@ describe('the recovery of an admin', () => {
     expect(team.enters('eve')).toBe('bad-code');
   });
 
-  test('suspends a removed person whom the thief has restored, also if they came back another way', () => {
+  test("suspends a removed person whom the thief has restored, even if they then signed in without the thief's link", () => {
     const team = new Team();
     team.as('alice', { type: 'remove-person', who: 'max', text: '' });
     team.as('phone', { type: 'recover', nick: 'max', code: code('unused') });
-    // Like a device from single sign-on, this one does not descend from the thief's link.
+    // Like a device from single sign-on, this device was not created through the thief's link.
     team.state.addCredential({ kind: 'device', owner: team.state.personNamed('max')?.key ?? '', key: keyFor(id(2)) });
     team.as('alice', RECOVER);
     expect(team.knock(id(2), '')).toBe('account-unconfirmed');
@@ -384,7 +387,7 @@ describe('the recovery of an admin', () => {
     expect(team.state.personNamed('ken')?.role).toBe('member');
   });
 
-  test('does not suspend again whom an honest admin has confirmed', () => {
+  test('for a second time does not suspend an account that an honest admin has confirmed meanwhile', () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.as('alice', RECOVER);
@@ -401,7 +404,7 @@ describe('the recovery of an admin', () => {
     expect(team.suspended).toEqual(['max']);
   });
 
-  test("with a server's key gives a link that works, although the thief's account has restored the victim before", () => {
+  test("with a server's key gives a working link, even if the thief has removed and restored the victim before", () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.as('max', { type: 'remove-person', who: 'bob', text: '' }, RECOVER);
@@ -411,7 +414,7 @@ describe('the recovery of an admin', () => {
     expect(team.suspended).toEqual(['max']);
   });
 
-  test('that suspends very many accounts gives their number, and no command that is cut off', () => {
+  test('reports only the number of suspended accounts if there are too many, instead of a truncated command', () => {
     const team = new Team();
     for (let number = 0; number < 21; number += 1) team.invites('phone', `newcomer${number}`);
     team.as('alice', RECOVER);
@@ -419,7 +422,7 @@ describe('the recovery of an admin', () => {
   });
 });
 
-test("a member's recovery suspends their invitees, however long ago they came", () => {
+test("recovering a member's account suspends their invitees, however long ago they joined", () => {
   const team = new Team();
   team.invites('max', 'eve');
   team.timeMs += 40 * DAY_MS;
@@ -427,7 +430,7 @@ test("a member's recovery suspends their invitees, however long ago they came", 
   expect(team.suspended).toEqual(['eve']);
 });
 
-describe('after a theft under the rules of 0.5.0,', () => {
+describe('after a theft that happened under the rules of 0.5.0,', () => {
   function robbed(): Team {
     const team = new Team(VERSION_0_5);
     team.invites('phone', 'eve');
@@ -436,13 +439,13 @@ describe('after a theft under the rules of 0.5.0,', () => {
   }
   const statuses = (team: Team) => team.effect().map(({ name, status }) => `${name} ${status}`);
 
-  test('a recovery before the version switch suspends nobody, but the accounts are named', () => {
+  test('a recovery before the upgrade suspends nobody, but lists the suspicious accounts', () => {
     const team = robbed();
     team.as('alice', RECOVER);
     expect([team.suspended, statuses(team)]).toEqual([[], ['eve stays', 'carl unknown', 'max unknown']]);
   });
 
-  test('a recovery after the switch suspends the invitee, and names the earlier admins for 30 days', () => {
+  test("a recovery after the upgrade suspends the thief's invitee, and for 30 days lists the admins who may have been promoted by the thief", () => {
     const team = robbed();
     team.apply({ type: 'version', version: VERSION_0_6 });
     team.as('alice', RECOVER);
@@ -452,7 +455,7 @@ describe('after a theft under the rules of 0.5.0,', () => {
     expect(statuses(team)).toEqual([]);
   });
 
-  test('a recovery after the backup was restored into this version names the earlier admins too', () => {
+  test('a recovery after a backup was restored into this version also lists the admins who may have been promoted by the thief', () => {
     const team = robbed();
     team.state.logId = '';
     team.apply({ type: 'log-id', id: id(0xeee), version: VERSION_0_6 });
@@ -473,7 +476,7 @@ describe('a device that signs out', () => {
     ['invitation for eve', { type: 'invite-person', nick: 'eve', code: code('eve') }],
     ['token of the bot robot', bot('robot')],
     ['account of max', role('max', 'admin')],
-  ])('after it has left a way in (%s) is reported on the other devices', (label, command) => {
+  ])("after it has granted access (%s) causes a security notice on the person's other devices", (label, command) => {
     const team = new Team();
     team.as('phone', command, { ...SIGN_OUT, since: team.timeMs + DAY_MS });
     expect([team.noticeOfBob, hasUnreadNotice(team)]).toEqual([expect.stringContaining(label), true]);
@@ -489,13 +492,13 @@ describe('a device that signs out', () => {
     expect(kinds).toEqual(['export', 'sign-out']);
   });
 
-  test('is not reported for those whom it invited long ago', () => {
+  test('causes no security notice about people whom it invited long ago', () => {
     const team = new Team();
     team.as('phone', SIGN_OUT);
     expect(hasUnreadNotice(team)).toBe(false);
   });
 
-  test('is listed as removed if it has only promoted somebody', () => {
+  test('stays in the list of removed devices even if all that it did was to promote somebody', () => {
     const team = new Team();
     team.as('bob', { type: 'invite', code: code('tablet') });
     team.enters('tablet');
@@ -507,7 +510,7 @@ describe('a device that signs out', () => {
 test.each([
   [VERSION_0_6, true],
   [VERSION_0_5, false],
-])('in version %i, a recovery resets what holds back pages, and says so: %s', (version, isReset) => {
+])('under protocol version %i, whether a recovery resets the settings that suppress pages and reports that is: %s', (version, isReset) => {
   const team = new Team(version);
   team.as(
     'phone',

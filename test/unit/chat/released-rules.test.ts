@@ -1,6 +1,7 @@
 /**
- * Until the log has enabled a new version, old and new servers apply it side by side, and must get the same results (ADR 26).
- * test/unit/chat/released-rules has logs with the results that each release got. SYNOD_REWRITE=1 adds those of a new release.
+ * During a rolling upgrade, old and new servers apply the same log side by side. They must get the same results until the log has enabled
+ * the new version (ADR 26). The folder test/unit/chat/released-rules has logs together with the results that each release computed for
+ * them. Run this test with SYNOD_REWRITE=1 to record the results of a new release.
  */
 
 import { createHash } from 'node:crypto';
@@ -27,7 +28,7 @@ function resultsOf(values: readonly string[]): readonly string[] {
   return values.map((value, round) => {
     const batch = decodeBatch(Buffer.from(value, 'base64'));
     if ('bad' in batch) return 'invalid';
-    // The digest leaves out the texts and details of events, but the history's files must be equal too.
+    // The state's digest leaves out the texts and details of events. They are hashed too, because the history files must be identical.
     const events = eventsOf(state.apply(round, batch).runs).map(({ text, details }) => [text, details]);
     return createHash('sha256')
       .update(JSON.stringify([state.digest(), events]))
@@ -36,7 +37,7 @@ function resultsOf(values: readonly string[]): readonly string[] {
   });
 }
 
-/** Random logs seldom get as far as a theft. */
+/** Builds a log with a stolen device by hand, because random logs seldom contain a complete theft. */
 function logOfTheft(): readonly Batch[] {
   const batches: Batch[] = [];
   const world = new (class extends World {

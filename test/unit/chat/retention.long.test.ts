@@ -82,7 +82,7 @@ describe("setting a room's retention", () => {
     const sendRequest = (ageMs: number) => {
       return world.does(ALICE, { ...retain('lobby', ageMs), confirmed: false } as Command).outcomes[0]?.refusal;
     };
-    // This deletes nothing yet.
+    // This limit is long enough that it deletes nothing yet, so it needs no confirmation.
     expect(sendRequest(20_000)).toBeUndefined();
     talk(world, 20);
     world.sweep(0);
@@ -164,7 +164,7 @@ describe('the warning about messages to be deleted', () => {
     expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);
   });
 
-  /** The model knows the time of every event. */
+  /** Counts the lobby's messages that are at most `ageMs` old, or all if it is 0. Unlike the state, the test knows every event's time. */
   function messagesWithin({ history, timeMs }: World, ageMs: number): number {
     return messagesOf(history.filter(({ room, time }) => room === 'lobby' && (ageMs === 0 || time >= timeMs - ageMs)));
   }

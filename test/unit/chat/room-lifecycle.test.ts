@@ -48,7 +48,7 @@ test.each([
 });
 
 describe('a renamed room', () => {
-  test('keeps its messages and people, and its old name leads to it', () => {
+  test('keeps its messages and members, and can still be reached by its old name', () => {
     const world = World.withTwo();
     world.does(ALICE, say('lobby', 'one'), rename('lobby', '#Hall'));
     expect(world.does(BOB, say('hall', 'two'), say('lobby', 'three')).events).toMatchObject([
@@ -81,7 +81,7 @@ describe('a renamed room', () => {
     ]);
   });
 
-  test('is found by old links after an older room has taken its name, as the second of both', () => {
+  test('is still found by old links after an older room has taken its name: the lookup returns both rooms', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'join', room: 'dev', create: true });
     world.join(BOB, 'dev');
@@ -92,7 +92,7 @@ describe('a renamed room', () => {
     });
   });
 
-  test('does not tell its new name to those who may not join', () => {
+  test('does not reveal its new name to people who may not join it', () => {
     const world = World.withTwo();
     world.does(ALICE, join('staff'), option('staff', 'invite-only'), rename('staff', 'layoffs'));
     expect(world.join(BOB, 'staff').outcomes[0]?.refusal?.message).toBe('#staff is only for people who were invited');
@@ -128,7 +128,7 @@ describe('a renamed room', () => {
   });
 });
 
-test('an archived room can be read and joined, is listed apart, and takes no post, not even of an admin', () => {
+test('an archived room can be read and joined, is listed separately, and accepts no posts, not even from an admin', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, say('lobby', 'last'), option('lobby', 'archived'));
   const posts: readonly Command[] = [
@@ -216,7 +216,7 @@ test.each([
 });
 
 describe('the rooms that new people start in', () => {
-  test('are joined with the first device of a member, and by no anonymous user', () => {
+  test("are joined when a member's first device signs in, but not by anonymous users", () => {
     const world = World.withTwo({ sessions: 100 }).governedBy(ALICE, { anonymousUsers: true });
     world.does(ALICE, option('lobby', 'auto-join'), { type: 'invite-person', nick: 'eve', code: code('eve') });
     const joins = (...open: Parameters<World['open']>) =>
@@ -253,7 +253,7 @@ describe('a room ID', () => {
     state.roomsByKey.get(state.resolveRoom(keyFor(ALICE), name) ?? '')?.id as number;
   const sayIn = (room: string | number): Command => ({ type: 'say', room, text: 'secret', kind: 'message' });
 
-  test('does not lead to a new room with the same name, and the refusal shows no number', () => {
+  test('of a deleted room does not refer to a new room with the same name, and the refusal does not show the ID', () => {
     const world = World.withTwo();
     world.does(ALICE, join('dev'));
     const post = sayIn(idOf(world, 'dev'));
@@ -262,7 +262,7 @@ describe('a room ID', () => {
     expect(done.outcomes.at(-1)?.refusal?.message).toMatch(/^you are no longer in this room\D+$/);
   });
 
-  test('finds nothing for somebody outside the room or conversation, even if the room is public', () => {
+  test('cannot be used by somebody outside the room or conversation, even if the room is public', () => {
     const world = World.withTwo();
     world.does(ALICE, join('dev'), { type: 'say', room: '@alice', text: 'note', kind: 'message' });
     const ids = ['dev', '@alice'].map((name) => idOf(world, name));
@@ -287,11 +287,11 @@ describe('a room ID', () => {
   });
 });
 
-describe('a first direct message that names its recipients', () => {
+describe('a first direct message that identifies its recipients by person number', () => {
   const file = { type: 'share', file: '0'.repeat(32), name: 'link', text: 'secret', isLink: true } as const;
 
   test.each([{ type: 'say', kind: 'message', text: 'secret' } as const, file])(
-    'is refused if a nick has changed hands, for the command $type',
+    "is refused if a recipient's nick now belongs to somebody else, for the command $type",
     (post) => {
       const world = World.withTwo();
       world.open(CAROL, 'carol');

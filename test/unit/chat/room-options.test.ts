@@ -1,4 +1,4 @@
-/** What moderators of a room may do there, and others may not. */
+/** Tests what the moderators of a room may do there that other members may not. */
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -107,7 +107,7 @@ const isPrivate = (on: boolean): Command => ({ type: 'set-room-option', room: 'l
 const inviteToRoom = (nick: string): Command => ({ type: 'invite-to-room', room: 'lobby', nick });
 const joinLobby: Command = { type: 'join', room: 'lobby' };
 
-test('a private room lets in only whoever was there or is invited, and hides itself from everybody else', () => {
+test('a private room admits only earlier members and invited people, and is hidden from everybody else', () => {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
   const seenBy = (session: string) => {
@@ -135,7 +135,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
     'no-such-person',
   ]);
 
-  // Whoever is removed needs another invitation.
+  // A person who was kicked needs a new invitation.
   world.does(ALICE, kick('carol'));
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['invite-only']);
   expect(told(world.does(ALICE, isPrivate(false)))).toEqual(['no-option lobby alice: invite-only']);
@@ -146,7 +146,7 @@ describe('a private room', () => {
   const leave: Command = { type: 'leave', room: 'lobby', text: '' };
   const invitedOf = ({ state }: World) => formattedQuery(state, keyFor(ALICE), 'invited', { room: 'lobby' });
 
-  test('lists who may join, and a moderator can withdraw that', () => {
+  test('lists the people who may join, and a moderator can withdraw their invitations', () => {
     const world = three();
     world.does(ALICE, op('carol'), isPrivate(true));
     for (const who of [BOB, CAROL]) world.does(who, leave);

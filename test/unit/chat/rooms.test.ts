@@ -11,7 +11,7 @@ const leave = (room: string, text = ''): Command => ({ type: 'leave', room, text
 const topic = (room: string, text: string): Command => ({ type: 'topic', room, text });
 
 describe('a room', () => {
-  test('is created by the first who joins, with the name as they wrote it', () => {
+  test("is created by the first person who joins it, and keeps that person's spelling of its name", () => {
     const world = World.withTwo();
     expect(told(world.join(ALICE, '#Garden'))).toEqual(['join garden alice']);
     expect(told(world.join(BOB, 'GARDEN'))).toEqual(['join garden bob']);
@@ -21,7 +21,7 @@ describe('a room', () => {
     ]);
   });
 
-  test('numbers its messages without a gap, and no other events', () => {
+  test('numbers its messages without gaps, and gives other events no number', () => {
     const world = World.withTwo();
     world.join(ALICE, 'garden');
     world.does(
@@ -93,7 +93,7 @@ describe('a room', () => {
     expect(verdicts(world.say(ALICE, 'lobby', text))).toEqual(['ok']);
   });
 
-  test('limits how many rooms a person is in', () => {
+  test('cannot be joined by a person who is already in the maximum number of rooms', () => {
     const world = World.withTwo();
     const rooms = ['a', 'b', 'c'].map((room): Command => ({ type: 'join', room }));
     expect(verdicts(world.does(ALICE, ...rooms))).toEqual(['ok', 'ok', 'too-many-rooms']);
@@ -131,7 +131,7 @@ describe('a person', () => {
     expect(audiences).toEqual([[ALICE, BOB], [ALICE], [ALICE, BOB]].map((sessions) => sessions.map(keyFor)));
   });
 
-  test('is away or back without an event, and others can see it', () => {
+  test('can set or clear their away status without causing an event, and others can see it', () => {
     const world = World.withTwo();
     const away = (text: string) => {
       const { events, changed } = world.does(ALICE, { type: 'away', text });

@@ -1,4 +1,7 @@
-/** Every change of the state must show as a new row object, or a snapshot would reuse the part that has the old row (ADR 54). */
+/**
+ * A snapshot reuses the encoded form of row objects that it has seen before (ADR 54). Every change of the state must therefore create a new
+ * row object, or the next snapshot would contain the old row.
+ */
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
@@ -17,10 +20,13 @@ import { id, restored, say } from './world';
 
 const room = 'lobby';
 const urgent: Command = { type: 'say', room, text: '@ops', kind: 'urgent' };
-/** How many states take turns to be compared. Each has this many rounds in which it caches no rows. */
+/**
+ * The number of reference states, which are restored from a snapshot and compared in turns. Each thus applies this many rounds during which
+ * it caches no rows.
+ */
 const REFERENCES = 8;
 
-/** Most commands of the general random logs are refused before they reach a table. Most of these succeed. */
+/** Generates commands that mostly succeed. Most commands of the general random logs are refused before they change a table. */
 const commands = fc
   .tuple(fc.integer({ min: 1, max: 4 }), fc.boolean(), fc.constantFrom('ann', 'bob'))
   .chain(([index, on, nick]) => {
@@ -141,7 +147,7 @@ test('after random commands, no table mutates a row in place, and the state matc
     }
     for (const name of watcher.changedLists) unchanged.delete(name);
   }
-  // A new table needs commands above that change its rows. The rows of these are only added, replaced whole or deleted.
+  // For a new table, add commands above that change its rows. The exceptions below only add, replace or delete whole rows.
   expect([...unchanged]).toEqual([
     'endedSessions',
     'deletedFiles',

@@ -1,10 +1,12 @@
-/** Snapshots reuse the encoding of a row object that they have seen (ADR 54), so a row that changes in place would be lost. */
+/**
+ * Detects rows that are changed in place. Snapshots reuse the encoding of a known row object (ADR 54), so they would miss such a change.
+ */
 import type { ChatMachine } from '../../../src/chat/machine';
 import { TABLES } from '../../../src/chat/snapshot';
 import { toRow } from '../../../src/lib/schema';
 
 export class RowWatcher {
-  /** The lists in which a row was replaced or removed. For the others, the checks have proved little. */
+  /** The lists in which a row was replaced or removed. The other lists were hardly exercised, so the checks say little about them. */
   readonly changedLists = new Set<string>();
   /** The encoded rows of the last snapshot, by list and row object. */
   private readonly seen = new Map<string, ReadonlyMap<unknown, string>>();

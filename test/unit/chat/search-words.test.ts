@@ -1,4 +1,4 @@
-/** What a search finds in a text, and what it marks. */
+/** Tests which words of a text a search matches, and which it highlights. */
 import fc from 'fast-check';
 import { placesOf, spacedWordsOf, termsOf, wordsOf } from '../../../src/chat/values/search-words';
 import { inflectedTermsOf } from '../../../src/chat/values/word-forms';
@@ -60,7 +60,7 @@ test.each([
   'use uses used using',
   'fix fixes fixed fixing',
   'install installs installed installing',
-])('each of the words "%s" finds all of them', (text) => {
+])('a search for any one of the word forms "%s" finds all of them', (text) => {
   for (const word of text.split(' ')) expect(marked(word, text)).toEqual(text.split(' '));
 });
 

@@ -4,7 +4,7 @@ import { keyFor } from '../../support/people';
 import { listMembers } from './queries';
 import { ALICE, BOB, type Done, groupOf, id, LIMITS, say, sweepDue, told, verdicts, World } from './world';
 
-/** Which of Alice and Bob went online or offline. */
+/** Lists the people, out of Alice and Bob, who went online or offline in these results. */
 function goers({ changed }: Done): readonly string[] {
   return [ALICE, BOB].filter((session) => changed.has(keyFor(session)));
 }
@@ -113,7 +113,7 @@ describe('opening a session', () => {
     });
   });
 
-  test("forgets a former membership once all of the person's clients have read past its end", () => {
+  test('discards the record of a room that the person has left, once all their clients have read past the leave', () => {
     const world = World.withTwo();
     world.open(id(1), '', { key: keyFor(ALICE) });
     const leave = (room: string) => ({ type: 'leave', room, text: '' }) as const;

@@ -1,4 +1,4 @@
-/** The settings that follow a person: in the state, on their way to the devices, and from the files of 0.2.0. */
+/** Tests a person's settings that apply on all their devices: how the state stores them, and how they are sent to the devices. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { isPaused } from '../../../src/chat/features/settings/quiet-hours';
@@ -93,13 +93,13 @@ test.each([
   ['26T23:00', '27T23:00', true],
   ['26T20:59', '26T21:01', true],
   ['27T22:00', '28T04:00', false],
-])('resuming at %s UTC lifts only that night of quiet hours (at %s, paused: %s)', (resumed, now, expected) => {
+])('resuming notifications at %s UTC suspends quiet hours only for that night (at %s, paused: %s)', (resumed, now, expected) => {
   const at = (time: string) => Date.parse(`2027-03-${time}Z`);
   const quietHours = { from: '22:00', to: '07:00', resumedAt: at(resumed) };
   expect(isPaused({ pausedUntil: 0, quietHours, timeZone: 'Europe/Paris' }, at(now))).toBe(expected);
 });
 
-test("quiet hours in another time zone keep the person's own, and resuming keeps the quiet hours", () => {
+test("setting quiet hours in another time zone keeps the person's own time zone, and resuming notifications keeps the quiet hours", () => {
   const world = World.withTwo();
   for (const timeZone of ['Europe/Paris', 'UTC'])
     world.does(BOB, { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone });

@@ -1,4 +1,4 @@
-/** Per-person quotas of a round's work and of the state, and when they are refunded. */
+/** Tests each person's quotas on the work in a log round and on the size of the state, and when these quotas are refunded. */
 
 import type { Command, Entry } from '../../../src/chat/api/commands';
 import { newPerson } from '../../../src/chat/state/people';
@@ -104,7 +104,7 @@ describe('rooms and conversations', () => {
     expect(told(world.open(id(1), 'carol'))).toEqual(['join hall carol']);
   });
 
-  test('show nothing of an earlier room with their name', () => {
+  test('inherit nothing from an earlier room with the same name', () => {
     const world = World.withTwo(LASTING);
     world.does(ALICE, join('board'), { type: 'topic', room: 'board', text: 'secret' }, leave('board'));
     const { position } = world.state;
@@ -158,7 +158,7 @@ describe('anonymous users', () => {
     expect(verdicts(world.does(id(3), direct('bob')))).toEqual(['ok']);
   });
 
-  test('leave half of the sessions to members', () => {
+  test("can use at most half of the cluster's sessions", () => {
     const world = withAnonymousUsers({ sessions: 6 });
     const opens = [true, true, false].map(
       (anonymous, at) => world.open(id(at + 1), `new${at}`, { anonymous }).opened[0],

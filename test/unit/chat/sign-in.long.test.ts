@@ -1,4 +1,4 @@
-/** Passkeys and recovery codes in the state machine. test/unit/server/clients/passkeys.test.ts has the signatures. */
+/** Tests passkeys and recovery codes in the state machine. test/unit/server/clients/passkeys.test.ts tests their signatures. */
 
 import { answerQuery, queryOf } from '../../../src/chat/api/queries';
 import { MAX_PASSKEYS } from '../../../src/chat/features/credentials/passkeys';

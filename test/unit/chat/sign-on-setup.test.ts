@@ -1,4 +1,4 @@
-/** A change of the issuer, and what the servers tell `synod doctor`. */
+/** Tests a change of the single sign-on issuer, and what the servers report about single sign-on to `synod doctor`. */
 import { hasAccess } from '../../../src/chat/rules/visibility';
 import { keyFor } from '../../support/people';
 import { runQuery } from './queries';
@@ -31,7 +31,7 @@ class Chat extends World {
     return verdicts(this.does(ALICE, { type: 'accept-issuer', sameAs }));
   }
 
-  /** @returns the nick that the device gets, or the refusal */
+  /** Signs in through single sign-on, and returns the nick that the device gets, or the refusal. */
   signIn(name: string, session: string, subject = name, token = 'token'): string {
     const more = { issuer: this.issuer, email: `${name}@example.org`, token };
     const { outcomes } = this.does(GATEWAY, vouching(subject, session, more));
@@ -50,7 +50,7 @@ class Chat extends World {
   }
 }
 
-test.each([[[NEW]], [['', NEW]]])('after the issuers %j, sign-ins are refused until the old one is back', (issuers) => {
+test.each([[[NEW]], [['', NEW]]])('after the single sign-on issuer was changed to %j without confirmation, sign-ins are refused until the old issuer is back', (issuers) => {
   const chat = new Chat();
   for (const issuer of issuers) chat.moveTo(issuer);
   expect(chat.accept('https://typo.example.org')).toEqual(['not-allowed']);
@@ -60,7 +60,7 @@ test.each([[[NEW]], [['', NEW]]])('after the issuers %j, sign-ins are refused un
   expect(chat.signIn('maria', PHONE)).toBe('maria');
 });
 
-test('if the subjects are the same, people keep their accounts and checks, and a further move needs a new answer', () => {
+test('if an admin confirms that the new issuer has the same user IDs, people keep their accounts, and the next change needs a new confirmation', () => {
   const chat = new Chat();
   chat.moveTo(NEW);
   chat.accept(OLD);
@@ -73,7 +73,7 @@ test('if the subjects are the same, people keep their accounts and checks, and a
   expect(chat.health).toMatchObject([{ undecided: [OLD] }]);
 });
 
-test('a provider that refuses its old tokens after a move suspends nobody', () => {
+test('nobody is suspended if the new issuer refuses the refresh tokens of the old one', () => {
   const chat = new Chat();
   chat.timeMs += 1000;
   chat.moveTo(NEW);
@@ -82,7 +82,7 @@ test('a provider that refuses its old tokens after a move suspends nobody', () =
   expect([hasAccess(chat.state, keyFor(MARIA)), chat.health]).toMatchObject([true, [{ checked: 0 }]]);
 });
 
-test('if the subjects differ, a known address gets no second account, and a removed person stays out', () => {
+test('if the new issuer has different user IDs, a known email address gets no second account, and a removed person stays locked out', () => {
   const chat = new Chat();
   chat.moveTo(NEW);
   chat.accept('');
@@ -91,7 +91,7 @@ test('if the subjects differ, a known address gets no second account, and a remo
   expect(chat.signIn('eve', OTHER)).toBe('eve');
 });
 
-test('the servers keep only the last refusal, and count somebody without a token as unchecked', () => {
+test('the sign-on health report has only the last refusal, and counts a person without a refresh token as unchecked', () => {
   const chat = new Chat();
   chat.signIn('eve', OTHER, 'eve', '');
   for (const lack of ['one claim', 'another']) chat.does(GATEWAY, { type: 'report-refusal', lack });

@@ -1,5 +1,6 @@
 /**
- * Random logs with everything that a snapshot can contain. Few names, so that commands often concern the same things.
+ * Generates random logs that produce everything that a snapshot can contain. They use few names, so that commands often affect the same
+ * people and rooms.
  */
 
 import fc from 'fast-check';
@@ -196,8 +197,8 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
 );
 
 /**
- * An entry. For a group: how many earlier commands it repeats (`back`), and for how many earlier ones the client
- * has no outcome (`unknown`).
+ * A generated log entry. For a group of commands, `back` is how many earlier commands it repeats, and `unknown` is the number of earlier
+ * commands whose outcome the client has not received.
  */
 type Made =
   | Entry
@@ -296,7 +297,10 @@ function open(number: number, name: string, hash = ''): Open {
   };
 }
 
-/** The first batch of each log: a log ID, limits, Ann and Bob in the lobby, a second device of Bob's that gets pushes, and a bot of his. */
+/**
+ * The first batch of each log. It sets the log ID and the limits, and puts Ann and Bob in the lobby. Bob also gets a bot, and a second
+ * device that receives push notifications.
+ */
 export function beginning(): readonly Batch[] {
   const join: Command = { type: 'join', room: 'lobby' };
   const invite: Command = { type: 'invite', code: code('one') };
@@ -324,7 +328,7 @@ export function beginning(): readonly Batch[] {
   return [{ time: 0, monotonicTime: 0, entries }];
 }
 
-/** Turns a random log into batches, with sequences that fit the state at each point. */
+/** Turns a random log into batches whose sequence numbers fit the state at each point. */
 export function batchesOf(log: readonly Round[]): readonly Batch[] {
   const state = new ChatMachine();
   const batches: Batch[] = [...beginning()];
@@ -340,14 +344,14 @@ export function batchesOf(log: readonly Round[]): readonly Batch[] {
   return batches;
 }
 
-/** If no admin has a session, one comes back. Otherwise little would happen in the rest of the log. */
+/** Returns entries that sign an admin in if no admin has a session. Otherwise little would happen in the rest of the log. */
 function wayBack(state: ChatMachine, round: number): readonly Entry[] {
   if ([...state.sessions.values()].some(({ person }) => state.isAdmin(person))) return [];
   const rescue = { nick: 'ann', code: code(`round ${round}`) };
   return [timed(state, { type: 'rescue', rescue, audited: 0 }), open(0x100 + round, '', rescue.code)];
 }
 
-/** Replaces an ended session: the first with an admin's, and the second with the newest. */
+/** Chooses a replacement if a session has ended: an admin's session for session 1, and the newest session for session 2. */
 function standIn(state: ChatMachine, who: SessionId): SessionId {
   const all = state.sessions.has(who) ? [] : [...state.sessions.values()];
   if (who === id(1)) return all.find(({ person }) => state.isAdmin(person))?.id ?? who;
@@ -367,7 +371,7 @@ function nextOf(
     unknown,
     commands.map((one) => fitted(state, who, one)),
   );
-  // As if the person had written each message that a command is about.
+  // Fakes the server's lookup, as if the sender had written each message that a command refers to.
   const person = state.people.get(state.sessions.get(who)?.person ?? '');
   const messages = messagesNeededBy(group).map(({ room, index }) => {
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
@@ -444,7 +448,7 @@ export function everything(state: ChatMachine) {
   };
 }
 
-/** Lookups through the indexes, which are rebuilt and not stored in a snapshot. */
+/** Returns the results of lookups through the indexes. A snapshot does not store the indexes, so a restore must rebuild them. */
 export function lookedUp(state: ChatMachine) {
   const keys = [...SESSIONS.map(keyFor), ...SPARE_KEYS, ...state.people.keys()];
   return {

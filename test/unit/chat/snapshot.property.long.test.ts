@@ -12,7 +12,7 @@ import { wasIn } from './queries';
 import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';
 import { fromChunks } from './world';
 
-/** A chunk after it was packed and unpacked. */
+/** Returns a snapshot chunk as it would be after being written and read back. */
 function stored(chunk: Chunk): unknown {
   const back = unpack(pack(chunk), (row) => ({ row }));
   return 'row' in back ? back.row : expect(back).toBeUndefined();
@@ -30,12 +30,12 @@ function* walked(walk: SnapshotWalk, items = 3): Generator<unknown> {
 
 const cutAt = fc.double({ min: 0, max: 1, noNaN: true });
 
-test('random logs have every kind of command', () => {
+test('the random logs contain every kind of command', () => {
   const drawn = toGroupCommands(fc.sample(command, { numRuns: 12_000, seed: 1 })).map(({ type }) => type);
   expect(new Set(drawn)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
 });
 
-test('a server that is restored after each round stays equal to one that never is', () => {
+test('a state that is restored from a snapshot after each round stays equal to one that is never restored', () => {
   fc.assert(
     fc.property(logs, (log) => {
       const live = new ChatMachine();
@@ -169,7 +169,7 @@ test("a person's missed events are exactly the retained ones from rooms that the
             (place) => place.room === room && position > after && position >= place.from && position <= place.to,
           ),
         );
-        // A room without people and messages has ended with all its events.
+        // A room without members and messages was deleted, together with all its events.
         const missed = events.filter(
           ({ room, position }) =>
             position > after &&

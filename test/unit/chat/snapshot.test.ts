@@ -64,7 +64,7 @@ describe('the chunks of a snapshot', () => {
 });
 
 describe('a restored state', () => {
-  test('gives repeated commands the same outcomes', () => {
+  test('gives a repeated command its original outcome', () => {
     const world = busy();
     const repeat = (state: ChatMachine) => {
       const commands = [direct('x'), direct('x'), direct('x'), direct('x')];
@@ -94,7 +94,7 @@ describe('a restored state', () => {
     expect(messages[0]).not.toContain('\u{1f600}'.repeat(64));
   });
 
-  test('has members in the order of joining, not of the first session', () => {
+  test("lists a room's members in the order in which they joined it, not in the order of their first sessions", () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'leave', room: 'lobby', text: '' }, { type: 'join', room: 'lobby' });
     const restored = fromChunks(chunksOf(world.state.beginSnapshot(), 9));
@@ -299,18 +299,18 @@ test('only the state machine can change people, sessions and rooms', () => {
     if (room) room.topic = 'x';
     // @ts-expect-error: read-only
     state.sessions.delete(ALICE);
-    // @ts-expect-error: a view is not what `edit` gives
+    // @ts-expect-error: a read-only view cannot be used as the result of `edit`
     const edited: ReturnType<typeof state.edit> | undefined = session;
-    // @ts-expect-error: a view is not what `editRoom` gives
+    // @ts-expect-error: a read-only view cannot be used as the result of `editRoom`
     const editedRoom: ReturnType<typeof state.editRoom> | undefined = room;
-    // @ts-expect-error: a view is not what `editPerson` gives
+    // @ts-expect-error: a read-only view cannot be used as the result of `editPerson`
     const editedPerson: ReturnType<typeof state.editPerson> | undefined = person;
     return [edited, editedRoom, editedPerson];
   };
   expect(attempts).toBeInstanceOf(Function);
 });
 
-test('a snapshot keeps a member who leaves while it is taken', () => {
+test('a snapshot still contains a room member who leaves while the snapshot is being written', () => {
   const world = World.withTwo();
   const walk = world.state.beginSnapshot();
   world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });

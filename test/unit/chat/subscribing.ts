@@ -1,4 +1,4 @@
-/** Subscriptions whose keys have the right form, for tests that encrypt nothing. */
+/** Test helpers for push subscriptions. Their keys only have the right format, which is enough for tests that encrypt nothing. */
 
 import fc from 'fast-check';
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
@@ -30,7 +30,10 @@ export const mailCommands = fc.constantFrom<Command>(
   { type: 'test-notifications' },
 );
 
-/** Positions are relative to the log's, and subscription numbers to the first one, until `fitted` resolves them. */
+/**
+ * Generates commands of the gateway that sends notifications. Their log positions and subscription numbers are relative until `fitted`
+ * resolves them.
+ */
 export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
   fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),
   fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),

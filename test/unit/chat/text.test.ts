@@ -1,4 +1,4 @@
-/** Valid texts, and texts as bytes. */
+/** Tests the validation of message texts, and how texts are packed into bytes. */
 import fc from 'fast-check';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
 import { refuseText, Texts, utf8Length } from '../../../src/chat/values/text';

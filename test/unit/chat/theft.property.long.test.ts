@@ -1,4 +1,7 @@
-/** A thief has one credential of Bob's, and an admin's token that only chats, and does anything with them. The test itself keeps track of what the thief knows. */
+/**
+ * Tests the recovery from a theft. A thief has one of Bob's credentials and an admin's chat-only token, and performs random actions with
+ * them. The test tracks which secrets the thief knows, independently of the state.
+ */
 
 import fc from 'fast-check';
 import type { Command, Open } from '../../../src/chat/api/commands';
@@ -17,7 +20,7 @@ import { checking, RULES, vouching } from './vouching';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 
 const GATEWAY = id(0xd00);
-/** What lets a new key in. */
+/** A secret with which a new device can sign in: a code, a passkey or a single sign-on identity. */
 type Secret = Pick<Open, 'code' | 'isPasskey'> | { readonly subject: string };
 
 const MAKERS = {
@@ -60,7 +63,7 @@ class Chat extends World {
       : undefined;
   }
 
-  /** @returns the new device, if it got in */
+  /** Tries to sign a new device in with this secret. Returns a list with that device, or an empty list if it was refused. */
   use(secret: Secret | undefined, nick = ''): readonly string[] {
     this.serial += 1;
     const device = id(this.serial);
@@ -75,7 +78,7 @@ class Chat extends World {
 
   works = (device: string) => this.knock(device, '') === 'in';
 
-  /** Tries every way in which a device can keep Bob from seeing his notices. */
+  /** Tries every way in which a stolen device could hide the security notices from Bob. */
   hideNotices(device: string): void {
     const [room, index] = ['@bob', this.state.roomsByKey.get(NOTICES)?.messages ?? 0];
     for (const type of ['read', 'close-conversation'] as const) this.sends(device, { type, room, index });
@@ -83,7 +86,7 @@ class Chat extends World {
     this.sends(device, { type: 'level', room, level: 'muted' });
   }
 
-  /** The provider refuses an identity at its next check. */
+  /** Makes the identity provider refuse this identity at its next periodic check. */
   disable(subject: string): void {
     this.timeMs += RULES.checkIntervalMs;
     this.does(GATEWAY, ...checking(subject, 'revoked'));
@@ -120,7 +123,10 @@ const OTHER_STEPS = [
   'month',
 ] as const;
 const NOTICES = conversationKey(keyFor(BOB), keyFor(BOB));
-/** The URLs at which the thief relays a login of Bob's laptop. test/unit/cli/chat/links.property.long.test.ts has terminals that follow such links. */
+/**
+ * The URLs at which the thief tries to relay a login of Bob's laptop. test/unit/cli/chat/links.property.long.test.ts tests terminal clients
+ * that follow links to such URLs.
+ */
 const RELAYS = [
   'https://stranger/',
   'https://chat.example.org/',
@@ -128,7 +134,7 @@ const RELAYS = [
   'https://chat.example.org:444/team/',
 ];
 const RELAYABLE = new Set(RELAYS.filter(acceptsLoginAt));
-/** What only an admin may do. Alice is not in Bob's private room. */
+/** Commands that only an admin may send, which the chat-only token must not allow. The admin Alice is not in Bob's private room. */
 const ABUSES: readonly Command[] = [
   { type: 'join', room: 'private' },
   { type: 'kick', room: 'lobby', who: 'bob', text: '' },
@@ -147,7 +153,7 @@ const steps = fc.array(
   { maxLength: 30, size: 'max' },
 );
 
-test('after one step of the owner or an admin, the thief is out and unrelated credentials work', () => {
+test('one theft report or recovery locks the thief out, and unrelated credentials keep working', () => {
   const property = fc.property(
     fc.constantFrom(...OWN),
     steps,
@@ -198,7 +204,7 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
       );
       if (chat.works(BOB)) expect(chat.showsAlarm).toBe(added.length > 0 || leftWayIn);
 
-      // If the stolen credential is no longer listed, Bob takes any of the thief's for it.
+      // If the stolen credential is no longer listed, Bob reports one of the credentials that the thief has added instead.
       const listed = chat.state.credentialsOf(keyFor(BOB)).filter(({ id }) => id >= stolen);
       const reported = listed.some(({ id }) => id === stolen) ? stolen : (listed[decoy % listed.length]?.id ?? stolen);
       const since = chat.state.time - began < THEFT_MS ? undefined : began;
@@ -208,7 +214,7 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
         ? chat.sends(ALICE, { type: 'recover', nick: 'bob', code: code('link') })
         : chat.sends(BOB, { type: 'remove-device', device: String(reported), stolen: true, since });
       expect([isDone, chat.signOn?.email]).toEqual([true, '']);
-      // After a report, an identity that is older than a theft is left to the admins.
+      // A theft report does not unlink an identity that is more than 30 days old. The admins decide about that.
       if (byAdmin || since === undefined)
         for (const secret of [...secrets, ...secrets]) if (secret && 'subject' in secret) chat.disable(secret.subject);
       const connected = [...chat.state.sessions.values()].map(({ device }) => device);
@@ -257,12 +263,12 @@ const adminMoves = fc.array(
   { maxLength: 30, size: 'max' },
 );
 
-test("after the recovery of an admin, the thief is out of every account, and the admin's old team is in", () => {
+test("recovering an admin's account locks the thief out of every account, and the admin's earlier invitees keep access", () => {
   const property = fc.property(adminMoves, (moves) => {
     const chat = new Chat();
     chat.sends(ALICE, { type: 'role', who: 'bob', role: 'admin' });
     const team = chat.use(chat.make(BOB, 'member', 'friend'));
-    // These members work for the thief as soon as the thief promotes them.
+    // The thief controls these members as soon as the thief promotes them.
     const accomplices = ['max', 'nora'].flatMap((nick) => chat.use(chat.make(ALICE, 'member', nick)));
     const devices = [...chat.use(chat.make(BOB, 'device'))];
     const secrets: (Secret | undefined)[] = [];

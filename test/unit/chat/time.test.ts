@@ -1,9 +1,9 @@
-/** The log has two times: one dates the messages, the other measures durations. */
+/** The log has two clocks: the wall clock gives messages their timestamps, and the monotonic clock measures durations. */
 import { ALICE, BOB, id, say, told, World } from './world';
 
 const DAY_MS = 24 * 3_600_000;
 
-/** A lobby that keeps 30 days, and has a message. */
+/** Creates a chat whose lobby has a retention limit of 30 days and one message. */
 function settled(): World {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 30 * DAY_MS, confirmed: true });
@@ -40,7 +40,7 @@ test('message timestamps are correct again as soon as wrong server clocks are co
   expect(timeOf()).toBe(10_500);
 });
 
-test('a new leader whose clock is slightly behind does not date messages back', () => {
+test("message timestamps do not go backward when a new leader's clock is slightly behind", () => {
   const world = World.withTwo();
   world.timeMs = 10_000;
   world.say(ALICE, 'lobby', 'one');

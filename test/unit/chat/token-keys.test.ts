@@ -1,4 +1,4 @@
-/** Tokens that are made with their public key (ADR 97). */
+/** Tests tokens that are registered by their public key instead of by a secret code (ADR 97). */
 import type { Command } from '../../../src/chat/api/commands';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { hashOfKey } from '../../../src/chat/values/codes';
@@ -15,52 +15,52 @@ describe.each<[string, Command]>([
   ['alice', addToken()],
   ['ci', addBot()],
   ['hook', { type: 'add-webhook', nick: 'hook', room: 'lobby', renew: false, code: KEY }],
-])('the token of %s', (nick, command) => {
-  test.each(['', code('unknown')])('lets its key in with the code "%s", and no other key', (sent) => {
+])('a token for %s that is registered by its public key', (nick, command) => {
+  test.each(['', code('unknown')])('admits that key, and no other, when the login sends the code "%s"', (sent) => {
     const world = World.withTwo();
     expect(verdicts(world.does(ALICE, command))).toEqual(['ok']);
     expect(world.knock(OTHER, '', { code: sent })).not.toBe('in');
     expect([world.knock(PROGRAM, '', { code: sent }), nickOf(world, KEY)]).toEqual(['in', nick]);
   });
 
-  test('cannot be made with a key while a server of 0.5.0 may apply the log', () => {
+  test('cannot be created until all servers are upgraded from 0.5.0', () => {
     expect(verdicts(World.withTwo({}, VERSION_0_5).does(ALICE, command))).toEqual(['bad-code']);
   });
 });
 
-test('a key does not log in by itself while a server of 0.5.0 may apply the log', () => {
+test("a token's key cannot log in without its code until all servers are upgraded from 0.5.0", () => {
   const world = World.withTwo({}, VERSION_0_5);
   world.does(ALICE, addToken(hashOfKey(KEY)));
   expect(world.knock(PROGRAM, '', { code: code('unknown') })).toBe('bad-code');
 });
 
-test('a renewal ends the key of an unused token, which cannot be registered again', () => {
+test('renewing an unused token revokes its key, and that key cannot be registered again', () => {
   const world = World.withTwo();
   world.does(ALICE, addBot(), addBot(keyFor(OTHER), true));
   expect([PROGRAM, OTHER].map((who) => world.knock(who, '', { code: code('unknown') }))).toEqual(['bad-code', 'in']);
   expect(verdicts(world.does(BOB, addToken()))).toEqual(['bad-code']);
 });
 
-test('only a token lets a key in without a code', () => {
+test('a key that is registered as a device code, not as a token, cannot log in without a code', () => {
   const world = World.withTwo();
   world.does(ALICE, { type: 'invite', code: hashOfKey(KEY) });
   expect(world.knock(PROGRAM, '', { code: code('unknown') })).toBe('bad-code');
 });
 
-describe("a member who makes a token with somebody else's key", () => {
-  test('does not lock out that device', () => {
+describe("a member who registers somebody else's public key as a token", () => {
+  test('does not lock out the device that has that key', () => {
     const world = World.withTwo();
     world.does(BOB, addToken(keyFor(ALICE)));
     expect([world.knock(ALICE, ''), nickOf(world, keyFor(ALICE))]).toEqual(['in', 'alice']);
   });
 
-  test('does not capture a newcomer who asks for a username', () => {
+  test('does not get the new device with that key into their account if it asks for a username', () => {
     const world = World.withTwo();
     world.does(BOB, addToken());
     expect([world.knock(PROGRAM, 'cy'), nickOf(world, KEY)]).toEqual(['in', 'cy']);
   });
 
-  test('does not capture a device that has a valid code', () => {
+  test('does not get the new device with that key into their account if it has a valid code', () => {
     const world = World.withTwo();
     world.does(BOB, addToken());
     world.does(ALICE, { type: 'invite', code: code('device') });

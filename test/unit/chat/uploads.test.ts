@@ -1,4 +1,4 @@
-/** Files in the state: their quotas, their chunks, their messages, and what ends them. */
+/** Tests uploaded files in the state: their quotas, their chunks, their messages, and when they are deleted. */
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
@@ -66,7 +66,7 @@ test('a link to a file that was already posted becomes a plain text message', ()
   ]);
 });
 
-test('sizes and quotas are checked before any chunk, and all anonymous users have one quota', () => {
+test('file sizes and quotas are checked before any chunk is sent, and all anonymous users share one quota', () => {
   const world = World.withTwo().governedBy(id(9), { anonymousUsers: true });
   expect(verdicts(world.does(ALICE, upload(1, 0), upload(1, 1001), upload(1, 1, 'other')))).toEqual([
     'bad-file',

@@ -1,4 +1,4 @@
-/** Urgent messages in the replicated state: who is called when, what acknowledges them, and whom their sender cannot reach. */
+/** Tests urgent messages in the replicated state: who is paged when, what acknowledges them, and whom their sender cannot reach. */
 
 import { type Command, toGroupCommands } from '../../../src/chat/api/commands';
 import { Pushes, type Subscriber, type Subscription } from '../../../src/chat/features/notifications/push';
@@ -19,7 +19,10 @@ const urgent = (text: string, room = 'lobby'): Command => ({ type: 'say', room, 
 const reply = (target: number, kind = 'message') => ({ ...say('lobby', 'on it'), kind, target }) as Command;
 const ACKNOWLEDGE: Command = { type: 'acknowledge', room: 'lobby', index: 1 };
 
-/** The changes of state, such as `waiting bob,carol +leads`. A fallback has a `+`, and a group that calls nobody a `-`. */
+/**
+ * Lists the state changes of urgent messages, such as `waiting bob,carol +leads`. A `+` marks a fallback group, and a `-` marks a group in
+ * which nobody could be paged.
+ */
 function changesIn(world: World, { events }: Pick<Done, 'events'>): readonly string[] {
   return events
     .filter(({ kind }) => kind === 'urgency')
@@ -32,7 +35,7 @@ function changesIn(world: World, { events }: Pick<Done, 'events'>): readonly str
 
 const posted = (world: World, session: string, command: Command) => changesIn(world, post(world, session, command));
 
-/** Sweeps whenever the leader would. @returns each change, with the minute in which it happened */
+/** Lets time pass, with a sweep whenever the leader would propose one. Returns each state change with the minute in which it happened. */
 function passMinutes(world: World, minutes: number): readonly string[] {
   const changes: string[] = [];
   for (let left = minutes; left > 0; left -= 1) {
@@ -53,7 +56,7 @@ function onCall(): World {
 const askedOf = ({ state }: World, session: string) => runQuery(state, keyFor(session), 'urgent-messages');
 
 describe('an urgent message', () => {
-  test('calls the present members every five minutes, escalates on time, and tells the room after an hour', () => {
+  test("pages the group's current members every five minutes, escalates on time, and tells the room after an hour without an answer", () => {
     const world = onCall();
     expect(posted(world, ALICE, urgent('@oncall down'))).toEqual(['waiting bob']);
     expect(passMinutes(world, 8)).toEqual(['5: waiting bob', '7: waiting carol,bob +leads']);
@@ -68,7 +71,7 @@ describe('an urgent message', () => {
     expect(world.state.table(UrgentMessages).size).toBe(0);
   });
 
-  test('takes only the latest step after an outage, with all fallbacks that are due', () => {
+  test('pages only once after an outage of the cluster, including all fallback groups that have become due', () => {
     const world = onCall();
     world.does(ALICE, setGroup('chiefs', 'dave'), setFallback('leads', 'chiefs', 10), setFallback('chiefs', 'oncall'));
     post(world, ALICE, urgent('@oncall'));
@@ -76,7 +79,7 @@ describe('an urgent message', () => {
     expect(passMinutes(world, 3)).toEqual(['20: waiting dave,carol,bob +leads +chiefs']);
   });
 
-  test('counts an outage of all servers at once, and not when the monotonic clock catches up with it', () => {
+  test('escalates at once after an outage of all servers, and not again when the monotonic clock catches up', () => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall'));
     world.jumpMs = 17 * MINUTE_MS;
@@ -85,7 +88,7 @@ describe('an urgent message', () => {
     expect(changesIn(world, world.sweep(17 * MINUTE_MS))).toEqual([]);
   });
 
-  test('goes on with its next step if the clocks are set back', () => {
+  test('keeps paging and escalating if the clocks are set back', () => {
     const world = onCall();
     world.jumpMs = 2 * DAY_MS;
     post(world, ALICE, urgent('@oncall'));
@@ -94,13 +97,13 @@ describe('an urgent message', () => {
     expect(passMinutes(world, 3)).toEqual(['2: waiting carol,bob +leads']);
   });
 
-  test.each([[[]], [['alice']], [['outsider']]])('escalates at once if its group has only %j', (members) => {
+  test.each([[[]], [['alice']], [['outsider']]])('escalates at once if its group has nobody to page (members: %j)', (members) => {
     const world = onCall();
     world.does(ALICE, setGroup('oncall', ...members));
     expect(posted(world, ALICE, urgent('@oncall'))).toEqual(['waiting carol +leads -oncall']);
   });
 
-  test('calls the others of a direct message, but no bot and nobody who ignores its sender', () => {
+  test('in a conversation pages the other participants, except bots and people who ignore the sender', () => {
     const world = team();
     world.does(DAVE, { type: 'ignore', nick: 'alice', on: true });
     expect(
@@ -109,7 +112,7 @@ describe('an urgent message', () => {
   });
 
   test.each(['wake up', '@channel', '@alice'])(
-    'with the text "%s" is posted, and says that it called nobody',
+    'with the text "%s" is posted, and reports that it paged nobody',
     (text) => {
       const world = team();
       const done = post(world, ALICE, urgent(text));
@@ -118,7 +121,7 @@ describe('an urgent message', () => {
     },
   );
 
-  test('calls the partner of a direct message that mentions only others', () => {
+  test('in a conversation pages the other participant, even if it mentions only outsiders', () => {
     const texts = ['@oncall is silent', '@carol is silent'];
     expect(texts.map((text) => posted(onCall(), ALICE, urgent(text, '@dave'))[0]?.split(' ')[1])).toEqual([
       'dave',
@@ -126,7 +129,7 @@ describe('an urgent message', () => {
     ]);
   });
 
-  test('calls a small group beside one that is too large, and says how many it leaves out', () => {
+  test('that mentions a small group and an oversized one pages the small group, and reports how many people were left out', () => {
     const world = onCall();
     const crowd = Array.from({ length: MAX_CALLED + 6 }, (_, at) => `n${at}x`);
     for (const [at, nick] of crowd.entries()) {
@@ -140,7 +143,7 @@ describe('an urgent message', () => {
     }
   });
 
-  test('says how many it leaves out of those whom it names one by one', () => {
+  test('that mentions too many individuals reports how many of them were not paged', () => {
     const world = team();
     const crowd = Array.from({ length: MAX_CALLED + 6 }, (_, at) => `n${at}x`);
     for (const [at, nick] of crowd.entries()) {
@@ -162,19 +165,19 @@ describe('an urgent message', () => {
     expect(askedOf(world, BOB)).toMatchObject([{ index: 1 }]);
   });
 
-  test('ends when it is deleted', () => {
+  test('stops paging when it is deleted', () => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall'));
     world.state.trigger('messageDeleted', { room: 'lobby', index: 1 });
     expect([passMinutes(world, 70), askedOf(world, BOB)]).toEqual([[], []]);
   });
 
-  test('is never batched', () => {
+  test('is never batched with other messages', () => {
     const commands = [urgent('one'), urgent('two')];
     expect(toGroupCommands(commands)).toHaveLength(2);
   });
 
-  test('with an idempotency key calls once', () => {
+  test('pages only once if it is repeated with the same idempotency key', () => {
     const world = onCall();
     const once = {
       type: 'once',
@@ -187,8 +190,8 @@ describe('an urgent message', () => {
   });
 });
 
-describe('an acknowledgement', () => {
-  test('by two people in one round has one winner, and ends the calls', () => {
+describe('the acknowledgement of an urgent message', () => {
+  test('by two people in the same log round is credited to the first, and stops the paging', () => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall'));
     const done = world.apply(world.group(DAVE, ACKNOWLEDGE), world.group(BOB, ACKNOWLEDGE));
@@ -196,7 +199,7 @@ describe('an acknowledgement', () => {
     expect([passMinutes(world, 70), askedOf(world, BOB)]).toEqual([[], []]);
   });
 
-  test('is taken from a called person who is muted, but from no other muted person and no other bot', () => {
+  test('is accepted from a muted recipient, but not from other muted people or from a bot that was not paged', () => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall'));
     expect(verdicts(world.does(BOT, ACKNOWLEDGE))).toEqual(['not-allowed']);
@@ -205,21 +208,21 @@ describe('an acknowledgement', () => {
   });
 
   test.each<[string, string, Command, readonly string[]]>([
-    ['a reply by somebody who was called', BOB, reply(1), ['acknowledged bob']],
-    ['their automatic reply', BOB, reply(1, 'notice'), []],
-    ['their message in the room', BOB, say('lobby', 'hello'), []],
-    ['their reply in another thread', BOB, reply(2), []],
-    ['a reply by a fallback that was not called yet', CAROL, reply(1), []],
+    ["a recipient's reply", BOB, reply(1), ['acknowledged bob']],
+    ["a recipient's automatic reply", BOB, reply(1, 'notice'), []],
+    ["a recipient's message in the room", BOB, say('lobby', 'hello'), []],
+    ["a recipient's reply in another thread", BOB, reply(2), []],
+    ['a reply by a fallback who was not paged yet', CAROL, reply(1), []],
     ['a reply by its sender', ALICE, reply(1), []],
     ['a reply by a bot that it mentions', BOT, reply(1), []],
-  ])('follows from %s only as the rules say', (_, session, command, changes) => {
+  ])("is implied only by a recipient's own reply in its thread (case: %s)", (_, session, command, changes) => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall @alice @rota'));
     world.say(DAVE, 'lobby', 'another thread');
     expect(posted(world, session, command)).toEqual(changes);
   });
 
-  test('follows from any message of a called person in the same direct message', () => {
+  test('in a conversation is implied by any message of a recipient in that conversation', () => {
     const world = team();
     post(world, ALICE, urgent('wake up', '@bob'));
     expect([posted(world, BOB, say('@carol', 'hm')), posted(world, BOB, say('@alice', 'yes'))]).toEqual([
@@ -229,11 +232,11 @@ describe('an acknowledgement', () => {
   });
 });
 
-describe('the allowance', () => {
+describe('the hourly allowance of urgent messages', () => {
   const statesOf = (world: World, session: string, count: number) =>
     Array.from({ length: count }, () => posted(world, session, urgent('@carol'))).flat();
 
-  test('of a member is shared with their bots, is not given back by deleting, and returns after an hour', () => {
+  test('of a member is shared with their bots, is not refunded by deleting a message, and is restored after an hour', () => {
     const world = team();
     statesOf(world, BOB, URGENT_PER_HOUR.member - 1);
     world.state.trigger('messageDeleted', { room: 'lobby', index: 1 });
@@ -243,14 +246,14 @@ describe('the allowance', () => {
     expect(statesOf(world, BOB, 1)).toEqual(['waiting carol']);
   });
 
-  test('of an approved bot is its own', () => {
+  test("of a bot with its own budget is separate from its owner's", () => {
     const world = team();
     world.does(ALICE, { type: 'set-bot-budget', nick: 'rota', own: true });
     expect(statesOf(world, BOT, URGENT_PER_HOUR.trusted + 1).indexOf('over-allowance')).toBe(URGENT_PER_HOUR.trusted);
     expect(statesOf(world, BOB, 1)).toEqual(['waiting carol']);
   });
 
-  test('also bounds the unanswered messages that a member leaves behind', () => {
+  test("also limits how many of a member's unanswered messages stay in the state", () => {
     const world = team();
     for (let hour = 0; hour < 5; hour += 1) {
       statesOf(world, BOB, URGENT_PER_HOUR.member);
@@ -259,12 +262,12 @@ describe('the allowance', () => {
     expect(world.state.table(UrgentMessages).size).toBeLessThanOrEqual(2 * URGENT_PER_HOUR.member);
   });
 
-  test('of a guest is none, and their post is refused', () => {
+  test('of a guest is zero, so their urgent message is refused', () => {
     expect(verdicts(post(team(), GUEST, urgent('@bob')))).toEqual(['not-allowed']);
   });
 });
 
-/** Bob has a phone. */
+/** Creates the on-call chat with a gateway that sends push notifications, and subscribes Bob's phone to them. */
 function withPhone(): World {
   const world = onCall();
   world.open(GATEWAY, '', { visit: 'reading' });
@@ -278,7 +281,7 @@ const QUIET: Command = { type: 'quiet-hours', from: '23:00', to: '07:00', timeZo
 const MUTE: Command = { type: 'level', room: 'lobby', level: 'muted' };
 const OPT_OUT: Command = { type: 'allow-urgent', on: false };
 
-describe('the push of a call', () => {
+describe('the push notification for a page', () => {
   const subscriberOf = ({ state }: World) => state.table(Pushes).get(keyFor(BOB)) as Subscriber;
   const phoneOf = (world: World) => subscriberOf(world).subscriptions[0] as Subscription;
   const nextPush = (world: World) => dueOf(world.state, subscriberOf(world), phoneOf(world), world.timeMs);
@@ -294,14 +297,14 @@ describe('the push of a call', () => {
     [[OPT_OUT], 'message'],
     [[OPT_OUT, PAUSE], 'paused'],
     [[OPT_OUT, MUTE], 'ended'],
-  ])('to somebody with the settings %j is: %s', (settings, type) => {
+  ])('to a recipient with the settings %j has the result "%s"', (settings, type) => {
     const world = withPhone();
     world.does(BOB, ...settings);
     post(world, ALICE, urgent('@oncall'));
     expect(nextPush(world)?.type).toBe(type);
   });
 
-  test('is repeated although its person is active and has read it, and is dismissed once it is acknowledged', () => {
+  test('is repeated even if the recipient is active and has read the message, and is dismissed once that is acknowledged', () => {
     const world = withPhone();
     post(world, ALICE, urgent('@oncall'));
     report(world, 'done');
@@ -321,7 +324,7 @@ describe('the push of a call', () => {
 
   test.each<[string, string, Command]>([
     ['it was acknowledged', DAVE, ACKNOWLEDGE],
-    ['its person was removed from the room', ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' }],
+    ['its recipient was removed from the room', ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' }],
   ])('is not sent after %s, not even as an ordinary mention', (_, session, command) => {
     const world = withPhone();
     const { events } = post(world, ALICE, urgent('@oncall'));
@@ -337,7 +340,7 @@ describe('the push of a call', () => {
     expect(nextPush(world)).toEqual({ type: 'later', afterMs: 30_000 });
   });
 
-  test('waits for the next step when retention has replaced its message', () => {
+  test('is not sent again until the next repetition when retention has replaced its message with a placeholder', () => {
     const world = withPhone();
     world.does(ALICE, { type: 'set-chat-retention', ageMs: 3 * MINUTE_MS, confirmed: true });
     post(world, ALICE, urgent('@oncall'));
@@ -347,7 +350,7 @@ describe('the push of a call', () => {
     expect(phoneOf(world).notifications).toContainEqual(expect.objectContaining({ index: 2, isShown: false }));
   });
 
-  test('comes first, and is not evicted by later messages of its room', () => {
+  test('is sent before ordinary notifications, and is not evicted by later messages in its room', () => {
     const world = withPhone();
     const { position = 0 } = post(world, ALICE, urgent('@oncall')).events[0] ?? {};
     const ordinary = { room: 'lobby', time: 0, isDeleted: false, to: [phoneOf(world).number] };
@@ -359,7 +362,7 @@ describe('the push of a call', () => {
   });
 });
 
-describe('a sender', () => {
+describe('the `unreachable` query', () => {
   const unreachable = (world: World, isUrgent: boolean, nicks: readonly string[], room = 'lobby', sender = 'alice') =>
     runQuery(world.state, world.state.personNamed(sender)?.key ?? '', 'unreachable', {
       room,
@@ -377,7 +380,7 @@ describe('a sender', () => {
     [[{ type: 'leave', room: 'lobby', text: '' }], 'outside', 'outside'],
     [[{ type: 'close' }], undefined, undefined],
     [[{ type: 'unsubscribe', endpoint: subscribing('phone').endpoint }, { type: 'close' }], 'no-device', 'no-device'],
-  ])('learns of a member who did %j: %s for a plain message, and %s for an urgent one', (commands, ...whys) => {
+  ])('reports a group member who sent %j as %s for a plain message, and as %s for an urgent one', (commands, ...whys) => {
     const world = withPhone();
     world.does(BOB, ...commands);
     expect([false, true].map((isUrgent) => unreachable(world, isUrgent, ['oncall']))).toEqual(
@@ -385,7 +388,7 @@ describe('a sender', () => {
     );
   });
 
-  test('learns of invitees, of empty groups, and of the partner of a direct message that does not exist yet', () => {
+  test('reports invitees who have not joined, empty groups, and the paused recipient of a first direct message', () => {
     const world = onCall();
     world.does(ALICE, { type: 'invite-person', nick: 'new', code: code('new') }, setGroup('oncall', 'alice'));
     world.does(BOB, PAUSE);
@@ -393,7 +396,7 @@ describe('a sender', () => {
     expect(unreachable(world, false, [], '@bob')).toEqual(['bob paused']);
   });
 
-  test('who is a guest cannot tell a hidden person from nobody', () => {
+  test('gives a guest the same answer for a hidden person as for an unknown nick', () => {
     const world = team();
     world.does(BOB, PAUSE);
     const answers = ['outsider', 'nobody'].map((nick) => [

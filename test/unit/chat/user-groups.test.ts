@@ -16,7 +16,7 @@ function notifiedBy(world: World, session: string, text: string): string {
   return nicksOf(world, storedDetails(message).notified?.mention);
 }
 
-test('a bot that an admin has allowed replaces the members with one command, and repeating it is not audited', () => {
+test('a bot that manages a group can replace its members with one command, and a repetition is not audited', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   expect(verdicts(world.does(BOT, setGroup('oncall', 'carol')))).toEqual(['missing-role']);
@@ -29,7 +29,7 @@ test('a bot that an admin has allowed replaces the members with one command, and
   ]);
 });
 
-test('members are added and removed without naming the others, and removing creates no group', () => {
+test('single members can be added to or removed from a group, and a removal does not create a missing group', () => {
   const world = team();
   const change = (how: 'add' | 'remove', ...nicks: string[]) =>
     verdicts(world.does(ALICE, { type: 'set-group', group: 'oncall', nicks, change: how }));
@@ -65,7 +65,7 @@ test("a newcomer cannot take a group's name until the group is removed", () => {
   expect(world.knock(id(0x72), 'oncall')).toBe('in');
 });
 
-test('a mention notifies the present members who are in the room, except its author', () => {
+test('mentioning a group notifies its current members who are in the room, except the author', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'alice', 'bob', 'outsider', 'gus'));
   expect(notifiedBy(world, ALICE, 'help, @OnCall!')).toBe('bob,gus');
@@ -74,7 +74,7 @@ test('a mention notifies the present members who are in the room, except its aut
   expect(groupsOf(world)).toEqual(['@oncall: carol']);
 });
 
-test('a message records a group apart from its mentions of people, which clients look up', () => {
+test('a message stores its group mentions separately from its mentions of people, which clients look up', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   const [message = {}] = post(world, ALICE, say('lobby', '@carol @oncall')).events;
@@ -85,21 +85,21 @@ test('a message records a group apart from its mentions of people, which clients
   });
 });
 
-test("a display name that begins with a group's name does not take its mentions", () => {
+test("a display name that begins with a group's name does not capture the mentions of that group", () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   world.does(CAROL, { type: 'set-profile', name: 'Oncall Please', who: '' });
   expect(notifiedBy(world, ALICE, '@Oncall Please look')).toBe('bob');
 });
 
-test('a guest neither lists nor mentions groups', () => {
+test('a guest can neither list nor mention groups', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   const guest = world.state.personNamed('gus')?.key ?? '';
   expect([runQuery(world.state, guest, 'groups'), notifiedBy(world, GUEST, '@oncall')]).toEqual([[], '']);
 });
 
-test('correcting a message does not notify those who have joined its group since', () => {
+test('editing a message does not notify people who have joined the mentioned group since it was posted', () => {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
   for (const [number, nick] of ['alice', 'bob', 'carol'].entries()) {
     server.assign(number + 1);

@@ -1,4 +1,4 @@
-/** What a gateway sends for single sign-on. */
+/** Test helpers: the commands that a gateway sends for single sign-on. */
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
@@ -11,7 +11,7 @@ export const RULES: SignInRules = { issuer, isRequired: false, hasAdminGroup: tr
 
 export const identityOf = (subject: string) => createHash('sha256').update(subject).digest('hex');
 
-/** @param session whose device signs in */
+/** Builds the command with which a gateway confirms a sign-in. @param session the session whose device signs in */
 export function vouching(subject: string, session: string, more: Partial<CommandOf<'vouch'>> = {}): Command {
   const person = { email: '', mayJoin: true, username: subject, name: `${subject} Lopez`, inAdminGroup: false };
   const browser = { attempt: session, key: keyFor(session), device: 'Chrome', consent: '' };

@@ -40,7 +40,7 @@ export const LIMITS: ChatLimits = {
   sessionTtlMs: 10_000,
 };
 
-/** The id of a session by number. */
+/** Returns the session ID for this number. */
 export function id(number: number): SessionId {
   return number.toString(16).padStart(16, '0');
 }
@@ -78,7 +78,7 @@ function explained<Item extends Pick<Outcome, 'refusal'>>(items: readonly Item[]
   return items.map((one) => (one.refusal ? { ...one, refusal: explain(one.refusal) } : one) as Explained<Item>);
 }
 
-/** The results of a batch, with single events instead of runs, and with refusals as clients get them. */
+/** The results of a batch in a form that is easy to compare: single events instead of runs, and refusals as clients receive them. */
 export interface Done extends Omit<Applied, 'runs' | 'outcomes' | 'opened' | 'closed'> {
   readonly outcomes: readonly Explained<Outcome>[];
   readonly opened: readonly Explained<Opened>[];
@@ -107,14 +107,14 @@ export class World {
   round = 0;
   /** How much time has passed. */
   timeMs = 0;
-  /** How far most clocks are ahead of the right time; negative: behind. */
+  /** How far the servers' wall clocks are ahead of the true time. A negative value means that they are behind. */
   jumpMs = 0;
   readonly runs: EventRun[] = [];
   readonly history: ChatEvent[] = [];
   /** The people who get each event of the history. */
   readonly audiences: (readonly PersonKey[])[] = [];
   private readonly lastSeqs = new Map<SessionId, number>();
-  /** A client whose session has ended opens another one. Tests go on calling it by the id of the first. */
+  /** Maps an ended session to the one that its client opened next, so that tests can keep using the first session's ID. */
   private readonly successors = new Map<SessionId, SessionId>();
 
   /** @param version the protocol version with which the log begins */
@@ -166,7 +166,7 @@ export class World {
     return { type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more };
   }
 
-  /** Makes the person of this session the first admin: now, or when they come. @param rules who else may come in */
+  /** Makes this session's person the first admin, now or as soon as they join. @param rules the access rules for everybody else */
   governedBy(admin: SessionId, rules: Partial<AccessRules> = {}): this {
     this.apply({ type: 'access', rules: { ...OPEN_TO_ALL, ...rules, firstAdmin: keyFor(admin) } });
     return this;
@@ -228,7 +228,7 @@ export function audited({ history }: World): readonly string[] {
   return history.filter(({ kind }) => kind === 'audit').map(({ nick, text }) => `${nick} ${text}`);
 }
 
-/** A group of a client that has no outcome for its last `unknown` commands before it. */
+/** Builds a group of commands. `unknown` is the number of preceding commands whose outcome the client has not received. */
 export function groupOf(session: SessionId, firstSeq: number, unknown: number, commands: readonly Command[]): Group {
   const settled = Math.max(0, firstSeq - 1 - unknown);
   return { type: 'group', session, firstSeq, settled, commands: toGroupCommands(commands) };
@@ -238,7 +238,7 @@ export function say(room: string, text: string): Command {
   return { type: 'say', room, text, kind: 'message' };
 }
 
-/** For each command `ok` or the code of its refusal. */
+/** Returns `ok` or the code of the refusal for each command. */
 export function verdicts({ outcomes }: Pick<Done | Applied, 'outcomes'>): readonly string[] {
   return outcomes.flatMap(({ count, refusal }) => Array.from({ length: count }, () => refusal?.code ?? 'ok'));
 }
