@@ -1,4 +1,4 @@
-/** What operators get wrong. Each mistake gives its status and one line with a next step, never an "internal error". */
+/** Tests common mistakes of operators. Each must give its exit status and one line with a next step, never an "internal error". */
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -21,7 +21,7 @@ let config: string;
 const at = (name: string) => path.join(config, name);
 
 beforeEach(async () => {
-  // Root may read and write everything.
+  // Drops root's privileges, because file permissions do not apply to root.
   if (isRoot) process.seteuid?.(NOBODY);
   config = fs.mkdtempSync(path.join(tmpdir(), 'synod-mistakes-'));
   await init({ servers: 1, basePort: 7400, out: config, identity: at('me.pem') });
@@ -91,7 +91,7 @@ test.each([
     /move them away/,
   ],
 ])(
-  'a command that meets %s fails with a one-line error and the matching exit status',
+  'a command that encounters %s fails with a one-line error and the matching exit status',
   async (_, mistake, command, status, expected) => {
     mistake();
     const failure = await failureOf(command);

@@ -21,7 +21,7 @@ test.each([
   expect(input.readableEnded).toBe(true);
 });
 
-test('the first line of an urgent input keeps its mention, although the rest is code and too long', () => {
+test('an urgent post from standard input keeps the mention in its first line, even if the rest is a code block that must be truncated', () => {
   const text = urgentMessageOf(`@oncall it failed\n${'line\n'.repeat(100)}`, true, 100);
   expect([text.length <= 100, text]).toEqual([true, expect.stringMatching(/^@oncall it failed\n\[.*\]\n```\nline/)]);
 });
@@ -30,14 +30,14 @@ test('an argument that was not UTF-8 is refused with status 65', async () => {
   await expect(post(['caf\ufffd'], {} as PostFlags)).rejects.toMatchObject({ status: 65 });
 });
 
-describe('an alert', () => {
+describe('an alert from synod post', () => {
   const cardOf = (input: string) => reportOf('ops', 'backup', input, {}, 65_536).card ?? {};
 
-  test('without a text has its key as the title', () => {
+  test('without a text uses its key as the title', () => {
     expect(cardOf(' \n')).toMatchObject({ title: 'backup' });
   });
 
-  test('with a long text fits a card, and keeps its start and its end', () => {
+  test('with a long text is shortened to fit a card, and keeps the start and the end of the text', () => {
     const card = cardOf(`${'é'.repeat(300)}\n${'line\n'.repeat(5000)}the end`);
     expect([card.title?.length, card.text?.slice(-7), refuseCards([card], { textBytes: 65_536 })]).toEqual([
       200,
@@ -46,14 +46,14 @@ describe('an alert', () => {
     ]);
   });
 
-  test.each([{ resolve: true }, { severity: 'info' }, { alert: '' }] as const)('needs a key: %j', (flags) => {
+  test.each([{ resolve: true }, { severity: 'info' }, { alert: '' }] as const)('is refused without a key, for the flags %j', (flags) => {
     expect(() => keyAndWords([], flags)).toThrow(/key/i);
   });
 });
 
 test.each([
-  ['goes on after a later step has called nobody', [[2], []], 'acknowledged'],
-  ['ends at once if the first step calls nobody', [[]], 'waiting'],
+  ['keeps waiting if a later repetition pages nobody', [[2], []], 'acknowledged'],
+  ['returns at once if the urgent message pages nobody from the start', [[]], 'waiting'],
 ])('--wait %s', async (_, steps, outcome) => {
   const states = [...steps.map((called) => ({ state: 'waiting', called })), { state: 'acknowledged' }];
   let onEvent = (_event: object) => {};

@@ -1,4 +1,4 @@
-/** Alerts for the tests of the clients. The webhook prom reports them in the lobby. */
+/** Sample alerts for the client tests. A webhook named `prom` reports them in the lobby. */
 
 import { type AlertStatus, textOfAlert } from '../../../src/chat/values/alerts';
 import type { Card } from '../../../src/chat/values/cards';

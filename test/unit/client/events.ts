@@ -1,4 +1,4 @@
-/** Session events for tests. The user is Alice, and by default an event is Bob's, in the lobby. */
+/** Builds session events for tests. The client's user is Alice. By default, an event comes from Bob and is in the lobby. */
 
 import type { RowOf } from '../../../src/chat/api/queries';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings/settings';
@@ -16,7 +16,7 @@ export const OTHER = '00000000000000bb';
 
 export function message(fields: Partial<MessageEvent>): MessageEvent {
   const index = fields.index ?? 1;
-  // A server marks the messages that notify Alice.
+  // A real server marks the messages that notify the user, so this helper does too.
   const { mentions, everyone } = findMentions(fields.text ?? '', (nick) => (/^alice$/i.test(nick) ? 1 : undefined));
   return {
     type: 'message',
@@ -68,7 +68,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
   } as RoomEvent;
 }
 
-/** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
+/** Builds the sidebar's rows. By default a row is for the lobby, and all messages after `read` are unread. */
 export function sidebar(
   ...rows: Partial<SidebarRow & Pick<UnreadSet, 'ranges' | 'mentions' | 'replies'>>[]
 ): ClientEvent {

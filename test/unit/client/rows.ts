@@ -1,4 +1,4 @@
-/** Rows of answers, for tests. */
+/** Builds rows of query results for tests. */
 
 import type { QueryCall, QueryResult, RowOf } from '../../../src/chat/api/queries';
 import { digestOf } from '../../../src/chat/api/subscriptions';
@@ -43,12 +43,12 @@ export function syncOf(result: QueryCall & QueryResult) {
   return { type: 'sync', id: 0, updates: [update], more: false } as const;
 }
 
-/** The ID that scripted servers give the room with this name. A test that renames a room passes the ID of its first name. */
+/** Returns the ID that scripted servers give the room with this name. For a renamed room, tests use the ID of its original name. */
 export function idOfRoom(name: string): number {
   return name === '' ? 0 : Number.parseInt(new Digest().text(fold(name)).hex().slice(-8), 16);
 }
 
-/** The number that scripted servers give the person with this nick. A test that changes a nick passes the number of the first one. */
+/** Returns the number that scripted servers give the person with this nick. After a nick change, tests use that of the original nick. */
 export function numberOf(nick: string): number {
   return ['alice', 'bob', 'carol'].indexOf(fold(nick)) + 1 || idOfRoom(nick);
 }

@@ -39,7 +39,7 @@ test('every valid configuration gives consistent limits above 0', () => {
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {
-          // With 0, only admins invite, or nobody sends files.
+          // These limits may be 0, which means for example that only admins can invite, or that nobody can send files.
           assert.ok(/^(.*PerMember|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0, name);
         }
       }
@@ -83,7 +83,7 @@ test('changing any setting changes the derived limits', () => {
 test('with the defaults, the queues of a server fit into its memory', () => {
   const { server } = defaultLimits();
   const readings = server.readingsAtOnce * server.pageBytes;
-  // With the 80 MiB of any Node process, a server then needs at most 200 MiB.
+  // A Node process needs about 80 MiB by itself, so a server then needs at most 200 MiB.
   expect(server.pendingBytesOfAll + server.waitingBytes + readings).toBeLessThanOrEqual(120 * 1024 * 1024);
 });
 

@@ -16,7 +16,7 @@ interface Written {
   balancer: Record<string, unknown>;
 }
 
-/** The configuration of three servers and a single balancer, with a change. */
+/** Returns the text of a configuration with three servers and one balancer, after `change` has edited it. */
 function written(change: (config: Written) => void = () => {}): string {
   const config = JSON.parse(readFileSync(path.join(CONFIGS, 'cluster-3.json'), 'utf8')) as Written;
   delete config.balancers;
@@ -31,7 +31,7 @@ function load(text: string) {
   return loadConfig(file);
 }
 
-/** The lines that the user sees, without the name of the file. */
+/** Returns the error lines that the user sees for this configuration, without the file name. */
 function problems(text: string): readonly string[] {
   try {
     load(text);

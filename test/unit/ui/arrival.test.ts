@@ -1,4 +1,4 @@
-/** The work that an incoming message causes, and how a message is replaced. */
+/** Tests how much work an incoming message causes in the UI model, and how a message is replaced. */
 
 import { fold } from '../../../src/chat/values/names';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
@@ -22,7 +22,7 @@ function hear(model: ChatModel, event: ClientEvent): Updated {
   return andThen(onEvent(model, event), (next) => afterChange(model, next, () => undefined, event));
 }
 
-/** In fifty rooms and a conversation, with the lobby shown. */
+/** Creates a model with fifty rooms and one conversation, which shows the lobby. */
 function online(): ChatModel {
   const rooms = ['Lobby', 'Dev', ...Array.from({ length: 48 }, (_, at) => `room-${at}`), '@Bob'];
   const events: readonly ClientEvent[] = [
@@ -52,7 +52,7 @@ describe('an incoming message costs two lookups by ID and one room update', () =
     const counts = {
       folded: jest.mocked(fold).mock.calls.length,
       found: get?.mock.results.filter(({ value }) => value?.key === key).length,
-      // Copying the map sets the old room as well.
+      // Counts only the updated room, because copying the map also calls `set` for the old room.
       stored: set?.mock.calls.filter(([, room]) => room?.key === key && room.entries.length === 2).length,
       listed: values?.mock.calls.length,
     };
@@ -66,7 +66,7 @@ describe('an incoming message costs two lookups by ID and one room update', () =
 describe('a message', () => {
   const edit = (message: MessageEvent) => ({ ...message, text: 'edited' });
 
-  test('is found by its index, among joins and gaps', () => {
+  test('is found by its index, even among join events and gaps', () => {
     const joined = hear(online(), roomEvent({ room: 'Lobby', index: 1, position: 2 })).model;
     const { entries } = hear(joined, message({ room: 'Lobby', index: 5 })).model.current;
     expect([0, 1, 2, 4, 5, 6].map((index) => findMessage(entries, index))).toEqual([
@@ -104,7 +104,7 @@ test('a UI that hides hints gets notices without commands to type', () => {
   expect(texts).toEqual(['you joined #ops', 'bob is offline', 'you are muted']);
 });
 
-test('the history of a join goes above a live event that overtook it, and a fetched page does not repeat it', () => {
+test("a joined room's earlier messages are placed above a live event that arrived first, and a fetched page does not duplicate them", () => {
   const messages = [message({ index: 1, position: 5 }), message({ index: 2, position: 6 })];
   const { chat } = new TestClient().hear(
     { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 8, rooms: ['lobby'] },

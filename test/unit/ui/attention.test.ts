@@ -19,7 +19,7 @@ describe('mentions:', () => {
     expect([ofType(client, 'post').length, ofType(client.enter(), 'post').length]).toEqual([0, 1]);
   });
 
-  test('the web app keeps the question about @channel and an unknown name for its input, without a toast', () => {
+  test('the web app shows the @channel confirmation and the warning about an unknown name at the input, not as a toast', () => {
     const crowd = members(Array.from({ length: 25 }, (_, at) => `n${at}`));
     const client = TestClient.online().hear(crowd).change({ hasButtons: true }).enter('@channel and @zed');
     const row = { name: '', person: 0, typed: 'zed', room: 'lobby', why: 'unknown', away: '', private: false } as const;

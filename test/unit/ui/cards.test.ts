@@ -18,7 +18,7 @@ const alertCalls = ({ subscribed }: TestClient) => subscribed.filter(({ what }) 
 const callFor = (room: string) => queryOf('alert-cards', { room: idOfRoom(room) });
 
 describe("a room's open alerts", () => {
-  test('are subscribed to for the room on screen only, and rows of another room are not shown', () => {
+  test('are subscribed to only for the room on screen, and late results for another room are not shown', () => {
     const client = TestClient.online().hear(openAlerts([openAlert()]));
     expect(alertCalls(client)).toEqual([callFor('lobby')]);
     expect(client.chat.openAlerts).toHaveLength(1);
@@ -27,7 +27,7 @@ describe("a room's open alerts", () => {
     expect(client.hear(openAlerts([openAlert()])).chat.openAlerts).toEqual([]);
   });
 
-  test('are not subscribed to in a direct message, and go with a kick', () => {
+  test('are not subscribed to in a direct message, and are cleared when the user is kicked', () => {
     const client = TestClient.online().hear(openAlerts([openAlert()]));
     client.hear(roomEvent({ event: 'kick', nick: 'alice', author: 2, person: 1, position: 2 }));
     expect([alertCalls(client), client.chat.openAlerts]).toEqual([[], []]);
@@ -45,17 +45,17 @@ test.each([
     ['stale: no report for 25 h', 'critical', '12 min'],
   ],
   ['is resolved while its row remains', { ...RESOLVED, by: 'bob' }, { reports: 7 }, ['after 10 min', 'by bob']],
-])('the notes of an alert that %s', (_, alert, row, notes) => {
+])('the details below a card are correct for an alert that %s', (_, alert, row, notes) => {
   expect(alertView(alert, row && openAlert(row), TIME).notes).toEqual(notes);
 });
 
-test("a card's part has the mentions that lie in it, and not those that its text resembles", () => {
+test('a part of a card gets only the mentions that lie within it, not those of similar text elsewhere', () => {
   const card = message({ text: 'Down\nask @bob\nto: ops@bob.example', mentions: [{ person: 2, from: 9, to: 13 }] });
   expect(partOf(card, 'ask @bob')).toMatchObject({ text: 'ask @bob', mentions: [{ from: 4, to: 8 }] });
   expect(partOf(card, 'ops@bob.example').mentions).toEqual([]);
 });
 
-test('a change of state is no edit: it notifies nobody, counts nothing and asks the server nothing', () => {
+test("an alert's change of state is not treated as an edit: it causes no notification, unread count or query", () => {
   const client = TestClient.online().focus(false).hear(alertMessage(2));
   client.hear(sidebar({ read: 1, messages: 2, mentions: [2], level: 'all' })).effects();
   const { unreadSet } = client.room;
@@ -66,7 +66,7 @@ test('a change of state is no edit: it notifies nobody, counts nothing and asks 
   expect([client.room.unreadSet, client.effects()]).toEqual([unreadSet, []]);
 });
 
-test('a held alert rings as urgent once it calls, not after it is resolved, and again in its next outage', () => {
+test('a held alert rings once it starts paging, is silent after it is resolved, and rings again in its next outage', () => {
   const client = TestClient.online().hear(alertMessage(2));
   const rings = (state: 'waiting' | 'resolved', time: number) => {
     const urgency = { state, nick: 'synod', time, ...(state === 'waiting' && { called: [1] }) };
@@ -87,7 +87,7 @@ test("an alert that fires again does not show the last outage's acknowledgement"
   expect([textAt(FIRING.since - 1), textAt(TIME)]).toEqual(['', 'urgent · acknowledged by bob, 09:10']);
 });
 
-test('/resolve takes the selected alert, and never guesses', () => {
+test('/resolve resolves the selected alert, and shows an error instead of guessing if none is selected', () => {
   const client = TestClient.online().hear(alertMessage(2), alertMessage(3)).enter('/resolve');
   expect([client.notices.at(-1), client.effects().filter(({ type }) => type === 'post')]).toEqual([NO_ALERT, []]);
   client.act((model) => pick(model, 2)).enter('/resolve');
@@ -106,18 +106,18 @@ test.each([
   ['/webhook heartbeat cron 5', { type: 'problem' }],
   ['/webhook heartbeat cron 36d', { type: 'problem' }],
   ['/bot heartbeat cron 5m', { type: 'problem' }],
-])('%s', (typed, action) => {
+])('the input %s is parsed into the matching command, query or usage error', (typed, action) => {
   expect(parseInput(typed, 'lobby', 'window')).toMatchObject(action);
 });
 
-test('a changed setting of a webhook is shown once it is confirmed', () => {
+test("a webhook's alert settings are fetched for display once the server has confirmed a change", () => {
   const client = TestClient.online().enter('/webhook alerts prom oncall');
   client.effects();
   client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
   expect(client.effects()).toMatchObject([{ query: { what: 'alert-settings', args: { nick: 'prom' } } }]);
 });
 
-test('the replies about the changes of an alert lose their texts when its card is deleted', () => {
+test("deleting an alert's card also removes the texts of the replies about its state changes", () => {
   const reply = message({ index: 2, position: 2, target: 1, text: 'secret', alertChange: true });
   const client = TestClient.online()
     .hear(message({ index: 1, position: 1 }))

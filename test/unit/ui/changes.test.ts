@@ -29,7 +29,9 @@ function dump({ chat }: TestClient): string {
   return JSON.stringify(chat, (_, value) => (value instanceof Map || value instanceof List ? [...value] : value));
 }
 
-/** Has the secret as a quotation, in the room, in the search results, twice in the inbox, and in a thread. */
+/**
+ * Creates a client that shows the secret message everywhere: quoted, in the room, in search results, twice in the inbox, and in a thread.
+ */
 function withSecretEverywhere(): TestClient {
   return TestClient.online()
     .hear(message({ index: 5000, target: 2 }))
@@ -64,7 +66,7 @@ test.each<[string, ClientEvent[]]>([
   expect(dump(client.hear(...events))).not.toContain('secret');
 });
 
-test('retention spares the first message after the deleted ones', () => {
+test('when retention deletes old messages, the first message after them stays in the model', () => {
   expect(dump(TestClient.online().hear(SECRET, sidebar({ floor: 1, read: 2 })))).toContain('secret');
 });
 
@@ -75,7 +77,7 @@ test('a kick removes the search results of its room, and keeps those of a public
   expect(foundItems(client.hear(about('kick', 0, { nick: 'alice' })).chat)).toMatchObject([{ room: 'other' }]);
 });
 
-test('an edited search result shows the new text, without the old matches', () => {
+test('an edited search result shows the new text, without the old highlights', () => {
   const [found] = foundItems(withSecretEverywhere().hear(about('edit', 2, { text: 'harmless' })).chat);
   expect([found?.text, found?.matches]).toEqual(['harmless', undefined]);
 });

@@ -17,7 +17,7 @@ describe('a /retain that deletes messages', () => {
         : [];
     });
 
-  test('says how many, and deletes them when it is entered again', () => {
+  test('first says how many it would delete, and deletes them when it is entered again', () => {
     const client = TestClient.online().enter('/retain 1d').hear(refusal('1'));
     expect(requested(client)).toEqual([['lobby', false]]);
     expect(client.notices).toEqual([
@@ -108,7 +108,7 @@ test.each([
   },
 );
 
-test('/devices stolen first lists what it would end, and runs when entered again', () => {
+test('/devices stolen first lists what it would revoke, and runs when entered again', () => {
   const [client, typed] = [TestClient.online(), '/devices stolen my phone since 2026-11-24 keep 4, 7'];
   const args = { device: 'my phone', since: new Date(2026, 10, 24).getTime(), keep: [4, 7] };
   expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'made-with', args } }]);

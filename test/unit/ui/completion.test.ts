@@ -14,7 +14,7 @@ function candidates(client: TestClient): readonly string[] {
   return (client.chat.menu?.candidates ?? []).map(({ text }) => text);
 }
 
-/** In the lobby with three others, and in another room. */
+/** Creates a client that is in the lobby with three other people, and in one more room. */
 function among(): TestClient {
   const client = TestClient.online();
   for (const [at, nick] of ['bob', 'Bobby', 'carla'].entries()) client.hear(roomEvent({ nick, index: 2 + at }));
@@ -160,7 +160,7 @@ describe('an emoji shortcode', () => {
     expect(TestClient.online().enter('/me :wave:').effects()).toMatchObject([{ command: { text: '👋' } }]);
   });
 
-  test('is found by the start of its name first', () => {
+  test('is suggested first if its name starts with the typed text', () => {
     const [first] = emojiNamed('smile', 5);
     expect(first?.name).toBe('smile');
     expect(emojiNamed('mile', 100).map(({ name }) => name)).toContain('smile');

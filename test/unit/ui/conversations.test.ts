@@ -61,7 +61,7 @@ describe('a group direct message', () => {
   });
 });
 
-test('writing to an ignored person on another device opens no conversation here', () => {
+test('a message that the user sends to an ignored person from another device opens no conversation on this one', () => {
   const client = TestClient.online().hear(ignoring('troll'), message({ room: '@troll', nick: 'alice', author: 1 }));
   expect(client.rooms.map(({ name }) => name)).toEqual(['lobby']);
 });

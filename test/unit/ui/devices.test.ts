@@ -132,7 +132,7 @@ describe('a direct conversation', () => {
     },
   );
 
-  test('that has no message yet follows its person to a new nick, although somebody else takes the old one', () => {
+  test("that has no message yet follows the other person's nick change, even if somebody else takes the old nick", () => {
     const client = TestClient.online().enter('/query bob');
     const inLobby = { ...renamed, room: 'lobby', roomId: idOfRoom('lobby') };
     client.hear(inLobby, { ...inLobby, nick: 'gus', author: 77, text: 'bob', position: 99 });
@@ -149,13 +149,13 @@ describe('a direct conversation', () => {
     return post.mock.calls.map(([command]) => command);
   }
 
-  test('names a known member as the recipient of its first message, without asking the server', () => {
+  test('addresses its first message to a known room member by person number, without asking the server', () => {
     const client = TestClient.online().hear(members([personRow('Bob', { person: 7 })], 'lobby'));
     expect(posted(client.enter('/msg bob secret'))).toMatchObject([{ room: '@bob', recipients: [7] }]);
     expect(client.purposes.map(({ type }) => type)).not.toContain('recipient');
   });
 
-  test('asks who has the nick when it is opened, and stops naming that person once a refusal has warned the user', () => {
+  test("looks up its recipient's number when it is opened, and omits that number after a `recipient-changed` error has warned the user", () => {
     const holder = (person: number) => ({ type: 'answer', what: 'profile', rows: [{ person }] }) as never;
     const client = TestClient.online().enter('/query bob').answer('recipient', holder(7));
     client.hear(members([personRow('carol')], 'lobby'));
@@ -180,12 +180,12 @@ describe('a direct conversation', () => {
     expect(client.rooms.slice(1)).toMatchObject([{ recipients: [0] }, { recipients: [9] }]);
   });
 
-  test("does not follow a nick change of the nick's next holder", () => {
+  test('is not renamed when a later holder of the same nick changes their nick', () => {
     const client = withBob(7).enter('/query bob');
     expect(client.hear({ ...renamed, room: 'lobby', roomId: idOfRoom('lobby'), author: 8 }).current).toBe('@bob');
   });
 
-  test('is listed once if the other person is renamed before its first message comes back', () => {
+  test('is listed once if the other person changes their nick before the first message is delivered', () => {
     const client = TestClient.online().enter('/query bob').enter('hi').type('more');
     client.hear(
       { type: 'ack', id: '1', seq: 2, position: 9, round: 9 },

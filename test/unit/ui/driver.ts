@@ -25,11 +25,11 @@ function withCounts(room: RoomModel) {
   return { ...room, ...countUnread(room.name, room.unreadSet) };
 }
 
-/** What the tests of the model and of the terminal share. */
+/** The base class of the test drivers for the shared model and for the terminal UI. */
 export abstract class Driver<Wanted> {
   /** Effects that no test has looked at yet. */
   private wanted: Wanted[] = [];
-  /** The effects that tell others who is typing. They are kept apart, because any input causes some. */
+  /** The effects that send typing indicators. They are collected separately, because almost any input causes some. */
   readonly hints: Wanted[] = [];
   /** The purposes of all queries so far. */
   readonly purposes: Purpose[] = [];
@@ -73,7 +73,7 @@ export abstract class Driver<Wanted> {
     return this;
   }
 
-  /** As a server does, follows a join or a change of presence with the members of the subscribed rooms. */
+  /** After a join or a change of presence, sends the member lists of the subscribed rooms, as a server would. */
   private sendMembers(happened: RoomEvent): void {
     const { event, nick, room, text } = happened;
     if (event === 'join') this.joined.push({ room, row: personRow(nick, { bot: happened.bot === true }) });
@@ -90,7 +90,7 @@ export abstract class Driver<Wanted> {
       );
   }
 
-  /** Responds to a query with this purpose. @param at which of them, as for `Array.at` */
+  /** Responds to a query with this purpose. @param at selects one of several such queries, like the index of `Array.at` */
   answer(type: Purpose['type'], event: ClientEvent, at = -1): this {
     const purpose = this.purposes.filter((one) => one.type === type).at(at);
     if (!purpose) throw new Error(`no query has the purpose ${type}`);
@@ -141,7 +141,7 @@ export class TestClient extends Driver<Effect> {
     this.record(effects);
   }
 
-  /** Online and in the lobby. */
+  /** Creates a client that is online and in the lobby. */
   static online(): TestClient {
     return new TestClient().connect();
   }
@@ -177,7 +177,7 @@ export class TestClient extends Driver<Effect> {
     return this.act((model) => enter(setDraft(model, text, text.length)));
   }
 
-  /** Shows the room with this number in the list, from 1. */
+  /** Switches to the room with this number in the room list, counting from 1. */
   show(number: number): this {
     return this.act((model) => showRoom(model, roomsBySection(model)[number - 1]?.name ?? ''));
   }

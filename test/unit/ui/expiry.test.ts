@@ -1,4 +1,4 @@
-/** What the model shows of a thread or a reminder whose message cannot be shown (ADR 90). */
+/** Tests what the UI model shows for a thread or a reminder whose message has expired, was erased or is ignored (ADR 90). */
 
 import { foundParts } from '../../../src/client/text/events';
 import { inboxItems } from '../../../src/ui/inbox';
@@ -15,7 +15,7 @@ const shown = ({ room }: TestClient) =>
   messagesIn(room.entries).flatMap((one) => (isThreadOnly(one) ? [] : `${one.index}+${one.thread?.count ?? 0}`));
 const withThread = () => TestClient.online().hear(ROOT, reply(3), reply(4), reply(5));
 
-test('a thread whose first message has expired is shown by its oldest reply, which opens it', () => {
+test('a thread whose first message has expired is represented in the room by its oldest reply, from which it can be opened', () => {
   const client = withThread();
   expect(shown(client)).toEqual(['2+3']);
   expect(shown(client.hear(sidebar({ floor: 2, read: 5 })))).toEqual(['3+2']);
@@ -24,7 +24,7 @@ test('a thread whose first message has expired is shown by its oldest reply, whi
   expect(client.enter('/thread #4').chat.thread?.root).toBe(2);
 });
 
-test("a thread is shown by its oldest reply for as long as its first message's author is ignored", () => {
+test('a thread is represented in the room by its oldest reply while the author of its first message is ignored', () => {
   const client = withThread();
   expect(shown(client.hear(ignoring('carol')))).toEqual(['2+3', '3+2']);
   expect(shown(client.hear(ignoring()))).toEqual(['2+3']);
@@ -53,7 +53,7 @@ test('a saved message stays in the open inbox when it is erased', () => {
   expect(inboxItems(client.chat).map((item) => item.message && foundParts(item.message))).toEqual([['(deleted)']]);
 });
 
-test('an ordinary message in a room with expired messages is added without a scan, unless it evicts the head of a thread', () => {
+test('a new message in a room with expired messages causes no scan of the timeline, unless it evicts the message that represents a thread', () => {
   const client = withThread().hear(sidebar({ floor: 2, read: 5 }));
   const scans = jest.spyOn(List.prototype, Symbol.iterator);
   const before = client.chat;
@@ -89,7 +89,7 @@ test('a reminder that comes due notifies although its message has expired', () =
   );
 });
 
-test('/retain all says what it has set, because no room gets an event', () => {
+test('/retain all confirms the new limit with a notice, because no room gets an event about it', () => {
   const client = TestClient.online().enter('/retain all 90d');
   client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
   expect(client.notices.at(-1)).toContain('the retention of the whole chat is now: 90 days');

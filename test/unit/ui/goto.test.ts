@@ -40,7 +40,7 @@ test('a message link leads to its renamed room, even if a newer room has taken t
   ]);
 });
 
-test('opening a room that cannot be read asks for similar names, so that a link cannot make an admin join it', () => {
+test('opening an unreadable room queries similar names instead of joining it, so that a link cannot make an admin join a room', () => {
   const purpose = { type: 'preview', room: 'board', key: TestClient.online().chat.current.key };
   const answer = { ...linked('board', 0), rows: [], purpose };
   const { effects } = onEvent(TestClient.online().chat, answer);
@@ -104,7 +104,7 @@ describe('/goto', () => {
     expect(told(client)).toBe('there is no #dev that you can read');
   });
 
-  test('a link to a direct message works for both people, and for nobody else', () => {
+  test('a link to a direct message works for both participants, and for nobody else', () => {
     for (const link of [linkTo('@bob', 7, 'alice'), linkTo('@Alice', 7, 'bob')]) {
       const client = TestClient.online()
         .hear(message({ index: 2, text: `see ${link}` }))

@@ -17,7 +17,7 @@ function names(client: TestClient): readonly string[] {
 const said = (text: string, index = 2) => message({ text, index });
 
 describe('earlier messages', () => {
-  /** The lobby from message 51 on. */
+  /** Creates a client that has loaded the lobby's messages from number 51 on. */
   function late(): TestClient {
     const client = new TestClient();
     client.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });

@@ -1,4 +1,4 @@
-/** Links to messages show those messages (ADR 92). */
+/** Tests the previews that are shown for links to other messages (ADR 92). */
 
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { linkedBy } from '../../../src/ui/linked-messages';
@@ -49,11 +49,11 @@ test.each([
   ['http://localhost:6680/#synod://dev/40', 0],
   ['`synod://dev/40`\n```\nsynod://dev/41\n```', 0],
   ['synod://dev/1 synod://dev/2 synod://dev/3 synod://dev/4', 3],
-])('%j shows %i messages', (text, count) => {
+])('the text %j shows previews of %i linked messages', (text, count) => {
   expect(shown(linking(text))).toHaveLength(count);
 });
 
-test('if an older room has taken the name, the link still shows and opens the message of the renamed room', () => {
+test('a link still previews and opens its message in a renamed room, even if an older room has taken the name', () => {
   const client = linking().answer('link', rooms('dev', 'attic')).answer('link', place('dev', 39));
   client.answer('link', place('attic')).answer('link', page({ ...PLAN, room: 'attic' }));
   expect(shown(client)).toEqual(['the plan']);
@@ -61,7 +61,7 @@ test('if an older room has taken the name, the link still shows and opens the me
   expect(client.enter('/open').effects()).toMatchObject([{ query: { args: { room: 'attic' } } }]);
 });
 
-test('/open follows a link to another host of the chat inside the client', () => {
+test('/open handles a link to another host of the same chat inside the client', () => {
   const client = linking('https://b.chat.example/#synod://dev/40');
   client.effects();
   expect(client.enter('/open').effects()).toMatchObject([{ purpose: { type: 'jump' } }]);
@@ -91,12 +91,12 @@ test.each<[string, () => TestClient]>([
         isNews: true,
       }),
   ],
-])('a message that %s is unavailable, and no error says why', (_, arrange) => {
+])('a linked message that %s is shown as unavailable, without an error that reveals why', (_, arrange) => {
   const client = arrange();
   expect([shown(client), client.chat.notices.filter(({ kind }) => kind === 'error')]).toEqual([['unavailable'], []]);
 });
 
-test('an edit in a joined room is shown at once, without a query', () => {
+test('an edit of a linked message in a joined room is shown at once, without a query', () => {
   const client = resolved(linking(undefined, inDev()));
   client.effects();
   client.hear(roomEvent({ room: 'dev', event: 'edit', target: 4, position: 60, text: 'plan B' }));
@@ -112,7 +112,7 @@ test.each([
         roomEvent({ room: 'dev', event: 'kick', nick: 'alice', position: 60 }),
       ),
   ],
-])('a message in a room that the user %s is fetched again after 15 s', (_, arrange) => {
+])('a linked message from a room that the user %s is fetched again after 15 s', (_, arrange) => {
   const client = arrange();
   client.effects();
   expect(queries(after(client, 14_000))).toEqual([]);
@@ -120,7 +120,7 @@ test.each([
   expect(shown(client.answer('link', page({ ...PLAN, text: 'plan B' })))).toEqual(['plan B']);
 });
 
-test('a failed query is repeated after a pause, once the client is online', () => {
+test('a failed query for a linked message is repeated after a pause, once the client is online', () => {
   const client = linking().answer('link', failure('too-many-queries'));
   client.hear({ type: 'status', state: 'connecting', server: 0, reason: '' }).effects();
   expect(queries(after(client, 15_000))).toEqual([]);
@@ -128,7 +128,7 @@ test('a failed query is repeated after a pause, once the client is online', () =
   expect(shown(resolved(client))).toEqual(['the plan']);
 });
 
-test('of a page with 100 links, only those near the view are fetched, two at a time', () => {
+test('on a page with 100 message links, only those near the visible area are fetched, two at a time', () => {
   const messages = Array.from({ length: 100 }, (_, at) =>
     message({ index: at + 2, nick: 'alice', text: `synod://dev/${at + 200}` }),
   );

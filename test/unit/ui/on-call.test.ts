@@ -1,4 +1,4 @@
-/** Calls, groups, and the notes about who cannot be reached. */
+/** Tests pages from urgent messages, the /group command, and the warnings about people who cannot be reached. */
 
 import type { RowOf } from '../../../src/chat/api/queries';
 import type { Urgency } from '../../../src/chat/values/urgency';
@@ -30,7 +30,7 @@ const call = (client: TestClient) => client.hear(PAGE, step(3), listed()).answer
 const paused = () => TestClient.online().hear(settingsNews({ pausedUntil: TIME + 1 }));
 const muted = () => TestClient.online().hear(news('levels', [{ room: 'lobby', level: 'muted' }]));
 
-describe('a call', () => {
+describe('an urgent message that pages the user', () => {
   test.each([
     ['in view', () => TestClient.online()],
     ['out of view', () => TestClient.online().focus(false)],
@@ -41,37 +41,37 @@ describe('a call', () => {
     expect(rings(call(client()))).toMatchObject([{ isCall: true, how: 'bell', title: 'Urgent: bob in #lobby' }]);
   });
 
-  test.each([paused, muted])('is shown, but obeys a pause or a muted room after the user has opted out', (client) => {
+  test.each([paused, muted])('is shown without ringing during a pause or in a muted room if the user has opted out of urgent messages', (client) => {
     const optedOut = call(client().hear(news('urgent-setting', [{ on: false }])));
     expect([rings(optedOut), currentCall(optedOut.chat)?.index]).toEqual([[], 2]);
   });
 
-  test('rings again at a later step, and not for a step that has rung already', () => {
+  test('rings again at each repetition, but not twice for the same one', () => {
     const client = call(TestClient.online());
     client.effects();
     expect(rings(client.hear(step(4)).answer('call', fetched()))).toHaveLength(0);
     expect(rings(client.hear(step(5)).answer('call', fetched({ time: TIME + 1 })))).toHaveLength(1);
   });
 
-  test('does not ring for a replayed step if it is acknowledged by now', () => {
+  test('does not ring for a replayed repetition if it has been acknowledged meanwhile', () => {
     const client = call(TestClient.online());
     client.effects();
     client.hear(step(4)).answer('call', fetched({ state: 'acknowledged', called: undefined, time: TIME + 1 }));
     expect([rings(client), client.hear(news('urgent-messages', [])).chat.calls]).toEqual([[], []]);
   });
 
-  test('whose message cannot be fetched rings without its text, unless the user has opted out', () => {
+  test('rings without its text if that cannot be fetched, unless the user has opted out', () => {
     const fails = (client: TestClient) => rings(client.hear(listed()).answer('call', REFUSED));
     expect(fails(TestClient.online())).toMatchObject([{ isCall: true, title: 'Urgent: #lobby' }]);
     expect(fails(paused().hear(news('urgent-setting', [{ on: false }])))).toEqual([]);
   });
 
-  test('that began before the client started is shown, and rings', () => {
+  test('is shown and rings even if it was sent before the client started', () => {
     const client = TestClient.online().hear(listed());
     expect([currentCall(client.chat)?.index, rings(client.answer('call', fetched())).length]).toEqual([2, 1]);
   });
 
-  test('of somebody else notifies the user like an ordinary message, once', () => {
+  test('rings only for its recipients: another user gets one ordinary notification', () => {
     const client = TestClient.online().focus(false);
     client.hear({ ...PAGE, notifies: 'everyone' }, step(3, [3])).hearAt(TIME + 300_000, step(4, [3]));
     expect(rings(client)).toEqual([
@@ -84,7 +84,7 @@ describe('a call', () => {
     expect([inboxCount(client.chat), inboxCount(client.hear(sidebar({ read: 2 })).chat)]).toEqual([1, 1]);
   });
 
-  test('in another room is what /ack acknowledges', () => {
+  test('is acknowledged by /ack, even from another room', () => {
     const client = TestClient.online().enter('/ack');
     expect([commands(client), client.notices.at(-1)]).toEqual([[], 'no urgent message waits for you']);
     client.hear(listed('waiting', 'ops')).enter('/ack');
@@ -102,7 +102,7 @@ describe('a draft', () => {
     client.act((model) => setDraft(model, model.current.draft + typed, 0), undefined, TIME + ms);
   const checks = (client: TestClient) => queries(client).filter((one) => 'what' in one && one.what === 'unreachable');
 
-  test('is checked after a delay, by its names alone, and again only for other names or when the answer is old', () => {
+  test('is checked for unreachable people after a delay, sends only the mentioned names, and is rechecked if they change or the result is old', () => {
     const client = TestClient.online().type('Secret: @b').type('ob the password is `@x`');
     expect(checks(client)).toEqual([]);
     expect(checks(later(500, client))).toEqual([
@@ -116,38 +116,38 @@ describe('a draft', () => {
     ]);
   });
 
-  test('without a mention causes no query in a room, and one in a direct message', () => {
+  test('without a mention is checked for unreachable people in a direct message, but not in a room', () => {
     expect(queries(later(500, TestClient.online().type('hello')))).toEqual([]);
     expect(checks(later(500, TestClient.online().enter('/msg bob').type('hello')))).toMatchObject([
       { args: { room: '@bob' } },
     ]);
   });
 
-  test('whose check fails shows nothing, and is not checked again', () => {
+  test('whose check for unreachable people fails shows no warning, and is not checked again', () => {
     const client = later(500, TestClient.online().type('@bob hi')).answer('reach', REFUSED).answer('groups', REFUSED);
     client.effects();
     expect([checks(later(90_000, client, '!')), inputNotes(client.chat), client.notices]).toEqual([[], [], []]);
   });
 
-  test('for a large group has one note', () => {
+  test('that mentions a group with many unreachable members shows one combined warning', () => {
     const rows = ['a', 'b', 'c', 'd', 'e'].map((nick, at) => ({ ...QUIET, nick, person: 5 + at }));
     const client = later(500, TestClient.online().type('@ops')).answer('reach', answer(...rows));
     expect(inputNotes(client.chat)).toEqual(['5 people cannot be reached now: a, b, c and 2 more.']);
   });
 
-  test('that is sent brings a notice only about those whom its notes have not named', () => {
+  test('causes a notice after it is sent only about unreachable people whom its warnings had not named', () => {
     const client = later(500, TestClient.online().type('@bob @carol')).answer('reach', answer(QUIET));
     client.enter().hear(answer(QUIET, { ...QUIET, nick: 'carol', person: 3 }));
     expect([inputNotes(client.chat), client.notices]).toEqual([[], ['carol is in quiet hours']]);
   });
 
-  test('that is urgent and mentions nobody is warned of, and sent only by a second Enter', () => {
+  test('that is urgent but mentions nobody shows a warning, and is sent only by a second Enter', () => {
     const client = TestClient.online().type('/urgent @channel help');
     expect(inputNotes(client.chat)).toEqual([expect.stringContaining('would page nobody')]);
     expect([commands(client.enter()), commands(client.enter())]).toMatchObject([[], [{ kind: 'urgent' }]]);
   });
 
-  test('is urgent once after the button is pressed, and again when it is retried', () => {
+  test('is urgent only for the one message after the Urgent button is pressed, including a retry of that message', () => {
     const client = TestClient.online()
       .act((model) => setUrgent(model, true))
       .enter('@bob help')
@@ -161,7 +161,7 @@ describe('a draft', () => {
     ]);
   });
 
-  test('with an @ fetches the groups once, and completes them', () => {
+  test('that contains an @ fetches the groups once, and offers them for completion', () => {
     const client = TestClient.online().type('@').type('o');
     expect(queries(client)).toMatchObject([{ what: 'groups' }]);
     const row = { id: 9, name: 'oncall', members: [{ person: 2, nick: 'bob' }], managers: [], mayManage: false };
@@ -181,11 +181,11 @@ test.each([
   ['fallback leads 60', []],
   ['delete', [{ type: 'remove-group', group: 'oncall' }]],
   ['delete bob', []],
-])('/group @oncall %s sends %j', (typed, sent) => {
+])('typing /group @oncall %s sends the commands %j', (typed, sent) => {
   expect(commands(TestClient.online().enter(`/group @oncall ${typed}`))).toEqual(sent);
 });
 
-test('/mail with a word that is no code says what the command takes', () => {
+test('/mail with an argument that is not a confirmation code shows its usage', () => {
   const client = TestClient.online().enter('/mail unread');
   expect([commands(client), client.notices.at(-1)]).toEqual([[], expect.stringContaining('unread on|off')]);
 });

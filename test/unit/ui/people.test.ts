@@ -1,4 +1,4 @@
-/** The model tells people apart by number, whatever happens to their nicks. Alice has the number 1, and Bob 2. */
+/** The UI model identifies people by number, so that nick changes cannot confuse it. Alice has the number 1, and Bob has 2. */
 
 import { MAX_LOADED_MEMBERS } from '../../../src/chat/values/limits';
 import { addOutsiders, formatTyping } from '../../../src/ui/attention';
@@ -15,7 +15,7 @@ test("a room stays open when an earlier holder of the user's nick leaves it", ()
 test.each([
   ['the user under another nick', { nick: 'ally', person: 1, author: 2 }, true],
   ['a namesake by the user', { nick: 'alice', person: 9, author: 1 }, false],
-])('a kick of %s is recognized by the number', (_, who, isKicked) => {
+])('a kick of %s is attributed by person number, not by nick', (_, who, isKicked) => {
   const client = TestClient.online().hear(roomEvent({ event: 'kick', by: 'mod', position: 5, ...who }));
   expect(client.chat.current.isKicked).toBe(isKicked);
 });
@@ -26,7 +26,7 @@ test('the typing indicator ends when the typist posts under a new nick', () => {
   expect(formatTyping(client.hear(message({ nick: 'rob', author: 2, index: 2 })).chat)).toBe('');
 });
 
-test('a mentioned outsider is added to the room by number', () => {
+test('adding a mentioned non-member to the room identifies them by person number', () => {
   const rows = [{ name: 'bob', person: 2, room: 'lobby', why: 'outside', away: '', private: false }] as const;
   const client = TestClient.online().hear({
     type: 'answer',
@@ -40,7 +40,7 @@ test('a mentioned outsider is added to the room by number', () => {
 describe('in a room with more members than are loaded', () => {
   const crowd = Array.from({ length: MAX_LOADED_MEMBERS }, (_, at) => personRow(`u${at}`, { person: 100 + at }));
 
-  test('a nick that the servers have found is completed', () => {
+  test('completion also offers nicks that a search on the servers has found', () => {
     const profiles = {
       of: () => undefined,
       search: () => new Map([['zed', { nick: 'zed', person: 9, name: '' } as never]]),
@@ -50,7 +50,7 @@ describe('in a room with more members than are loaded', () => {
     expect(menuFor(client.hear(members(crowd)).chat)?.candidates).toMatchObject([{ text: '@zed' }]);
   });
 
-  test("a partner's presence is loaded while their conversation is shown", () => {
+  test("the other person's presence is loaded while a conversation with them is shown", () => {
     const client = TestClient.online().hear(members(crowd), message({ room: '@bob', roomId: 7 }));
     const call = { type: 'query', what: 'names', args: { room: 7, capped: true } };
     expect(client.show(2).subscribed).toContainEqual(call);

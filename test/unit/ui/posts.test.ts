@@ -57,7 +57,7 @@ describe('a pending post', () => {
     expect(room(client).echoes).toEqual([]);
   });
 
-  test('is replaced by its message also when that comes before the acknowledgement', () => {
+  test('is replaced by its message even if the message arrives before the acknowledgement', () => {
     const client = TestClient.online()
       .enter('hi')
       .hear(message({ session: OWN, text: 'hi', seq: 7, index: 2 }), ack('1', 7));
@@ -77,7 +77,7 @@ describe('a pending post', () => {
     expect(room(client).echoes).toMatchObject([{ id: '1', text: 'hi' }]);
   });
 
-  test('is not replaced by the same text of somebody else', () => {
+  test("is not replaced by somebody else's message with the same text", () => {
     const client = TestClient.online()
       .enter('hi')
       .hear(message({ text: 'hi', index: 2 }));
@@ -99,7 +99,7 @@ describe('a pending post', () => {
     expect(room(client).entries.at(-1)).toEqual(failed);
   });
 
-  test('is not called "not posted" when its outcome is unknown', () => {
+  test('is not labelled "not posted" when its outcome is unknown', () => {
     const client = TestClient.online().enter('mine');
     client.hear({
       type: 'error',
@@ -110,14 +110,14 @@ describe('a pending post', () => {
     expect(room(client).entries.at(-1)).toMatchObject({ reason: 'not confirmed: it may have been said or not' });
   });
 
-  test('is replaced by its message also when that comes with fetched messages', () => {
+  test('is replaced by its message even if that arrives in a fetched history page', () => {
     const client = TestClient.online().enter('mine').enter('more').hear(ack('1', 5));
     const chatMessage = message({ index: 5, position: 5, text: 'mine', nick: 'alice', session: 'old' });
     client.hear({ type: 'history', room: 'lobby', more: true, messages: [chatMessage] });
     expect(room(client).echoes).toMatchObject([{ id: '2' }]);
   });
 
-  test('with /msg is shown in the conversation, and the person stays in their room', () => {
+  test('sent with /msg is shown in the conversation, while the current room stays on screen', () => {
     const client = TestClient.online()
       .hear(message({ room: '@Bob', index: 1 }))
       .enter('/msg BOB psst');

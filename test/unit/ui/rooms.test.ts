@@ -48,7 +48,7 @@ test('after a join, the client fetches the members and the topic without printin
 });
 
 describe("a room's members", () => {
-  test('are shown as offline or away until they are back, without a message', () => {
+  test('are shown as offline or away until they are back, without a message in the room', () => {
     const client = TestClient.online().hear(roomEvent({ nick: 'bob', index: 2 }));
     const { entries } = room(client);
     const bob = (event: Presence, nick = 'bob') => {
@@ -68,7 +68,7 @@ describe("a room's members", () => {
     expect(room(client).people).toEqual(rows);
   });
 
-  test('are hidden from somebody who was kicked out until they join again', () => {
+  test('are hidden from a user who was kicked, until the user joins again', () => {
     const client = TestClient.online().hear(roomEvent({ nick: 'bob', index: 1 }));
     client.hear(roomEvent({ nick: 'alice', session: OWN, event: 'kick', by: 'op', index: 1 }));
     expect(nicks(client)).toEqual([]);
@@ -194,7 +194,7 @@ describe("in the client's room list,", () => {
     expect(names(client)).toEqual(['lobby']);
   });
 
-  test('a room from which somebody removed the person can be closed', () => {
+  test('a room from which the user was kicked can be closed', () => {
     const client = two().enter('/leave');
     expect(names(client)).toEqual(['lobby', 'dev']);
     const effect = client.effects().findLast(({ type }) => type === 'post');

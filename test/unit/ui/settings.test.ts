@@ -108,14 +108,14 @@ describe('/ignore', () => {
 });
 
 describe('a notification', () => {
-  test('comes for a mention that the person does not see', () => {
+  test('is shown for a mention that the user cannot see on screen', () => {
     const client = TestClient.online().hear(message({ text: 'alice: here', index: 2 }));
     expect(notifications(client)).toEqual([]);
     client.focus(false).hear(message({ text: 'alice: there', index: 3 }));
     expect(notifications(client)).toEqual(['bell synod #lobby: bob: alice: there']);
   });
 
-  test('comes for mentions in other rooms and for private messages, not for other, own or old messages', () => {
+  test('is shown for mentions in other rooms and for direct messages, but not for ordinary, own or old messages', () => {
     const client = preferring({ notify: 'desktop' });
     client.effects();
     const hear = (fields: Parameters<typeof message>[0], time: number) => client.hearAt(time, message(fields));
@@ -128,7 +128,7 @@ describe('a notification', () => {
     expect(notifications(client)).toEqual(['desktop synod #dev: bob: @Alice?', 'desktop synod: bob: psst ⏎ !']);
   });
 
-  test("still comes after the machine's clock was set back", () => {
+  test("is still shown after the machine's clock was set back", () => {
     const client = TestClient.online().focus(false);
     const hear = (index: number, time: number) => client.hearAt(time, message({ text: '@alice?', index }));
     hear(2, TIME + 24 * 3600 * 1000);
@@ -137,7 +137,7 @@ describe('a notification', () => {
     expect(notifications(client)).toHaveLength(1);
   });
 
-  test('comes once for a flood of messages, is short, and can be switched off', () => {
+  test('is shown once for a flood of messages, is short, and can be switched off', () => {
     const flood = Array.from({ length: 50 }, (_, at) => message({ room: '@bob', text: 'x'.repeat(5000), index: at }));
     const [notification, ...more] = notifications(TestClient.online().hear(...flood));
     expect(more).toEqual([]);

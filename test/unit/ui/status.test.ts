@@ -1,4 +1,4 @@
-/** Setting a status, and seeing that of a recipient. */
+/** Tests setting the user's status, and showing the status of a message's recipient. */
 
 import type { Profile } from '../../../src/chat/features/profiles/profiles';
 import type { ClientEvent } from '../../../src/client/session/events';
@@ -15,7 +15,7 @@ test.each([
   ['Off until 14h', 'Off until 14h', undefined, 'no end'],
   ['Waiting for Monday', 'Waiting for Monday', undefined, 'no end'],
   ['off', '', undefined, 'cleared'],
-])('/status %s sets the status %j, and confirms it with its end', (typed, text, until, notice) => {
+])('/status %s sets the status %j, and the confirmation says when it ends', (typed, text, until, notice) => {
   const client = TestClient.online().enter(`/status ${typed}`);
   expect(client.effects().flatMap((one) => (one.type === 'post' ? one.command : []))).toEqual([
     { type: 'away', text, until },

@@ -1,4 +1,4 @@
-/** The open thread, against a server that has the root 2 and the replies 3 to 502. */
+/** Tests the open thread, against a simulated server on which message 2 starts the thread and messages 3 to 502 are its replies. */
 
 import type { ClientEvent, RoomEvent } from '../../../src/client/session/events';
 import { draftsOf, setDraft } from '../../../src/ui/drafts';
@@ -83,7 +83,7 @@ test('an open thread counts as expired only once retention has deleted its last 
   expect([2, 501, 502].map(isExpiredUpTo)).toEqual([false, false, true]);
 });
 
-test('a thread opens at the first unread reply, is read as far as it was seen, and pages in both directions', () => {
+test('a thread opens at the first unread reply, is marked read as far as it was seen, and loads more replies in both directions', () => {
   const scene = new Scene(250).open();
   expect(scene.indexes).toEqual([2, ...range(151, 350)]);
   expect(scene.hear(reply(400)).indexes).not.toContain(400);

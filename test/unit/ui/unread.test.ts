@@ -29,7 +29,7 @@ function markers(client: TestClient, index: number, room = 'lobby'): TestClient 
 test.each([
   ['this device', 'laptop', 0],
   ['another device', 'phone', 1],
-])('the notice of a credential that %s has made is unread only on other devices', (_, maker, unread) => {
+])('the security notice about a credential that %s has created is unread only on the other devices', (_, maker, unread) => {
   const client = coming(['lobby']).hear(message({ room: '@alice', index: 1, nick: 'sign-in', knownTo: [maker] }));
   expect(room(client, '@alice')).toMatchObject({ unread });
 });
@@ -131,7 +131,7 @@ test('an unloaded room counts new messages as unread, and refetches the count if
   ]);
 });
 
-test('a room that is never read keeps a bounded set, and its first unread message', () => {
+test('a room that is never read tracks a bounded number of unread messages, including the first one', () => {
   const client = coming(['lobby', 'dev']).hear(sidebar({ room: 'dev' }));
   for (let index = 1; index <= 2100; index += 1)
     client.hear(message({ room: 'dev', index, text: '@alice', ...(index % 2 === 0 && { session: OWN }) }));

@@ -1,4 +1,4 @@
-/** Nobody needs a slash command in the web app. A new command fails here until it has a button, or a reason why it needs none. */
+/** The web app must be usable without slash commands. A new command fails here until it has a button, or a reason why it needs none. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { relative } from '../../../src/web/dialogs/format';
 const DIALOGS = path.join(__dirname, '../../../src/web/dialogs');
 const textOf = (file: string) => readFileSync(path.join(DIALOGS, file), 'utf8');
 
-/** The dialog of each command, and what its buttons, switches or lists say there. */
+/** For each slash command, the dialog that replaces it, and the labels of the buttons, switches or lists in that dialog. */
 const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: string[]]>> = {
   join: ['rooms', 'Join', 'Open'],
   create: ['rooms', 'Create the room'],
@@ -88,7 +88,7 @@ const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
 
 const PUSHES = 'they follow from the switch for notifications';
 
-/** Commands of the log that no dialog sends. */
+/** The chat commands that no dialog sends, each with the reason. */
 const NOT_SENT: Readonly<Record<string, string>> = {
   'acknowledge-incident': 'synod acknowledge sends it for each incident that it prints',
   ...{ messages: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },

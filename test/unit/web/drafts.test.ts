@@ -16,12 +16,12 @@ test.each([
   ['this tab has sent it', 'old', '', 'old', ''],
   ['the other tab has sent it while this one typed', 'old', 'ours', '', 'ours'],
   ['both have typed', '', 'ours', 'theirs', 'theirs\nours'],
-])('input and storage get the same draft if %s', (_, base, ours, theirs, merged) => {
+])('two tabs agree on one draft, in the input and in storage, if %s', (_, base, ours, theirs, merged) => {
   const { model, drafts } = reconcileDrafts(TestClient.online().type(ours).chat, inLobby(base), inLobby(theirs));
   expect([model.current.draft, drafts]).toEqual([merged, inLobby(merged)]);
 });
 
-test('drafts for an open thread and a closed conversation are taken over, with their recipients', () => {
+test('a tab adopts the stored drafts of an open thread and of a closed conversation, including their recipients', () => {
   const client = TestClient.online().hear(message({ index: 2, position: 5 }));
   const stored = [
     { name: 'lobby', text: 'reply', thread: { roomId: client.room.id, root: 2 } },
@@ -39,7 +39,7 @@ test.each([
   ['a target that both share is named once', '/reply #2 newer', '/reply #2 caption', '/reply #2 newer\ncaption'],
   ['a second target stays readable', '/reply #3 newer', '/reply #2 caption', '/reply #3 newer\n/reply #2 caption'],
   ['a file without a caption changes nothing', 'newer', '', 'newer'],
-])('when an unsent text returns, %s', (_, typed, text, draft) => {
+])('when an unsent text is put back into the input, %s', (_, typed, text, draft) => {
   expect(returnToDraft(TestClient.online().type(typed).chat, { name: 'lobby', text }).current.draft).toBe(draft);
 });
 
@@ -67,7 +67,7 @@ test.each([
   ['this tab has turned it on', PLAIN, true, PLAIN, URGENT],
   ['this tab has turned it off', URGENT, false, URGENT, PLAIN],
   ['the other tab has sent the draft', URGENT, true, [], []],
-])('input and storage get the same Urgent switch if %s', (_, base, isOn, theirs, merged) => {
+])("two tabs agree on a draft's Urgent switch, in the input and in storage, if %s", (_, base, isOn, theirs, merged) => {
   const { model, drafts } = reconcileDrafts(setUrgent(TestClient.online().type('help').chat, isOn), base, theirs);
   expect([model.current.isUrgent === true, drafts]).toEqual([merged === URGENT, merged]);
 });

@@ -1,10 +1,10 @@
 import type { FileToSend } from '../../../src/client/session/transfers';
 
-// An import would bring the browser's types into the check of the tests, which has none.
+// Uses `require`, because an import would need the browser's types, which the tests are not compiled with.
 const { inBlocks } = require('../../../src/web/core/files');
 
 test.each([65_536, 60_000])(
-  'a file of 3 MB in chunks of %d bytes takes three reads, also when it is sent again',
+  'uploading a 3 MB file in chunks of %d bytes reads the file in three blocks, and so does a second attempt',
   async (size) => {
     const file = Buffer.from(Uint32Array.from({ length: 750_000 }, (_, at) => at).buffer);
     const readFile = jest.fn(async (offset: number, length: number) => file.subarray(offset, offset + length));

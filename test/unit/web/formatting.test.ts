@@ -17,7 +17,7 @@ test.each([
   ['**', '**two words |**', '**two words** |'],
   ['*', '***both|***', '***both*|**'],
   ['**', '***both*|**', '***both***|'],
-])('the key for %s turns %j into %j', (mark, before, after) => {
+])('the shortcut for the Markdown marker %s turns %j into %j (| marks the cursor or selection)', (mark, before, after) => {
   const [head = '', selected = '', tail] = before.split('|');
   const draft = before.replaceAll('|', '');
   const end = head.length + (tail === undefined ? 0 : selected.length);
@@ -26,7 +26,7 @@ test.each([
   expect(draft.slice(0, from) + marked + draft.slice(to)).toBe(after);
 });
 
-test('a pasted link keeps its address, at the right occurrence of its label', () => {
+test("pasted rich text becomes a Markdown link at the right place, even if the link's label occurs twice", () => {
   expect(withAddresses('not here,\nbut here.', [['not here,'], ['but '], ['here', 'https://a.org/(1)']])).toBe(
     'not here,\nbut [here](https://a.org/%281%29).',
   );
@@ -36,7 +36,7 @@ test.each([
   ['https://a.org', 'https://a.org/'],
   ['ann@a.org', 'mailto:ann@a.org'],
   ['run', 'javascript:run()'],
-])('a pasted link %s to %s stays plain text', (label, address) => {
+])('a pasted link with the label %s and the address %s stays plain text', (label, address) => {
   expect(withAddresses(label, [[label, address]])).toBe(label);
 });
 

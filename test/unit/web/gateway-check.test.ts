@@ -1,8 +1,8 @@
-/** The check for a new version, on a network that loses requests. */
+/** Tests the web app's check for a new version of itself, on a network that loses requests. */
 
 import { deferred } from '../../../src/lib/deferred';
 
-// This module needs a browser's types, which the tests are not compiled with.
+// Uses `require`, because an import would need the browser's types, which the tests are not compiled with.
 const { GatewayCheck } = require('../../../src/web/core/gateway-check');
 
 const NEW_VERSION = 'n'.repeat(43);
@@ -11,7 +11,7 @@ const fetched = jest.fn<Promise<Response>, [string, RequestInit?]>();
 
 beforeEach(() => {
   jest.useFakeTimers();
-  // Node's own does not use the timers that Jest replaces.
+  // Node's `AbortSignal.timeout` does not use Jest's fake timers, so it is replaced with a version that does.
   jest.spyOn(AbortSignal, 'timeout').mockImplementation((delayMs) => {
     const controller = new AbortController();
     setTimeout(() => controller.abort(), delayMs);
@@ -32,7 +32,7 @@ test.each<[string, Parameters<typeof fetched.mockImplementationOnce>[0]]>([
   ['fails', () => Promise.reject(new TypeError('Failed to fetch'))],
   ['is answered by a proxy', async () => ({ text: async () => 'Bad Gateway' }) as Response],
   ['is never answered', (_, init) => new Promise((_, reject) => init?.signal?.addEventListener('abort', reject))],
-])('if the request after a reconnection %s, another one finds the new version', async (_, first) => {
+])('if the version check after a reconnection %s, a retry finds the new version', async (_, first) => {
   fetched.mockImplementationOnce(first);
   const check = new GatewayCheck(() => {});
   check.onOpened();
@@ -40,7 +40,7 @@ test.each<[string, Parameters<typeof fetched.mockImplementationOnce>[0]]>([
   expect([check.isOutdated, fetched.mock.calls.length]).toEqual([true, 2]);
 });
 
-test('an earlier request that fails after a reconnection does not put off the next one', async () => {
+test('an earlier version check that fails after a reconnection does not delay the next check', async () => {
   const hanging = deferred<Response>();
   fetched.mockReturnValueOnce(hanging.promise);
   const check = new GatewayCheck(() => {});
@@ -53,7 +53,7 @@ test('an earlier request that fails after a reconnection does not put off the ne
   expect(check.isOutdated).toBe(true);
 });
 
-test('while its own host is gone, a page that reconnects often to another one asks only a few times in an hour', async () => {
+test('a web app whose own host is down checks for a new version only a few times an hour, however often it has reconnected to another host', async () => {
   fetched.mockRejectedValue(new TypeError('Failed to fetch'));
   const check = new GatewayCheck(() => {});
   for (let count = 0; count < 10; count += 1) {

@@ -73,7 +73,7 @@ test.each([
   [Number.POSITIVE_INFINITY, ['old', 'new', 'ahead']],
   [5000, ['new', 'ahead']],
   [0, []],
-])('a room whose messages may be kept for %d ms is saved with %j', (keptMs, texts) => {
+])("if a room's retention limit is %d ms, the offline cache keeps the messages %j", (keptMs, texts) => {
   const ages = { old: 9000, new: 1000, ahead: -1000 };
   const messages = Object.entries(ages).map(([text, ageMs], at) =>
     message({ room: 'dev', index: at + 1, position: at + 1, text, time: TIME - ageMs }),
@@ -82,12 +82,12 @@ test.each([
   expect(shown(withOfflineCopy(fresh(), seen))).toEqual([['dev', ...texts]]);
 });
 
-test('missed messages stay unread when the saved ones to which the user has scrolled expire', () => {
+test('missed messages stay unread when the cached messages that the user has scrolled to expire', () => {
   jest.useFakeTimers({ now: TIME });
   const saved = kept(hear(fresh(), [welcome(['lobby']), message({ room: 'lobby', time: TIME, text: 'saved' })]), 1000);
   const stored = { 'last seen 3': JSON.stringify(saved) };
   Object.assign(globalThis, { addEventListener: () => {}, localStorage: stored });
-  // The store uses the browser's types, which the tests are not compiled with.
+  // Uses `requireActual`, because an import would need the browser's types, which the tests are not compiled with.
   const { OfflineCopyStore } = jest.requireActual('../../../src/web/core/offline-copy-store');
   const client = TestClient.online().hear(sidebar({ read: 1 }));
   const store = new OfflineCopyStore({

@@ -1,4 +1,4 @@
-/** What a tab keeps of its failed posts for the tab that takes over from it. */
+/** Tests how a tab saves its failed posts, so that the next tab can restore them. */
 
 import { draftsOf } from '../../../src/ui/drafts';
 import type { ChatModel } from '../../../src/ui/model';
@@ -12,7 +12,7 @@ jest.mock('../../../src/web/core/storage', () => ({
   save: (key: string, value: unknown) => mockStored.set(key, value),
 }));
 
-// An import would bring the browser's types into the check of the tests, which has none.
+// Uses `require`, because an import would need the browser's types, which the tests are not compiled with.
 const { restoreUnsent, saveUnsent } = require('../../../src/web/core/unsent');
 
 function tab(posts: readonly Partial<FailedEntry>[] = []) {

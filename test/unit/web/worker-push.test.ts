@@ -1,10 +1,10 @@
-/** The service worker's notifications for urgent messages, with a browser's interfaces in memory. */
+/** Tests the service worker's notifications for urgent messages, with in-memory fakes of the browser's APIs. */
 
 import { URGENT_REPEAT_MS } from '../../../src/chat/values/limits';
 import { type Note, noteOf, tagOf } from '../../../src/client/text/notifications';
 import { message } from '../client/events';
 
-// These modules need a browser's types, which the tests are not compiled with.
+// Uses `require`, because an import would need the browser's types, which the tests are not compiled with.
 const { onClick, onMessageOfWebApp, onPush } = require('../../../src/web/worker/push');
 const { sendAcknowledgements } = require('../../../src/web/core/saved-acknowledgements');
 
@@ -46,7 +46,7 @@ beforeEach(() => {
   const registration = {
     getNotifications: ({ tag = '' } = {}) => [...onScreen.values()].filter((one) => !tag || one.tag === tag),
     showNotification(title: string, options: { tag: string; silent?: boolean }) {
-      // A tab that lists the notifications at this moment would make Chromium forget this one.
+      // Chromium would lose this notification if a tab listed the notifications at the same moment, so the lock must be held.
       if (!isLocked && 'data' in options) throw new Error('a message is shown without the lock');
       if (!options.silent && !onScreen.has(options.tag)) alerts.push(options.tag);
       onScreen.set(options.tag, { title, ...options, close: () => onScreen.delete(options.tag) });
@@ -77,7 +77,7 @@ async function acknowledged(afterMs = 0): Promise<unknown[]> {
   return sent;
 }
 
-test('an urgent notification says so, stays on the screen and has a button, unlike a reminder of its message', async () => {
+test('an urgent notification is labelled as urgent, stays on the screen and has a button, unlike a reminder about the same message', async () => {
   await onPush(step(1));
   await onPush(noteOf({ ...urgent, time: 2 }, 'bob', true));
   const [call, reminder] = onScreen.values();
@@ -87,7 +87,7 @@ test('an urgent notification says so, stays on the screen and has a button, unli
   expect(reminder).not.toHaveProperty('actions');
 });
 
-test('each step alerts once, by push or from a tab, and replaces the one before it', async () => {
+test('each repetition of a page alerts once, whether it comes by push or from a tab, and replaces the previous notification', async () => {
   await onMessageOfWebApp(step(1));
   await onPush(step(1));
   await onPush(step(2));
@@ -96,7 +96,7 @@ test('each step alerts once, by push or from a tab, and replaces the one before 
   expect([alerts, [...onScreen.keys()]]).toEqual([['7-1', '7-2'], ['7-2']]);
 });
 
-test('a dismissal closes an urgent notification of any step, and no other message', async () => {
+test("a dismissal closes an urgent message's notification, whichever repetition it shows, and no other notification", async () => {
   await onPush(step(1));
   await onPush(ordinary(77));
   await onPush({ close: [tagOf({ position: 7, time: 2 })] });
@@ -109,7 +109,7 @@ test('a burst of messages in its room does not displace an urgent notification',
   expect([onScreen.has('7-1'), onScreen.size]).toEqual([true, 9]);
 });
 
-test('the button opens the same URL as a tap, and only the button leaves an acknowledgement, which is sent once', async () => {
+test('the Acknowledge button opens the same URL as a tap on the notification, and also stores an acknowledgement that is sent once', async () => {
   await onPush(step(1));
   const [shown] = onScreen.values();
   await onClick(shown, '');
@@ -119,7 +119,7 @@ test('the button opens the same URL as a tap, and only the button leaves an ackn
   expect([await acknowledged(), await acknowledged()]).toEqual([[{ room: 'ops', index: 3 }], []]);
 });
 
-test('an open tab is told to send the acknowledgement', async () => {
+test('the service worker tells an open tab to send a stored acknowledgement', async () => {
   const tab = { postMessage: jest.fn(), focus() {}, navigate() {} };
   tabs.push(tab);
   await onPush(step(1));
@@ -127,13 +127,13 @@ test('an open tab is told to send the acknowledgement', async () => {
   expect([tab.postMessage.mock.calls, openWindow.mock.calls]).toEqual([[['acknowledge']], []]);
 });
 
-test('an acknowledgement that no tab has sent before the next repetition is dropped', async () => {
+test('a stored acknowledgement is dropped if no tab has sent it by the time the page is repeated', async () => {
   await onPush(step(1));
   await onClick(onScreen.get('7-1'), 'acknowledge');
   expect([await acknowledged(URGENT_REPEAT_MS), await acknowledged()]).toEqual([[], []]);
 });
 
-test("a card's notification begins with its state, and leaves out the links", () => {
+test("the notification for an alert card begins with the alert's state, and leaves out the links", () => {
   const text = `[FIRING, error] db (https://example.org/${'a'.repeat(999)})\ndisk full`;
   expect(noteOf(message({ text, cards: [{}] }), 'bob').body).toBe('[FIRING, error] db disk full');
 });

@@ -1,6 +1,7 @@
 /**
- * A terminal opens links of its chat and of a stranger, who relays its logins, while the chat moves and networks change. The code that
- * chooses keys and addresses is the real one, with its files. The network and both chats are a model.
+ * A terminal client opens invitation links from its own chat and from an attacker (the "stranger"), who relays the client's logins to that
+ * chat. Meanwhile, the chat's URL and the network change. The code that chooses keys and addresses is real, including its files. The
+ * network and both chats are simulated.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,9 +48,9 @@ const Step = fc.oneof(
       balancerKey: oneOf(OUR_KEY, OUR_KEY, THEIR_KEY),
       url: oneOf(...THEIR_URLS, ...THEIR_URLS, ...OUR_URLS),
       at: fc.shuffledSubarray([OUR_BALANCER, THEIR_BALANCER, NOWHERE], { minLength: 1 }),
-      /** The stranger may know a code that has been used. One that looks like an address may lead to another key's path. */
+      /** The stranger may know a code that was already used. A code that looks like an address might select another key's file. */
       code: oneOf('CODE1', 'GUESS', OUR_BALANCER),
-      /** The URL that the stranger's gateway gives as its chat's. */
+      /** The chat URL that the stranger's gateway claims to serve. */
       chatUrl: oneOf(...THEIR_URLS, ...OUR_URLS),
       answer: oneOf('welcome', 'not-invited'),
       ...network,
@@ -64,23 +65,23 @@ function linkOf(publicKey: string, [address = '', ...others]: readonly string[],
 }
 
 class World {
-  /** The chat's URLs, the present one first. */
+  /** The chat's URLs, with the current one first. */
   urls: readonly string[] = [OUR_URLS[0]];
   network = { reachesBalancer: true, reachesGateway: true };
   stranger = { answer: 'welcome', chatUrl: '' };
-  /** The keys that are devices of the person, and the codes that add one. */
+  /** The keys of the person's devices, and the codes with which a device can be added. */
   readonly devices = new Set<string>();
   readonly codes = new Set<string>();
-  /** The keys and codes of all logins that the stranger has got, and whose signature the chat accepts. */
+  /** The keys and codes of the logins that the stranger has intercepted and that the real chat would accept. */
   readonly relayed = new Set<string>();
   private links = 0;
 
-  /** Who answers at an address. CURVE connects only to a balancer that has the expected key. */
+  /** Returns who answers at an address. CURVE encryption connects only to a balancer that has the expected key. */
   ownerOf(address: string, balancerKey: string): 'chat' | 'stranger' | undefined {
     const { reachesBalancer, reachesGateway } = this.network;
     const isTheirs = address === THEIR_BALANCER ? balancerKey === THEIR_KEY : THEIR_URLS.some((url) => url === address);
     if (isTheirs) return 'stranger';
-    // For our key, the stranger's balancer forwards the encrypted connection to ours.
+    // If the client expects the real chat's key, the stranger's balancer can only forward the encrypted connection to the real one.
     if (address === THEIR_BALANCER) return 'chat';
     const isUp = address === OUR_BALANCER ? reachesBalancer : reachesGateway && this.urls.includes(address);
     return isUp && balancerKey === OUR_KEY ? 'chat' : undefined;
@@ -91,7 +92,7 @@ class World {
     return { url: THEIR_URLS[0], balancers: [OUR_BALANCER, THEIR_BALANCER], gateways: [...THEIR_URLS, ...OUR_URLS] };
   }
 
-  /** Logs in. The stranger gets the login wherever failover could lead to them. @returns who has welcomed it */
+  /** Logs in, and returns who accepted the login. The stranger receives it whenever a failover could lead to one of their addresses. */
   async login(target: Target, code = ''): Promise<'chat' | 'stranger'> {
     const balancerKey = target.security.connecting('').theirs;
     const signer = signerFor({}, target);
@@ -117,11 +118,11 @@ class World {
     return owner;
   }
 
-  /** What `synod chat LINK` does. @returns who has welcomed it; undefined if it has failed */
+  /** Does what `synod chat LINK` does. Returns who accepted the login, or undefined if it failed. */
   async open(link: KeyFile, code: string) {
     const key = await confirmLink(link, {}).catch((error) => {
       expect(error.message).toContain('only if you trust the link');
-      // A careless person follows that advice.
+      // Simulates a careless user, who deletes the saved key file as the error suggests and tries again.
       rmSync(joinedKeyFile());
       return confirmLink(link, {});
     });
@@ -180,7 +181,7 @@ jest.mocked(createClientTransport).mockImplementation(({ security }) => ({
 const root = mkdtempSync(path.join(tmpdir(), 'synod-links-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-test("no link gives a stranger a valid login of a person's device, or signs it out, and the chat's own links work", async () => {
+test("no hostile link gives an attacker a valid login of a user's device or signs it out, and the chat's own links keep working", async () => {
   const start = oneOf('no account', 'only a key', 'a key and its link');
   const property = fc.asyncProperty(start, fc.array(Step, { maxLength: 8, size: 'max' }), async (has, steps) => {
     const home = mkdtempSync(path.join(root, 'home-'));

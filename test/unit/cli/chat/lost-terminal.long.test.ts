@@ -1,4 +1,4 @@
-/** `synod chat` whose terminal closes without a signal, as after a start with nohup or setsid. */
+/** Tests `synod chat` when its terminal closes without sending a signal, as happens after a start with nohup or setsid. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,7 +10,7 @@ import { until } from '../../../support/harness/until';
 const SYNOD = `'${process.execPath}' '${path.join(__dirname, '../../../../src/bin.js')}'`;
 
 test.each(['', '--plain', '--json'])(
-  'chat %s exits with 129 if its terminal closes, and a window keeps the draft',
+  'synod chat %s exits with 129 if its terminal closes, and the terminal UI saves the draft',
   async (mode) => {
     const folder = mkdtempSync(path.join(tmpdir(), 'synod-terminal-'));
     const status = path.join(folder, 'status');

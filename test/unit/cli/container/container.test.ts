@@ -1,4 +1,4 @@
-/** Which volumes `synod container` founds a chat on, and how the other commands treat what containers and pods have. */
+/** Tests on which volumes `synod container` bootstraps a new cluster, and how other commands handle the setup of containers and pods. */
 
 import fs from 'node:fs';
 import os from 'node:os';
@@ -42,14 +42,14 @@ function expectNewChat(): void {
   expect(fs.existsSync(at('unfinished-cluster.json'))).toBe(false);
 }
 
-/** Leaves the volume as a server does that has begun its log. */
+/** Puts the volume into the state that a server leaves behind once it has started its log. */
 async function use(): Promise<void> {
   await prepareVolume(volume, CHAT);
   await (await openStorage(at('server-1'), identityOf(loadConfig(at('cluster.json')), { id: 1 }))).close();
   remove(PERMIT);
 }
 
-test('a newly formatted volume gets a configuration, keys and a permit', async () => {
+test('a newly formatted volume gets a configuration, keys and a permit to bootstrap a cluster', async () => {
   fs.mkdirSync(at('lost+found'));
   await prepareVolume(volume, CHAT);
   expectNewChat();
@@ -60,7 +60,7 @@ test.each([
   ['the permit', ['keys']],
   ['the transport keys', ['keys/gateway.secret']],
   ['all keys', []],
-])('a first start that was killed after it had written %s is completed by the next', async (_, missing) => {
+])('a first start that was killed after it had written %s is completed by the next start', async (_, missing) => {
   await prepareVolume(volume, CHAT);
   fs.renameSync(at('cluster.json'), at('unfinished-cluster.json'));
   remove(...missing);
@@ -68,14 +68,14 @@ test.each([
   expectNewChat();
 });
 
-test('a first start that was killed within its first write is repeated', async () => {
+test('a first start that was killed during its first write begins again from scratch', async () => {
   fs.writeFileSync(at('unfinished-cluster.json.0a1b2c3d'), '{');
   await prepareVolume(volume, CHAT);
   expectNewChat();
 });
 
 test.each([[[]], [['server-1']], [['server-1', 'keys']]])(
-  'a used volume that has lost %j gets no permit',
+  'a used volume that has lost %j gets no permit to bootstrap a new cluster',
   async (lost) => {
     await use();
     remove(...lost);
@@ -96,7 +96,7 @@ test.each([[[]], [['keys']], [['server-1']]])(
   },
 );
 
-test('a URL other than that of the chat on the volume is refused, and its SYNOD_BACKUP is not saved', async () => {
+test('a start with a URL that differs from the one on the volume is refused, and does not save its SYNOD_BACKUP', async () => {
   await use();
   const started = prepareVolume(volume, 'https://new.example.org', '/mnt/new');
   await expect(started).rejects.toThrow(`is ${CHAT}; correct the variable`);
@@ -104,14 +104,14 @@ test('a URL other than that of the chat on the volume is refused, and its SYNOD_
 });
 
 test.each([undefined, 'chat.example.org', 'http://chat.example.org'])(
-  'SYNOD_URL=%s leaves the volume empty',
+  'the missing or invalid SYNOD_URL %s is refused, and the volume stays empty',
   async (url) => {
     await expect(prepareVolume(volume, url)).rejects.toThrow(/^SYNOD_URL: .*like https:/);
     expect(fs.readdirSync(volume)).toEqual([]);
   },
 );
 
-test("a key that fsGroup has opened is closed, but not if others may read it or the group is not this user's", () => {
+test("a key file that Kubernetes' fsGroup made group-accessible is made private, unless it is world-readable or has a foreign group", () => {
   const key = at('key');
   const close = (mode: number) => {
     fs.writeFileSync(key, '');
@@ -126,14 +126,14 @@ test("a key that fsGroup has opened is closed, but not if others may read it or 
   groups.mockRestore();
 });
 
-test('synod doctor does not take the URL that all pods share for the address of the first', async () => {
+test('synod doctor does not mistake the URL that all pods share for the address of the first pod', async () => {
   const url = 'https://192.0.2.9';
   const content = containerConfiguration(url, ['192.0.2.1', '192.0.2.2', '192.0.2.3']);
   const balancers = content.balancers?.map((balancer) => ({ ...balancer, url }));
   expect(await chatHostsOf(checkConfig(at('cluster.json'), { ...content, balancers }))).toEqual([ELSEWHERE]);
 });
 
-test('an empty volume founds no chat if SYNOD_BACKUP has a backup, and stays empty', async () => {
+test('a container does not bootstrap a new cluster on an empty volume if SYNOD_BACKUP contains a backup, and leaves the volume empty', async () => {
   const backup = fs.mkdtempSync(path.join(root, 'backup-'));
   await prepareVolume(volume, CHAT, backup);
   expect(loadConfig(at('cluster.json')).backup?.to).toBe(backup);
@@ -145,7 +145,7 @@ test('an empty volume founds no chat if SYNOD_BACKUP has a backup, and stays emp
   expect(fs.readdirSync(volume)).toEqual([]);
 });
 
-test('a container trusts no proxy until SYNOD_PROXIES names one, and refuses what is no address', async () => {
+test('a container trusts no proxy until SYNOD_PROXIES names one, and refuses a value that is not an IP address', async () => {
   const proxiesAfter = async (list?: string) => {
     await prepareVolume(volume, CHAT, undefined, proxiesIn(list, 'SYNOD_PROXIES'));
     return loadConfig(at('cluster.json')).gateway?.proxies;

@@ -7,7 +7,7 @@ jest.mock('../../../../src/lib/machine', () => ({
   pause: async () => {},
 }));
 
-test.each([true, false])('a restore test right after another counts only if it was recorded: %s', async (records) => {
+test.each([true, false])('a restore test right after an earlier one is reported as recorded only if the servers stored it (stored: %s)', async (records) => {
   let succeededAt = 1000;
   jest.mocked(requestHealth).mockImplementation(async (_config, _ids, _transport, report) => {
     if (report && records) succeededAt += 1;

@@ -9,7 +9,7 @@ import { inviteEverybody } from '../../../../src/tools/import/build/invitations'
 import { newFolder } from '../../tools/backup/folders';
 import { imported, me } from '../../tools/import/imported';
 
-// The command tunes the garbage collector of its process, which here goes on to run other test files.
+// The import command tunes the garbage collector. That is mocked, because this process goes on to run other test files.
 jest.mock('node:v8', () => ({ ...jest.requireActual('node:v8'), setFlagsFromString: () => {} }));
 
 let stderr: jest.SpyInstance;

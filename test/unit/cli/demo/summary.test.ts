@@ -19,7 +19,7 @@ async function tallyOfOne(): Promise<Tally> {
   return tally;
 }
 
-test('the summary names the faults and the pauses', async () => {
+test("the demo's summary lists the injected faults and the pauses in service", async () => {
   const now = jest.spyOn(performance, 'now').mockReturnValueOnce(1000).mockReturnValueOnce(6200);
   const tally = await tallyOfOne();
   now.mockRestore();
@@ -31,17 +31,17 @@ test('the summary names the faults and the pauses', async () => {
   ]);
 });
 
-test('the summary counts the pauses if there are too many to list', () => {
+test("the demo's summary gives only the number of pauses if there are too many to list", () => {
   expect(summaryOf([], Array(7).fill(OUTAGE), new Tally())).toEqual([
     `Your window paused to reconnect 7 times, lately for ${Array(6).fill('0.31 s').join(', ')}.`,
   ]);
 });
 
-test('the summary claims nothing before anything was counted', () => {
+test("the demo's summary is empty before anything was counted", () => {
   expect(summaryOf([], [], new Tally())).toEqual([]);
 });
 
-test('the summary reports what a bot or the window has lost or got twice', async () => {
+test("the demo's summary reports the messages that a bot or the user's client lost or received twice", async () => {
   const tally = await tallyOfOne();
   tally.onReceived('ada', 'a later one', 6);
   expect(summaryOf([], [{ ...OUTAGE, lost: 2, doubled: 1 }], tally).at(-1)).toMatch(/^3 lost, 1 doubled/);

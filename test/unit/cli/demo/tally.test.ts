@@ -1,6 +1,6 @@
 import { Tally } from '../../../../src/cli/demo/tally';
 
-test('a message is not lost while it is unconfirmed or a bot lags, but once that bot has a later one', async () => {
+test('the demo counts a confirmed message as lost only once a bot that lacks it has received a later one', async () => {
   const tally = new Tally();
   tally.onReceived('lin', 'earlier', 1);
   const tracked = tally.track('one', Promise.resolve({ position: 5 }));
@@ -12,14 +12,14 @@ test('a message is not lost while it is unconfirmed or a bot lags, but once that
   expect(`${tally}`).toBe('1 sent, 1 confirmed, 1 lost, 0 doubled');
 });
 
-test('a message that is in the log twice counts as doubled', async () => {
+test('the demo counts a message that is in the log twice as doubled', async () => {
   const tally = new Tally();
   await tally.track('one', Promise.resolve({ position: 5 }));
   for (const position of [5, 6]) tally.onReceived('ada', 'one', position);
   expect(`${tally}`).toBe('1 sent, 1 confirmed, 0 lost, 1 doubled');
 });
 
-test('a refused message is not counted', async () => {
+test('the demo does not count a refused message', async () => {
   const tally = new Tally();
   await tally.track('one', Promise.reject(new Error('the room is archived')));
   expect(`${tally}`).toBe('0 sent, 0 confirmed, 0 lost, 0 doubled');

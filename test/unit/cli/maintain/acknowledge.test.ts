@@ -25,7 +25,7 @@ jest.mock('../../../../src/cli/common/context', () => ({
 
 const loss = (text: string): Incident => ({ id: text, kind: 'loss', text });
 
-/** A chat whose log has the loss `one`, and the command on a server's host. */
+/** Creates a chat whose log records the data loss `one`, and mocks the environment of the command on a server's host. */
 function setUp({ version = VERSION_0_6, user = ALICE, afterQuery = [] as Incident[], shown = [] as Incident[] } = {}) {
   const world = World.withTwo({}, version).governedBy(ALICE);
   const log = (incident: Incident) => world.apply({ type: 'incident', ...incident });
@@ -59,30 +59,30 @@ function setUp({ version = VERSION_0_6, user = ALICE, afterQuery = [] as Inciden
   return { open, printed: () => jest.mocked(print).mock.calls.flat() };
 }
 
-test.each([VERSION_0_5, VERSION_0_6])('a logged loss is acknowledged and printed with protocol %i', async (version) => {
+test.each([VERSION_0_5, VERSION_0_6])('synod acknowledge acknowledges and prints a logged data loss under protocol version %i', async (version) => {
   const { open, printed } = setUp({ version });
   await acknowledge({});
   expect([printed(), open()]).toEqual([['acknowledged: one.'], []]);
 });
 
-test('an incident that is logged after the query is neither acknowledged nor printed', async () => {
+test("a disk event that is logged after the command's query is neither acknowledged nor printed", async () => {
   const { open, printed } = setUp({ afterQuery: [loss('two')] });
   await acknowledge({}).catch(() => {});
   expect([printed(), open()]).toEqual([['acknowledged: one.'], [loss('two')]]);
 });
 
-test('the command fails if a server shows a loss that the log does not have yet', async () => {
+test('synod acknowledge fails if a server reports a data loss that is not in the log yet', async () => {
   const { printed } = setUp({ shown: [loss('two')] });
   await expect(acknowledge({})).rejects.toMatchObject({ status: 1, message: expect.stringContaining('two') });
   expect(printed()).toEqual(['acknowledged: one.']);
 });
 
-test('the command succeeds if a slow server still shows the acknowledged loss, or a new repair', async () => {
+test('synod acknowledge succeeds even if a slow server still reports the acknowledged loss, or a new repair', async () => {
   setUp({ shown: [loss('one'), { ...loss('two'), kind: 'repair' }] });
   await expect(acknowledge({})).resolves.toBeUndefined();
 });
 
-test('somebody who is not an admin is told who may acknowledge', async () => {
+test('synod acknowledge tells a user who is not an admin who may acknowledge', async () => {
   setUp({ user: BOB });
   await expect(acknowledge({})).rejects.toThrow(/^only admins may acknowledge/);
 });

@@ -1,4 +1,4 @@
-/** A cluster keeps the servers that it began with. Commands refuse a configuration with other ones. */
+/** A cluster's servers cannot be changed by editing its configuration. Commands refuse a configuration that lists other servers. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -29,7 +29,7 @@ beforeEach(() => {
   config = path.join(out, 'cluster.json');
 });
 
-/** A cluster whose servers have all been started once. */
+/** Creates a cluster whose servers have all been started once. */
 async function begun(servers: number): Promise<void> {
   await init({ servers, basePort: 40_000, out });
   const loaded = loadConfig(config);
@@ -150,7 +150,7 @@ test('the check of the member list ignores data folders of other clusters, and t
   expect(await otherMembers(loadConfig(config))).toBeUndefined();
 });
 
-test('keygen creates keys one by one, and names servers without a key and those that cannot join', async () => {
+test('keygen creates keys one at a time, and lists the servers that have no key and those that cannot join', async () => {
   await init({ servers: 3, basePort: 40_000, out });
   change((servers) => [...servers, another(4), another(5)]);
   expect(await keygen({ config, for: 'server-4' })).toMatch(

@@ -40,7 +40,7 @@ import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 const MESSAGES = 600;
 const IDENTITY = { cluster: 'test', server: 1, members: [1] };
 const rounds = roundsOf(MESSAGES, (seq) => `line ${seq - 1} ${'x'.repeat(150)}`);
-/** The rounds at which there is a segment, and a snapshot at the last two of them. */
+/** The rounds at which the history segments end. The last two also have a snapshot. */
 const BOUNDARIES = [200, 400, 500];
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-repair-'));
@@ -90,7 +90,7 @@ async function run(
   }
 }
 
-/** All messages that a server has that starts on the folder. */
+/** Returns all messages that a server would have after starting on the data folder. */
 async function messagesOf(): Promise<readonly ChatEvent[]> {
   const storage = await openStorage(folder, IDENTITY);
   try {
@@ -114,7 +114,7 @@ const texts = (messages: readonly ChatEvent[]) =>
   messages.map(({ kind, index, text }) => [index, kind === 'lost' ? '' : text]);
 const ALL = Array.from({ length: MESSAGES }, (_, at) => [at + 1, `line ${at + 1} ${'x'.repeat(150)}`]);
 
-/** The messages that a report calls lost. */
+/** Returns the numbers of the messages that a repair report lists as lost. */
 function lostIn(lines: readonly string[]): ReadonlySet<number> {
   const lost = new Set<number>();
   for (const line of lines) {
@@ -204,7 +204,7 @@ test('without any snapshot, repair fails, advises a restore and changes nothing'
   expect(existsSync(path.join(folder, 'damaged'))).toBe(false);
 });
 
-test('owner.json that is damaged or missing is written again, but not in the folder of another server', async () => {
+test('repair rewrites a damaged or missing owner.json, but not in the folder of another server', async () => {
   for (const [, damage] of DAMAGE) {
     damaged('owner.json', damage);
     expect((await run(false)).status).toBe(EXIT.data);
@@ -255,7 +255,7 @@ async function notedIncidents() {
   return incidentsIn(await readNote(new FolderDisk(folder), 'incidents'));
 }
 
-test('one damaged write in the journal of a single server costs only that write', async () => {
+test('repair of one damaged journal write on a single server loses only that write', async () => {
   damaged(fileIn('journal', 0), flipText('line 520 '));
   const { status, lines } = await run(true);
   expect([status, lines[0]]).toEqual([EXIT.ok, expect.stringMatching(/lost 1 round .* 2023-11-14 .* at least 1\./)]);
@@ -271,7 +271,7 @@ test('one damaged write in the journal of a single server costs only that write'
   expect(incidents.every(isAboutLastCopy)).toBe(true);
 });
 
-test('messages that cannot be applied are set aside with the damaged files, where only the owner can read them', async () => {
+test('repair saves messages that it cannot apply in the folder `damaged`, where only the file owner can read them', async () => {
   rmSync(folder, { recursive: true, force: true });
   const storage = await openStorage(folder, IDENTITY);
   await storage.load();
@@ -280,7 +280,7 @@ test('messages that cannot be applied are set aside with the damaged files, wher
       { state: { ...STATE, vector: [1], committed: round }, accepted: [{ round, ballot: BALLOT, value }] },
     ]);
   await storage.close();
-  // This round opens the author's session.
+  // Damages the round that opens the author's session, so that the later messages cannot be applied.
   flipText('laptop')(path.join(folder, 'journal', readdirSync(path.join(folder, 'journal'))[0] as string));
   const file = /--json < (.*)/.exec((await run(true)).lines.join('\n'))?.[1] ?? '';
   expect([path.dirname(file), readFileSync(file, 'utf8')]).toEqual([
@@ -290,7 +290,7 @@ test('messages that cannot be applied are set aside with the damaged files, wher
   expect([file, path.dirname(file)].map((one) => statSync(one).mode & 0o777)).toEqual([0o600, 0o700]);
 });
 
-test('an owner.json in which a flipped bit has changed the name of the cluster is written again', async () => {
+test('repair rewrites an owner.json in which a flipped bit has changed the name of the cluster', async () => {
   damaged('owner.json', (file) => writeFileSync(file, readFileSync(file, 'utf8').replace('test', 'tdst')));
   expect(await run(true)).toMatchObject({
     status: EXIT.ok,
@@ -333,7 +333,7 @@ describe('with a backup', () => {
     expect(texts(await messagesOf())).toEqual(ALL);
   });
 
-  test('repair gives up no messages that a recorded backup may have, unless it is told to', async () => {
+  test('repair refuses to discard messages that a recorded backup may contain, unless the operator accepts the loss', async () => {
     damaged(fileIn('history', 0), rmSync);
     const storage = await openStorage(folder, IDENTITY);
     const value = encodeBatch({ time: 2e12, monotonicTime: 2e12 }, [encodeEntry({ type: 'backed-up', round: 550 })]);
@@ -352,7 +352,7 @@ describe('with a backup', () => {
     await withBackup(from, 'write', (backup) => backup.commit(chat, history, count));
   }
 
-  test('repair takes the messages of a lost file from a backup that has them in another file, as far as it has them', async () => {
+  test('repair recovers as many messages of a lost history file as the backup has, even if its files are divided differently', async () => {
     await backUpRounds(300);
     damaged(fileIn('history', 1), rmSync);
     const lost = lostIn((await run(true, { from })).lines);
@@ -362,7 +362,7 @@ describe('with a backup', () => {
     );
   });
 
-  test('in a larger cluster, repair takes identical files from a backup, and says what it has in other files', async () => {
+  test('in a cluster of several servers, repair copies only identical files from a backup, and reports messages that it has in other files', async () => {
     const loaded = loadConfig(config);
     const mend = () => mendFromBackup(loaded, loaded.servers[0] as ServerConfig, from, {});
     damaged(fileIn('history', 1), rmSync);
@@ -374,14 +374,14 @@ describe('with a backup', () => {
     ]);
   });
 
-  test('a backup that is damaged elsewhere still closes a gap in the journal', async () => {
+  test('repair fills a gap in the journal from a backup, even if that backup is damaged elsewhere', async () => {
     damaged(fileIn('journal', 0), flipText('line 520 '));
     flip(0.5)(path.join(from, fileIn('history', 0)));
     await run(true, { from });
     expect(texts(await messagesOf())).toEqual(ALL);
   });
 
-  test('without a snapshot, repair gives up the history after an old backup only if it is told to', async () => {
+  test('without a snapshot, repair discards the history that is newer than the backup only if the operator accepts the loss', async () => {
     await backUpRounds(100);
     damaged('snapshots', (file) => rmSync(file, { recursive: true }));
     await expect(run(true, { from })).rejects.toThrow(/history after this backup would be lost/);
@@ -398,7 +398,7 @@ describe('with a backup', () => {
     await expect(run(true, { from })).rejects.toThrow('nothing in common');
   });
 
-  test('a backup refuses to replace its messages with the placeholders of a repair', async () => {
+  test('a new backup refuses to overwrite intact messages with the placeholders that a repair has written', async () => {
     damaged(fileIn('history', 0), rmSync);
     await run(true);
     await expect(backUp()).rejects.toThrow('has messages that the cluster has lost');

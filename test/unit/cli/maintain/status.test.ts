@@ -16,7 +16,7 @@ const INFO: BalancerInfo = {
   connected: [1, 3],
 };
 
-/** Only a balancer answers. */
+/** Creates a transport on which only a balancer answers, and no server. */
 function answering(info: BalancerInfo): Transport {
   const connectDealer = (_: string, onFrames: (frames: Frames) => void): Dealer => ({
     send: () => onFrames([encodeToClient({ type: 'info', info }), new Uint8Array(0)]),

@@ -21,7 +21,7 @@ import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 const SERVERS = [1, 2, 3];
 const MESSAGES = 400;
 const SESSION = sessionId(1);
-/** Later than all messages. */
+/** A time that is later than all messages in the test data. */
 const TIME = 1_800_000_000_000;
 const FIRST = [
   encodeEntry({ type: 'log-id', id: '0123456789abcdef', version: PROTOCOL_VERSION }),
@@ -62,7 +62,7 @@ async function verified(): Promise<Report> {
   return report;
 }
 
-/** The text output without the lines about each server. */
+/** Returns the command's text output, without the lines about individual servers. */
 async function told(): Promise<readonly string[]> {
   const { written } = await run(false);
   return written.split('\n').slice(SERVERS.length, -1);
@@ -99,7 +99,7 @@ function accepted(from: number, to: number, ballot = BALLOT, log = rounds) {
 
 const committed = { ...STATE, committed: rounds.length };
 
-/** Two segments and two snapshots. @returns the segments */
+/** Writes two history segments and two snapshots, and returns the segments. */
 async function keepFiles(storage: Storage, log: readonly Uint8Array[], size = 0): Promise<readonly SegmentInfo[]> {
   const history = new History([], 0);
   let written = 0;
@@ -130,7 +130,7 @@ async function filled(): Promise<string> {
   return folder;
 }
 
-/** A file of a data folder that never changes. */
+/** Returns the path of one of a data folder's immutable files: a history segment or a snapshot. */
 function fileOf(folder: string, id: number, kind: 'history' | 'snapshots', at: number): string {
   const files = path.join(folder, String(id), kind);
   return path.join(files, readdirSync(files).sort()[at] as string);
@@ -267,7 +267,7 @@ test('synod verify accepts a history from which retention has deleted messages s
   const retain = { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true } as const;
   const group = { type: 'group', session: SESSION, firstSeq: MESSAGES + 2, settled: 0, commands: [retain] } as const;
   const rules = { ...OPEN_TO_ALL, firstAdmin: personKey(1) };
-  // There is a Nop from an election in between.
+  // The log also contains a no-op round, as a leader election leaves behind.
   const log = [
     ...rounds,
     new Uint8Array(0),
@@ -277,7 +277,7 @@ test('synod verify accepts a history from which retention has deleted messages s
   expect(played(log).chat.floorOf('lobby')).toBeGreaterThan(played(rounds.slice(0, LATEST)).chat.position);
   for (const id of SERVERS) {
     await fill(folder, id, accepted(OLDER, log.length, BALLOT, log));
-    // This server does not know yet that they are committed.
+    // Server 2 does not know yet that these rounds are committed.
     if (id !== 2) await write(folder, id, { state: { ...STATE, committed: log.length } });
   }
   expect(await verified()).toMatchObject({ ok: true });

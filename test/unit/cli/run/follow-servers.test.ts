@@ -19,7 +19,7 @@ function serverOf(id: number, port = 41_000 + 2 * id) {
   return { id, pub: `tcp://127.0.0.1:${port}`, rep: `tcp://127.0.0.1:${port + 1}`, dataDir: `server-${id}` };
 }
 
-/** A process that follows a file with the servers 1, 2 and 3. */
+/** Simulates a process that watches a configuration file with the servers 1, 2 and 3. */
 async function following() {
   const out = path.join(mkdtempSync(path.join(root, 'case-')), 'cluster');
   await init({ servers: 3, basePort: 40_000, out });

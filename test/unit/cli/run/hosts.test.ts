@@ -12,7 +12,7 @@ import { GatewayUser } from '../../../../src/cli/run/gateway-user';
 import { homeOf } from '../../../../src/cli/run/host-parts';
 import { readMailPassword } from '../../../../src/config/keys/gateway-secret';
 
-// This host is a. The name c does not resolve.
+// Fakes DNS: the name `a` resolves to this host, and the name `c` does not resolve.
 jest.mock('node:dns/promises', () => ({
   lookup: async (name: string) => {
     if (name === 'c') throw new Error('ENOTFOUND');
@@ -41,7 +41,7 @@ test('a host behind NAT may start, although no configured name resolves to one o
   await refuseWrongHost(configIn('nat/y'));
 });
 
-test('a gateway has no home on a machine that is none of the hosts, or if one host has everything', async () => {
+test('a gateway prefers no local balancer on a machine outside the cluster, or if the cluster has only one host', async () => {
   await init({ servers: 3, basePort: 7400, open: true, out: at('local') });
   expect([homeOf(configIn('.')), homeOf(configIn('local'))]).toEqual([undefined, undefined]);
 });

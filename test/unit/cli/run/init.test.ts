@@ -172,7 +172,7 @@ describe('in synod init with --url,', () => {
     ['own', '\ttls /etc/caddy/synod/cert.pem /etc/caddy/synod/key.pem\n', 'tls/cert.pem, and its key'],
     ['https://ca.internal/acme', '\t\tdir https://ca.internal/acme\n', 'The hosts must trust that server'],
   ])(
-    'a private name with --certificates %s is served from that source, on one host and on three',
+    'a chat under a private host name gets its certificates as --certificates %s says, on one host and on three',
     async (certificates, line, advice) => {
       const [one, three] = [next(), next()];
       const flags = {
@@ -293,7 +293,7 @@ describe('in synod init for several hosts,', () => {
       expect(told).not.toContain('no public DNS name');
     });
 
-    test("the chat's former name is served, and gets certificates, like its present one", async () => {
+    test("the chat's former host name is still served and gets certificates, like its current one", async () => {
       const out = next();
       await init({ ...flags, out });
       const config = { ...loadConfig(path.join(out, 'cluster.json')), formerHost: 'old.example.org' };
@@ -321,7 +321,7 @@ describe('in synod init for several hosts,', () => {
       },
     );
 
-    test("a host with the chat's name is refused", async () => {
+    test("a host that has the same name as the chat's URL is refused", async () => {
       const { message } = await failure(init({ ...flags, hosts: 'a,b,Chat.example.org', out: next() }));
       expect(message).toMatch(/^--hosts Chat.example.org: .* give this host a name of its own$/);
     });
@@ -365,7 +365,7 @@ describe('in synod init for several hosts,', () => {
     },
   );
 
-  test('--balancers is refused, because each host has one', async () => {
+  test('--balancers is refused, because each host gets exactly one balancer', async () => {
     const { status, message } = await failure(init({ hosts: 'a,b,c', balancers: 4, basePort: 7400, out: next() }));
     expect([status, message]).toEqual([2, '--balancers 4: with --hosts, each host has one; leave this option out']);
   });

@@ -9,7 +9,7 @@ afterEach(() => {
 });
 
 test('a process ends if it uses too much memory', async () => {
-  // Mocked, because this process may have any amount of memory after other tests.
+  // The memory usage is mocked, because this process may use any amount after other tests.
   jest
     .spyOn(process, 'memoryUsage')
     .mockReturnValue({ rss: 150, heapTotal: 50, external: 20, heapUsed: 0, arrayBuffers: 0 });
@@ -61,7 +61,7 @@ test('each connected client raises the memory limit, until a while after it has 
   expect(status).toBe(EXIT.memory);
 });
 
-test('a process continues if its memory cannot be read because no file can be opened', async () => {
+test('a process keeps running if it cannot read its memory usage because no file can be opened', async () => {
   jest.useFakeTimers({ advanceTimers: true });
   const look = jest.spyOn(process, 'memoryUsage').mockImplementation(() => {
     throw Object.assign(new Error('too many open files'), { code: 'EMFILE' });

@@ -18,7 +18,7 @@ interface Event {
   readonly pid: number;
 }
 
-/** A process, the output of its children, and its log. */
+/** A spawned process, with the events that its children print and the lines of its log. */
 class Running {
   readonly events: Event[] = [];
   readonly log: string[] = [];
@@ -28,9 +28,9 @@ class Running {
   constructor(program: string, args: readonly string[], env: Record<string, string> = {}) {
     this.process = spawn(program, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
-      // The tests themselves may run under nohup, which `_` would show.
+      // Overrides `_`, which names the launching program, because the tests themselves may run under nohup.
       env: { ...process.env, _: program, ...env },
-      // Its own process group, as from a terminal.
+      // Gives the process its own process group, as a terminal would.
       detached: true,
     });
     this.ended = once(this.process, 'close').then(([status]) => status);
@@ -43,7 +43,7 @@ class Running {
     return this.events.filter((each) => each.event === event);
   }
 
-  /** Waits until a child prints this for the given time. @returns the id of that child */
+  /** Waits until a child has printed this event `time` times, and returns the process ID of that child. */
   async saying(event: string, time = 1): Promise<number> {
     await until(`${event} for the ${time}. time`, () => this.named(event).length >= time);
     return this.named(event)[time - 1]?.pid as number;
@@ -83,7 +83,7 @@ describe('the process supervisor', () => {
     }
   });
 
-  it('starts a killed child again until a signal arrives', async () => {
+  it('restarts a killed child until the supervisor itself gets a signal', async () => {
     const one = supervised(['serve']);
     const first = await one.saying('ready');
     process.kill(first, 'SIGKILL');
@@ -96,7 +96,7 @@ describe('the process supervisor', () => {
     expect(isAlive(second)).toBe(false);
   });
 
-  it('continues if nobody reads its log any more', async () => {
+  it('keeps running if nobody reads its log any more', async () => {
     const one = supervised(['serve']);
     const first = await one.saying('ready');
     one.process.stderr?.destroy();
@@ -132,7 +132,7 @@ describe('the process supervisor', () => {
     expect(await one.ended.finally(() => rmSync(folder, { recursive: true }))).toBe(79);
   });
 
-  it('keeps trying if a child that ran before finds a wrong configuration', async () => {
+  it('keeps restarting a child that exits with a configuration error, if the child has run before', async () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'synod-supervise-'));
     try {
       const script = 'test -e ran && exit 78; touch ran; exit 1';
@@ -188,7 +188,7 @@ describe('the process supervisor', () => {
   });
 
   it('ends when node-foreman has ended, for whatever reason', async () => {
-    // The shell plays foreman. Without `wait`, it would replace itself by the supervisor.
+    // The shell stands in for foreman. Without `wait`, the shell would replace itself with the supervisor.
     const foreman = new Running('/bin/sh', ['-c', '"$@" & wait', 'sh', ...SUPERVISE, 'serve'], {
       FOREMAN_WORKER_NAME: 'server1.1',
     });
@@ -216,7 +216,7 @@ describe('the process supervisor', () => {
     await one.saying('ready');
   });
 
-  it('passes SIGHUP on as a reload, and goes on', async () => {
+  it('forwards SIGHUP to its child as a reload, and keeps running', async () => {
     const one = supervised(['serve']);
     const child = await one.saying('ready');
     one.process.kill('SIGHUP');
@@ -247,7 +247,7 @@ describe('the process supervisor', () => {
     const ended = new Promise((resolve) => shell.onExit(resolve));
     shell.write(`${[...SUPERVISE, 'serve'].map(shellWord).join(' ')} > ${shellWord(log)} 2>&1 &\r`);
     await until('it runs', () => said('ready') !== undefined);
-    // This is what happens when the window closes: the shell signals its jobs.
+    // Simulates closing the terminal window, after which the shell signals its jobs.
     shell.kill('SIGHUP');
     await ended;
     await until('it takes that for a reload', () => said('SIGHUP') !== undefined);

@@ -16,7 +16,7 @@ setInterval(() => {}, 1000);
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
   process.on(signal, () => {
     say(signal);
-    // Long enough to see a second signal, if there is one.
+    // Delays the exit, so that a second signal would still be seen.
     if (signal !== 'SIGHUP') setTimeout(() => process.exit(3), 300);
   });
 }

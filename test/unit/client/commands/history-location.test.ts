@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { linkedRoom, linkTo, parseLink, parsePlace } from '../../../../src/client/text/history-location';
 
-/** 09:10 local time. */
+/** The current time in these tests: 09:10 in the local time zone. */
 const NOW = new Date(2026, 10, 23, 9, 10).getTime();
 const at = (...parts: [number, number, number, number?, number?, number?]) => new Date(...parts).getTime();
 
@@ -47,7 +47,7 @@ test('a message link parses back to its room and position, for any room name', (
   const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 40 }).filter((room) => room.isWellFormed());
   fc.assert(
     fc.property(name, fc.integer({ min: 1, max: 10 ** 15 - 1 }), (room, position) => {
-      // A link into a conversation names both people.
+      // A link to a message in a conversation contains the nicks of both participants.
       const named = room.replace(/^@/, 'ann+');
       expect(parsePlace(linkTo(room, position, 'ann'), NOW)).toEqual({ type: 'position', position, room: named });
     }),

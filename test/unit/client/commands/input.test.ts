@@ -415,7 +415,7 @@ describe('lines of standard input', () => {
     expect(await heard([Buffer.from(text)])).toEqual(expected);
   });
 
-  test('do not depend on how the bytes are split', async () => {
+  test('are the same however the input is split into chunks', async () => {
     const texts = fc.array(
       fc.string({ unit: 'grapheme' }).map((text) => text.replace(/[\r\n]/g, '')),
       { minLength: 1, maxLength: 8 },
@@ -443,7 +443,7 @@ describe('lines of standard input', () => {
     ]);
   });
 
-  test('a line that is too long is refused once, as a whole', async () => {
+  test('a line that is too long is refused with a single error, and no part of it is read', async () => {
     const chunk = Buffer.alloc(MAX_LINE_BYTES / 2, 'x');
     const end = Buffer.from('\nb\n');
     expect(await heard([chunk, chunk, end])).toEqual(['x'.repeat(MAX_LINE_BYTES), 'b']);
@@ -480,6 +480,6 @@ describe('lines of standard input', () => {
   });
 });
 
-test('no command and query share a JSON type', () => {
+test('no command has the same JSON type as a query', () => {
   expect(new Set(JSON_FORMS.map(({ type }) => type)).size).toBe(JSON_FORMS.length);
 });

@@ -1,4 +1,4 @@
-/** The errors of `connect`. e2e/library.test.ts tests it with a cluster. */
+/** Tests the errors of `connect`. e2e/library.test.ts tests it against a real cluster. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

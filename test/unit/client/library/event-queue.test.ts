@@ -2,7 +2,7 @@
 import type { ChatEvent } from '../../../../src/client/library';
 import { EventQueue, MAX_UNREAD_BYTES } from '../../../../src/client/library/event-queue';
 
-test('a few large events fill the queue by size, and draining it frees the capacity', async () => {
+test('a few large events fill the event queue by their size, and reading them frees the capacity', async () => {
   const queue = new EventQueue();
   const event = { text: 'x'.repeat(MAX_UNREAD_BYTES / 64) } as ChatEvent;
   queue.requeue([event]);

@@ -1,4 +1,4 @@
-/** When a client goes to another balancer, and when it stays. */
+/** Tests when a client fails over to another balancer, and when it stays with its current one. */
 import { type Balancers, connectBalancers } from '../../../../src/client/session/balancers';
 import { thisMachine } from '../../../../src/lib/machine';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../../src/protocol/transport/transport';
@@ -43,7 +43,7 @@ class Socket {
   }
 }
 
-/** A client of two balancers that has said hello. */
+/** Creates a client that knows two balancers and has sent its `hello`. */
 function starting(onFrames: () => Promise<void> | undefined = () => undefined, more: Partial<Balancers> = {}) {
   const sockets: Socket[] = [];
   const told: string[] = [];
@@ -131,7 +131,7 @@ test('the client does not switch balancers while it has paused reading', () => {
   expect(sockets).toHaveLength(1);
 });
 
-test('the client stays if its balancer answers before the alternative does', () => {
+test('the client keeps its balancer if that answers again before the alternative balancer does', () => {
   const { first, told, post, reachOther } = assigned();
   post();
   pass(1000);
@@ -186,7 +186,7 @@ test('a slow network causes no failover: large frames and slow probes extend the
   expect([told, sockets[1]?.isClosed]).toEqual([[], true]);
 });
 
-test('a stalled client leaves a balancer that still answers pings only for one that has a server', () => {
+test('a client whose requests stall leaves a balancer that still answers pings only if the other balancer has a server', () => {
   const { dealer, first, told, reachOther } = assigned();
   const stallThenHear = (phase: BalancerInfo['phase']) => {
     dealer.onStall?.();
@@ -225,7 +225,7 @@ test("the chat's URL is tried only while no balancer can be reached", () => {
   expect([waiting.sockets.length, blocked.sockets[1]?.sent]).toEqual([1, ['info-request', 'hello']]);
 });
 
-test('if its only gateway is silent, the client opens a second connection, and keeps the first until that answers', () => {
+test('if its only gateway is silent, the client opens a second connection, and keeps the first until the second answers', () => {
   const where = { endpoints: ['https://chat/'], addressBook: { all: () => ['https://chat/'] } };
   const { dealer, first, reachOther } = assigned(undefined, where);
   dealer.probe?.();

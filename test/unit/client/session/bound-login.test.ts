@@ -1,10 +1,10 @@
-/** Which URL a login through a gateway signs (ADR 69). */
+/** A login through a gateway signs the gateway's URL, so that another site cannot relay it (ADR 69). These tests check the signed URL. */
 import { isProof } from '../../../../src/protocol/wire/proof';
 import { eventsIn, NONCE, requestsIn, Script, SESSION } from './script';
 
 const [CHAT, RELAY] = ['https://chat/', 'https://relay/'];
 
-/** The URLs that the logins since the last look have signed; '' for none. */
+/** Returns the URL that each login since the last `script.look()` has signed, or '' for a login that signed none. */
 function signedUrls(script: Script): readonly (string | undefined)[] {
   const proven = { nonce: NONCE, balancer: '', cluster: 'test', session: SESSION };
   return requestsIn(script.look(), 'open').map(({ key, signature }) =>
@@ -17,7 +17,7 @@ test('a login at a balancer signs no URL', () => {
 });
 
 test.each([CHAT, RELAY, undefined])(
-  'a gateway that gives %s as the URL of its chat gets only signatures of its own URL, even after it refuses them',
+  'a client signs only the URL that it dialled, even after refusals, if the gateway claims that the chat is at %s',
   (chatUrl) => {
     const script = new Script({ dialled: { url: RELAY, chatUrl } }).assigned(1);
     script.refused('bad-proof').refused('bad-proof').assigned(2).welcome().assigned(1);
@@ -25,7 +25,7 @@ test.each([CHAT, RELAY, undefined])(
   },
 );
 
-test('a client whose URL the chat refuses says what to do, until it is welcomed', () => {
+test('if the chat refuses logins at the dialled URL, the client shows advice until a login succeeds', () => {
   const script = new Script({ dialled: { url: CHAT, chatUrl: CHAT } }).assigned(1);
   expect(eventsIn(script.refused('bad-proof').look(), 'status').at(-1)?.reason).toBe(
     `the chat refuses logins at ${CHAT}; if this lasts, ask an admin for the "url" in its configuration`,

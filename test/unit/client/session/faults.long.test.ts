@@ -1,6 +1,6 @@
 /**
- * Clients of two people under random faults: lost frames, lost commands, moves, sessions that end, a balancer that forgets
- * everybody. Whatever happens, each post is in the log once and acknowledged, and nobody misses a message.
+ * Runs the clients of two people under random faults: lost frames, lost commands, moves to another server, sessions that end, and balancer
+ * restarts. Whatever happens, each post must be in the log once and be acknowledged, and no client may miss a message.
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -14,7 +14,9 @@ import { LIMITS } from './script';
 
 const CODE = 'ABCD-EFGH';
 const ROOMS = ['lobby', 'attic'];
-/** Alice has two windows on one device, and a client that shows only what it has joined on another. Bob has a window. */
+/**
+ * Alice has two interactive clients on one device, and a client with the option `onlyJoined` on another. Bob has one interactive client.
+ */
 const CLIENTS = [
   { nick: 'alice', device: 0, rooms: ['lobby'] },
   { nick: 'alice', device: 0, rooms: ROOMS },
@@ -22,7 +24,7 @@ const CLIENTS = [
   { nick: 'bob', device: 2, rooms: ROOMS },
 ];
 const STEPS = 600;
-/** Far longer than the slowest retry takes. */
+/** How long a run waits for the cluster to become idle. This is far longer than the slowest retry takes. */
 const QUIET_MS = 600_000;
 
 interface World {
@@ -174,7 +176,7 @@ function settle(cluster: ModelCluster, clients: readonly TestClient[], now: numb
   cluster.beat();
 }
 
-/** Each message once, in order of position, each room's without a gap from the join to the end. */
+/** Checks that the client got each message once and in log order, and each room's messages without a gap from its join on. */
 function checkTranscript(client: TestClient, { events, chat }: ModelCluster): void {
   const said = new Map(events.map((event) => [event.position, event]));
   let last = 0;
@@ -184,7 +186,7 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
       expect([event.room, event.index]).toEqual([event.room, indexes.get(event.room) ?? event.index]);
       indexes.set(event.room, event.index);
     }
-    // The notice about a new device is in a conversation, and this check knows only rooms.
+    // The notice about a new device is a direct message, and this check covers only rooms.
     if (event.type !== 'message' || event.room === `@${client.nick}`) continue;
     const { room, index, position, text } = event;
     assert.deepEqual([room, index], [room, 1 + (indexes.get(room) ?? index - 1)]);
@@ -197,7 +199,7 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
     assert.deepEqual([text, room, index], [original?.text, original?.room, original?.index]);
   }
   expect([...indexes]).toEqual(Array.from(indexes.keys(), (room) => [room, chat.roomsByKey.get(room)?.messages]));
-  // Windows also show rooms that other clients of the person have joined.
+  // A client without `onlyJoined` also shows the rooms that the person's other clients have joined.
   const rooms = [...indexes.keys()].filter((room) => client.onlyJoined || client.rooms.includes(room));
   expect(rooms.sort()).toEqual(client.rooms.toSorted());
 }
@@ -218,7 +220,7 @@ test('each post is in the log once, in order and acknowledged, and no client mis
         checkTranscript(client, cluster);
       }
     }),
-    // The examples: all posts of an ended session were in the log, and the next ones were never sent; a session is opened twice.
+    // Regression seeds: an ended session's posts were all in the log, and the following ones were never sent; a session was opened twice.
     {
       numRuns: 15,
       examples: [
@@ -229,7 +231,7 @@ test('each post is in the log once, in order and acknowledged, and no client mis
   );
 });
 
-test('if all servers are restored from an older copy, everybody sees the messages after it and continues', () => {
+test('after all servers are restored from an older copy, every client sees the messages posted since, and keeps working', () => {
   fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5), (seed, losses) => {
       const { cluster, clients, copied } = run(seed, losses, { isRolledBack: true });

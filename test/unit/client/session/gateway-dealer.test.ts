@@ -7,7 +7,7 @@ const HELLO = [encodeClient({ type: 'hello', version: 19, cluster: '', previous:
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
-/** A dealer that expects the balancer key `KEY`. `receive` passes a line to its latest socket. */
+/** Creates a gateway connection that expects the balancer key `KEY`. `receive` delivers a line to its newest socket. */
 function dialled() {
   const listeners: ((event: { data: string }) => void)[] = [];
   const told: string[] = [];
@@ -28,7 +28,7 @@ function dialled() {
   return { dealer, listeners, urls, delivered, told, send, receive: (data: string) => listeners.at(-1)?.({ data }) };
 }
 
-test('a gateway whose balancers have another key is reported, and tried again later', () => {
+test('a gateway that reports an unexpected balancer key causes an error, and is tried again later', () => {
   const { told, receive } = dialled();
   receive('{"balancerKey":"OTHER"}');
   jest.advanceTimersByTime(1000);
@@ -46,7 +46,7 @@ test('the gateway connection is reopened after a missing greeting or a malformed
   expect(listeners).toHaveLength(3);
 });
 
-test('answers that come with the greeting are held until the client has sent its first frame', () => {
+test("frames that arrive with the gateway's greeting are held back until the client has sent its first frame", () => {
   const { dealer, delivered, receive } = dialled();
   for (const line of ['{"balancerKey":"KEY"}', 'AQ== ', 'Ag== ']) receive(line);
   jest.advanceTimersByTime(100);
@@ -57,7 +57,7 @@ test('answers that come with the greeting are held until the client has sent its
   expect(delivered).toEqual([1, 2, 3]);
 });
 
-test('a socket announces hello in its URL only once the dealer has carried one', () => {
+test("a new socket's URL has `first=hello` only if the client has sent a hello on an earlier socket", () => {
   const { dealer, urls, receive } = dialled();
   for (const frames of [[encodeClient({ type: 'info-request' })], HELLO]) {
     receive('{"balancerKey":"KEY"}');
@@ -67,7 +67,7 @@ test('a socket announces hello in its URL only once the dealer has carried one',
   expect(urls).toEqual(['wss://chat/', 'wss://chat/', 'wss://chat/?first=hello']);
 });
 
-test('a socket that has been silent for longer than the gateway keeps it is replaced when it is next used', () => {
+test("a socket that was silent for longer than the gateway's timeout is replaced when it is next used", () => {
   const { dealer, urls, receive } = dialled();
   receive('{"balancerKey":"KEY"}');
   const sockets = [39_000, 2000].map((ms) => {
@@ -92,7 +92,7 @@ test('a large payload is sent as bytes, and a small one as base64', () => {
 test.each([
   [undefined, true],
   [PROTOCOL_VERSION, false],
-])('a gateway that greets with the version %s counts as old: %s', (version, isOld) => {
+])('whether a gateway that greets with the protocol version %s counts as old is: %s', (version, isOld) => {
   const { dealer, receive } = dialled();
   receive(JSON.stringify({ balancerKey: 'KEY', takesBinary: true, version }));
   expect(dealer.isOldGateway()).toBe(isOld);

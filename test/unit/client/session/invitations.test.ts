@@ -1,4 +1,4 @@
-/** What a client reports about the credentials that it creates. On a model of a cluster. */
+/** Tests what a client reports about the credentials that it creates, against a model of a cluster. */
 import { Client } from '../../../../src/client/session/client';
 import type { ClientEvent } from '../../../../src/client/session/events';
 import { deferred } from '../../../../src/lib/deferred';

@@ -18,7 +18,7 @@ const PROCESSES = 8;
 const STEPS = 800;
 const QUIET_MS = 600_000;
 
-/** One person's windows, one after the other. */
+/** One person's client, which is killed and restarted again and again. */
 class Reopened {
   readonly typed: string[] = [];
   /** Texts that were saved at any time. */
@@ -40,7 +40,7 @@ class Reopened {
     return this.session.unconfirmed === 0 && this.session.unanswered === 0;
   }
 
-  /** Kills the process when it has performed only some of its last effects. */
+  /** Simulates a crash in which the process has performed only some of its latest effects. */
   kill(now: number): void {
     const effects = this.post();
     this.perform([...effects, ...this.session.flush(now)], randomInt(this.random, 0, 5));

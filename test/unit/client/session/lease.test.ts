@@ -10,11 +10,11 @@ const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
-/** @param isTaken whether bob holds the lock */
+/** Creates a lease on scripted servers. @param isTaken whether another person already holds the lock */
 function leaseOf(isTaken = false) {
   const world = {
     claims: isTaken ? ['bob'] : [],
-    /** How long an outcome takes. */
+    /** How long the servers take to answer a command. */
     delayMs: 0,
     sent: [] as Command['type'][],
     told: [] as (string | number)[],

@@ -1,4 +1,4 @@
-/** Creates the files that killed windows leave behind. */
+/** Creates the files that a killed client leaves behind. */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
@@ -14,10 +14,10 @@ interface Left<Content> {
   readonly content: Content;
 }
 
-/** Writes a killed window's file, and returns its path. @param start tells processes with one ID apart */
+/** Writes a killed client's file, and returns its path. @param start distinguishes processes that had the same process ID */
 export function leftBehind<Content>(left: Left<Content>, pid = GONE, start = 1): string {
   const { folder, owner, kind, content } = left;
-  // Uses another name, so that no existing file is taken over.
+  // Saves under a placeholder owner first, so that opening the file does not take over one of the real owner's files.
   openWindowFile(folder, 'nobody', kind).save(content);
   const own = readdirSync(folder).find((file) => file.startsWith(`${kind.prefix}-nobody-`)) ?? '';
   const name = own.replace('nobody', owner).replace(/-\d+-\d+\.json$/, `-${pid}-${start}.json`);

@@ -5,7 +5,7 @@ import { createClientCodec } from '../../../../src/protocol/wire/client';
 import { decodeClient, encodeToClient, type ToClientFrame } from '../../../../src/protocol/wire/frames';
 import { ModelCluster } from './model';
 
-/** The model's cluster name. */
+/** The name of the simulated cluster. */
 export const CLUSTER = 'm';
 
 export class ModelTransport {
@@ -25,7 +25,7 @@ export class ModelTransport {
     this.cluster = new ModelCluster(clients, seededRandom(1));
   }
 
-  /** A transport for the next client. */
+  /** Creates the transport for one more client. */
   get transport(): Transport {
     const connectDealer = (_: string, onFrames: (frames: Frames) => void): Dealer => this.connect(onFrames);
     return { connectDealer, keyAt: () => '' } as unknown as Transport;

@@ -1,6 +1,6 @@
 /**
- * A small cluster to try sessions on: one log that commits in order, with the real state machine on it, behind a
- * network that loses frames, a leader that loses commands, and a balancer that moves clients whenever it likes.
+ * A simulated cluster for testing client sessions. It has one log that commits in order and feeds the real state machine. Its network loses
+ * frames, its leader loses commands, and its balancer can move clients to another server at any time.
  */
 
 import type { Entry } from '../../../../src/chat/api/commands';
@@ -39,7 +39,7 @@ export interface Downward {
   readonly message?: ServerMessage;
 }
 
-/** A client as the balancer and the servers see it. Frames do not overtake each other. */
+/** A client as the balancer and the servers see it. Its frames are queued, so they arrive in order. */
 interface RoomEntry {
   readonly up: Upward[];
   readonly down: Downward[];
@@ -48,21 +48,21 @@ interface RoomEntry {
   session: string;
   /** The session's owner; '' until the session is open. */
   person: string;
-  /** The assignment's name in the log. */
+  /** The ID by which log entries refer to the client's current server assignment. */
   openId: string;
   live: boolean;
   /** The sequence number of the last payload. */
   number: number;
 }
 
-/** @see ModelCluster.copy */
+/** A backup of the simulated cluster, as `ModelCluster.copy` returns it. */
 export interface Copy {
   readonly chunks: readonly Chunk[];
   readonly runs: number;
   readonly round: number;
 }
 
-/** Small pages, so that there are many of them. */
+/** The number of events in a page. It is small, so that tests exercise paging through the log. */
 const PAGE_EVENTS = 3;
 const SERVERS = 3;
 /** The fields of a client that has no open session. */
@@ -75,7 +75,7 @@ export class ModelCluster {
   private readonly entries: RoomEntry[];
   private log: Entry[] = [];
   private round = 0;
-  /** Keeps increasing across rollbacks. */
+  /** The log's clock, which keeps increasing across rollbacks. */
   private time = 0;
   private assignments = 0;
   /** How often the servers were started. */
@@ -114,7 +114,7 @@ export class ModelCluster {
     this.entryOf(client).up.push(upward);
   }
 
-  /** The next frame of a client arrives, unless it is lost. */
+  /** Delivers a client's next frame to the cluster, unless the network loses it. */
   arrive(client: number): void {
     const entry = this.entryOf(client);
     const upward = entry.up.shift();
@@ -127,7 +127,7 @@ export class ModelCluster {
     if (frame.type === 'data' && frame.assignment === entry.assignment && request) this.onRequest(entry, request);
   }
 
-  /** The next frame for a client, unless there is none or it is lost. */
+  /** Returns the next frame for a client, or undefined if there is none or the network loses it. */
   next(client: number): Downward | undefined {
     const downward = this.entryOf(client).down.shift();
     return downward && !this.loses() ? downward : undefined;
@@ -149,7 +149,7 @@ export class ModelCluster {
     this.emit(entry, { frame: assigned });
   }
 
-  /** A restarted balancer has forgotten all clients. */
+  /** Simulates a restart of the balancer, which forgets all clients. */
   restartBalancer(): void {
     for (const entry of this.entries) Object.assign(entry, { assignment: 0, known: false, ...CLOSED });
   }
@@ -162,7 +162,7 @@ export class ModelCluster {
     return { chunks, runs: this.events.length, round: this.round };
   }
 
-  /** All servers are stopped, rolled back to that copy, and started. */
+  /** Simulates stopping all servers, restoring them from this copy, and starting them again. */
   rollBack({ chunks, runs, round }: Copy): void {
     this.restartBalancer();
     this.starts += 1;
@@ -172,7 +172,7 @@ export class ModelCluster {
     this.events = this.events.slice(0, runs);
   }
 
-  /** The balancer takes the client's server away, and has no other. */
+  /** Takes the client's server away without assigning another, so that the client has to wait. */
   wait(client: number): void {
     const entry = this.entryOf(client);
     Object.assign(entry, { assignment: 0, ...CLOSED });
@@ -191,12 +191,12 @@ export class ModelCluster {
     for (const entry of this.entries) if (entry.live) this.answer(entry, { type: 'alive' });
   }
 
-  /** The next command is committed, unless the leader dies with it. */
+  /** Commits the next proposed entry, unless it is lost as in a crash of the leader. */
   commit(): void {
     const entry = this.log.shift();
     if (!entry) return;
     if (!this.loses()) this.apply(entry);
-    // A server proposes this again until it is committed, as long as the client is there.
+    // A server proposes a lost `open` again until it is committed, as long as the client is still connected.
     else if (entry.type === 'open' && this.entries.some(({ openId }) => openId === entry.assignment))
       this.log.push(entry);
   }
@@ -223,7 +223,7 @@ export class ModelCluster {
     else if (request.type === 'open') {
       const { key, salt, device, code, nick, named, anonymous, resume, position, epoch, settled } = request;
       const session = sessionOf(key, salt);
-      // The session's previous client loses it.
+      // The client that had this session before is disconnected from it.
       for (const other of this.entries) if (other !== entry && other.session === session) Object.assign(other, CLOSED);
       Object.assign(entry, { ...CLOSED, session });
       entry.openId = `start ${this.starts}.`.padEnd(8, '.') + entry.assignment;
@@ -352,7 +352,7 @@ export class ModelCluster {
 const PONG = { type: 'pong', token: 0 } as const;
 const UNKNOWN = { type: 'unknown' } as const;
 
-/** Whether all these commands appear as messages among the events, so that they need no separate ack. */
+/** Whether all these commands appear as messages among the events. Such a message acknowledges its command, so no separate ack is sent. */
 function areSaid(
   { session, firstSeq, count }: Pick<Outcome, 'session' | 'firstSeq' | 'count'>,
   runs: readonly EventRun[],

@@ -1,11 +1,11 @@
-/** The person took another nick on another device while this client was away. */
+/** Tests a client whose user changed their nick on another device while this client was offline. */
 import { idOfRoom } from '../rows';
 import { eventsIn, message, ownJoin, Script, SESSION } from './script';
 
 const OTHER = 'dddddddddddddddd';
 const FOO = { nick: 'foo', position: 5 };
 
-test('after a nick change on another device, replayed events under the old nick still count as own', () => {
+test("after a nick change on another device, replayed events under the old nick still count as the user's own", () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
   script.assigned(2, 'moved').look();
   const welcomed = script

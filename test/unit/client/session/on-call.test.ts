@@ -1,10 +1,10 @@
-/** The queries about urgent messages. */
+/** Tests the queries that a session sends about urgent messages. */
 
 import type { QueryKind } from '../../../../src/chat/api/queries';
 import { runOf } from '../../../../src/chat/values/events';
 import { eventsIn, message, requestsIn, Script, SESSION } from './script';
 
-/** Answers all queries, and those that follow from them. */
+/** Answers all pending queries, and any further queries that these answers cause. */
 function serve(script: Script, rowsOf: Partial<Record<QueryKind, readonly object[]>>) {
   const events = [];
   for (let effects = script.look(); effects.length > 0; effects = script.look()) {
@@ -34,7 +34,7 @@ test('the inbox lists an urgent message first, and only once', () => {
   expect(eventsIn(effects, 'error')).toEqual([]);
 });
 
-test('after a mention, each person who was not reached is reported once', () => {
+test('after the user mentions people, each one who could not be reached is reported only once', () => {
   const reports = ['absent outside', 'unreachable no-device'];
   const rowsFor = (...whys: string[]) => whys.map((why, at) => ({ person: at + 2, why }));
   const script = new Script().online().deliver(message(1, 1, { session: SESSION, nick: 'alice', text: '@bob @carol' }));

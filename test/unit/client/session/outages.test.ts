@@ -8,7 +8,7 @@ import type { AssignReason } from '../../../../src/protocol/wire/frames';
 import { idOfRoom } from '../rows';
 import { eventsIn, groupsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
-/** In the lobby, up to message 3. */
+/** Creates an online session that is in the lobby and has received the messages up to number 3. */
 function chatting(): Script {
   const script = new Script().online();
   script.deliver(ownJoin(1, 0), message(2, 1), message(3, 2), message(4, 3));
@@ -47,7 +47,7 @@ test("an outage starts at the last delivery, if that is later than the server's 
 });
 
 describe('the notice shown after a reconnect', () => {
-  /** The summary after a reassignment for this reason, 100 ms after the last payload from server 1. */
+  /** Returns the outage summary after the client is reassigned for this reason, 100 ms after its last payload from server 1. */
   function outageAfter(why: AssignReason, unservedMs: number, to = 2): string {
     const script = chatting();
     script.nowMs += 100;
@@ -125,7 +125,7 @@ describe('an outage of the connection to the balancer', () => {
   test('starts at the first ping that a silent balancer did not answer', () => {
     const script = chatting();
     script.pass(2000).look();
-    // The ping at 2 s was answered, that at 3 s was not.
+    // The ping at 2 s was answered, but the ping at 3 s was not.
     script.pass(LIMITS.silenceMs, true);
     expect(script.nowMs).toBe(6000);
     expect(outageOn(script)).toEqual([{ reason: 'connection', from: 1, to: 1, afterMs: 3050 }]);
@@ -196,7 +196,7 @@ test('after a second failover, the outage summary also waits for the posts made 
 });
 
 describe('messages missing after a failover', () => {
-  /** Message 4 and messages 6 and 7 did not come; the history was asked for them. */
+  /** Creates a session that has missed messages 4, 6 and 7, and has requested them from the history. */
   function gaps(): { readonly script: Script; readonly answer: (at: number, events: readonly WireEvent[]) => void } {
     const script = chatting().assigned(2, 'moved').welcome({ server: 2 });
     script.page({ after: 4, through: 9, live: true, events: [message(8, 5), message(9, 8)] });
@@ -304,7 +304,7 @@ test("the user's messages that share a sequence number in one log round are not 
   expect(outages(script)).toMatchObject([{ doubled: 0, lost: 0 }]);
 });
 
-test('an own message that is in the log twice counts as a duplicate', () => {
+test('a message of the user that is in the log twice counts as a duplicate', () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({ after: 4, through: 7, live: true, events: [own(5, 4, 1), own(6, 5, 2), own(7, 6, 2)] });
   expect(outages(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
@@ -323,7 +323,7 @@ test.each([
   ['a later command was committed', [own(5, 4, 2)], [], ['unconfirmed']],
   ['nothing shows that it was committed', [], ['alert', 'a'], []],
 ])(
-  'a report of alerts from an ended session is sent again only if that is harmless: %s',
+  'an alert report from an ended session is resent only if that is harmless (case: %s)',
   (_, events, resent, errors) => {
     const alerts = [{ key: 'db', state: 'resolved', severity: 'error', label: '' }] as const;
     const script = chatting().command({ type: 'alert', room: 'lobby', alerts, urgent: false }).post('a');

@@ -1,6 +1,6 @@
 import { withoutLocation } from '../../../../src/client/session/photo-location';
 
-/** Files are written as strings with one character per byte. */
+/** Removes the location from a file. The file and the result are strings with one character per byte. */
 async function cleaned(text: string): Promise<string | undefined> {
   const bytes = Buffer.from(text, 'latin1');
   const file = await withoutLocation({ bytes: bytes.length, read: async (at, size) => bytes.subarray(at, at + size) });

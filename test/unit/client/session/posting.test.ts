@@ -6,7 +6,7 @@ import { createClientCodec } from '../../../../src/protocol/wire/client';
 import { FrameRate } from '../../../../src/protocol/wire/frame-rate';
 import { eventsIn, groupsIn, message, requestsIn, Script, SESSION, settledIn } from './script';
 
-// The command `pin` and the query `pins` play ones that the previous release lacks.
+// Marks the command `pin` and the query `pins` as new, so that they stand in for features that the previous release lacks.
 jest.mock('../../../../src/chat/features/messages/pins', () => {
   const actual = jest.requireActual('../../../../src/chat/features/messages/pins');
   actual.pins.commands[0].since = 255;
@@ -65,7 +65,7 @@ describe('when a client posts,', () => {
     expect(groupsIn(script.pass(100).look())).toEqual([{ session: SESSION, firstSeq: 1, texts: ['a', 'b', 'c'] }]);
   });
 
-  test('receiving an own message acknowledges the post, once, before the message is emitted', () => {
+  test("receiving the user's own message acknowledges the post once, before the message is emitted", () => {
     const script = new Script().online();
     script.look();
     script.post('a', 'b', 'c').look();
@@ -91,7 +91,7 @@ describe('when a client posts,', () => {
     expect(eventsIn(script.acks(1, 3, 11).look(), 'ack')).toEqual([]);
   });
 
-  test('an acknowledgement that comes again, or for something never sent, is ignored', () => {
+  test('a duplicate acknowledgement, or one for a command that was never sent, is ignored', () => {
     const script = new Script().online().post('a');
     script.acks(1, 1, 11);
     script.look();
@@ -154,7 +154,7 @@ describe('when a client posts,', () => {
     expect(script.session.unconfirmed).toBe(1);
   });
 
-  test('a refused post gives an error with its id, and the next ones are posted', () => {
+  test('a refused post causes an error with its ID, and the following posts still go through', () => {
     const script = new Script().online().post('a', 'b');
     script.look();
     const failed = script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no' }).look();
@@ -183,7 +183,7 @@ describe('when a client posts,', () => {
     expect(requestsIn(script.pass(5000).look(), 'query')).toEqual([]);
   });
 
-  test('subscriptions that an old server refuses are repeated without the new queries, and the next server gets all', () => {
+  test('if an old server refuses a subscription, the client retries without the new queries, but sends all of them to the next server', () => {
     const undecoded = { type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown query' } as const;
     const script = new Script().online();
     const subscribed = () =>
@@ -198,7 +198,7 @@ describe('when a client posts,', () => {
     expect(subscribed()).toEqual([['threads', 'pins']]);
   });
 
-  test('a new query fails at once at a gateway of the previous release, which would drop it, and is not subscribed to', () => {
+  test('a new query is neither sent nor subscribed to through a gateway of the previous release, and fails at once instead', () => {
     const script = new Script({ isOldGateway: true }).online();
     const pins = queryOf('pins', { room: 'lobby' });
     script.did(script.session.subscribe('test', [pins, queryOf('threads')], 0));
@@ -263,7 +263,7 @@ describe('when a client posts,', () => {
     expect(groupsIn(script.pass(1500).look()).map(({ firstSeq }) => firstSeq)).toEqual([2, 3, 1]);
   });
 
-  test('while acknowledgements come, nothing is sent again', () => {
+  test('no post is resent while acknowledgements keep arriving', () => {
     const script = new Script({ limits: { window: 100, queue: 100 } }).online();
     script.post(...Array.from({ length: 20 }, (_, number) => `${number}`));
     script.look();
@@ -271,7 +271,7 @@ describe('when a client posts,', () => {
     expect(groupsIn(script.look())).toEqual([]);
   });
 
-  test('the count of unconfirmed messages excludes other commands, and survives giving up', () => {
+  test('the count of unconfirmed messages excludes other commands, and is kept after the client gives up', () => {
     const script = new Script().online().command({ type: 'join', room: 'one' }).post('a', 'b', 'c');
     expect(script.session.unconfirmedMessages).toBe(3);
     script.acks(1, 2, 5).says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no' });

@@ -2,7 +2,7 @@ import { readAhead } from '../../../../src/client/session/read-ahead';
 
 const FILE = Buffer.from(Uint32Array.from({ length: 500_000 }, (_, at) => at).buffer);
 
-/** Collects a range. Earlier reads are answered later. @param maxBytes the most that one answer has */
+/** Downloads a range of bytes, and answers the reads in reverse order. @param maxBytes the maximum size of one answer */
 async function collect(
   from: number,
   to: number,
@@ -29,7 +29,7 @@ test.each([
   expect((await collect(from, to, maxBytes)).equals(FILE.subarray(from, to))).toBe(true);
 });
 
-test('a refused part ends a download after the parts before it', async () => {
+test('if the server refuses a part of a download, the download yields the earlier parts and then ends', async () => {
   const parts: Uint8Array[] = [];
   await expect(collect(0, FILE.length, 262_144, parts, 1_048_576)).rejects.toThrow('no access');
   expect(Buffer.concat(parts).equals(FILE.subarray(0, 1_048_576))).toBe(true);

@@ -113,7 +113,7 @@ describe('when a client receives events,', () => {
     expect(script.page({ after: 5, through: 9, live: true, events: [message(6, 1)] }).look()).toEqual([]);
   });
 
-  test('an own message that was acknowledged but never delivered is fetched', () => {
+  test("the user's own message is fetched if it was acknowledged but never delivered", () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0)).post('a').acks(1, 1, 2);
     script.look();

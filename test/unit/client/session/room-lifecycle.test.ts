@@ -1,4 +1,4 @@
-/** How the session and the window handle a renamed or deleted room, against a model of a cluster. */
+/** Tests how the session and the UI model handle a renamed or deleted room, against a model of a cluster. */
 
 import { type Command, toGroupCommands } from '../../../../src/chat/api/commands';
 import { Client } from '../../../../src/client/session/client';
@@ -17,7 +17,7 @@ const rename = (room: string, name: string): Command => ({ type: 'rename-room', 
 let client: Client;
 afterEach(() => client.dispose());
 
-/** Bob has made #old, and said a message there. Alice is in it, too. Her window shows #lobby, and has a draft in #old. */
+/** Bob has created #old and posted there. Alice is in that room too. Her client shows #lobby, and has a draft in #old. */
 async function withBob(onlyJoined: boolean) {
   const model = new ModelTransport();
   const { cluster } = model;
@@ -117,7 +117,7 @@ describe('while the user is offline', () => {
     for (const effect of story.enter(text).effects()) passToSession(client, effect as Effect, story.chat);
   };
 
-  test('two rooms swap names, and a queued post goes to the room in which it was written', async () => {
+  test('a queued post goes to the room in which it was written, even if two rooms swap names', async () => {
     const { story, bobDoes, joins, meanwhile, untilTold, troubles } = await withBob(false);
     bobDoes({ type: 'join', room: 'other' });
     await joins('other');
@@ -128,7 +128,7 @@ describe('while the user is offline', () => {
     expect([textsIn(story), troubles()]).toEqual([['secret'], []]);
   });
 
-  test('the partner changes their nick, and a queued direct message still reaches them', async () => {
+  test('a queued direct message reaches its recipient, even if they change their nick', async () => {
     const { story, bobDoes, meanwhile, untilTold } = await withBob(false);
     bobDoes({ type: 'say', room: '@alice', text: 'hi', kind: 'message' });
     await untilTold('@bob hi');

@@ -1,4 +1,4 @@
-/** Rooms in which the person is already, because another of their clients has joined them. */
+/** Tests joining a room that the person is already in, because another of their clients has joined it. */
 
 import { runOf } from '../../../../src/chat/values/events';
 import type { SessionEffect } from '../../../../src/client/session/effects';

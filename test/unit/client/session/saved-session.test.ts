@@ -73,7 +73,7 @@ describe('the size limit of a saved session', () => {
   const limits = { window: 1000, queue: 2 * MAX_SAVED_COMMANDS, groupCommands: 1000 };
   const posts = (count: number) => Array.from({ length: count }, (_, at) => `post ${at + 1}`);
 
-  /** How many commands the next process reads. */
+  /** Returns how many commands a restarted process would read from the saved session. */
   function readOf(effects: readonly SessionEffect[]): number {
     const saved = decodeFile(OUTBOX_FILE, encodeFile(OUTBOX_FILE, savedIn(effects).at(-1) as SavedSession));
     return saved.commands.length;
@@ -128,14 +128,14 @@ describe('closing a client session', () => {
 });
 
 describe('a restarted client', () => {
-  /** 'b' has an outcome, 'a' and 'c' were sent, 'd' was not. */
+  /** Returns a saved session with four posts: 'b' was acknowledged, 'a' and 'c' were only sent, and 'd' was never sent. */
   function left(): SavedSession {
     const script = new Script({ outbox: NOTHING, limits: { window: 3 } }).online();
     script.deliver(ownJoin(3, 0)).post('a', 'b', 'c', 'd').acks(2, 1, 5).pass(6000);
     return lastSaved(script);
   }
 
-  test('resumes the same session, sends the same commands in order, and reads on', () => {
+  test('resumes the same session, resends the same commands in order, and continues reading where it stopped', () => {
     const script = reopened(left());
     const [start] = [script.look()];
     expect(eventsIn(start, 'restored')).toMatchObject([
@@ -151,7 +151,7 @@ describe('a restarted client', () => {
     expect(open).toMatchObject([{ resume: true, logId: 'bbbbbbbbbbbbbbbb', position: 3 }]);
     const welcomed = script.welcome({ lastSeq: 3, position: 40, rooms: [LOBBY] }).look();
     expect(eventsIn(welcomed, 'welcome')).toMatchObject([{ session: SESSION, rooms: ['lobby'] }]);
-    // The acknowledged 'b' is resent too, because a group has no gaps.
+    // The acknowledged 'b' is resent too, because the sequence numbers in a group of commands must be consecutive.
     expect(groupsIn(welcomed)).toMatchObject([
       { session: SESSION, firstSeq: 1, texts: ['a', 'b', 'c', 'd'] },
       { session: SESSION, firstSeq: 5, texts: ['e'] },

@@ -44,7 +44,7 @@ type Sent = Extract<SessionEffect, { type: 'send' }>;
 type EventOf<Type extends ClientEvent['type']> = Extract<ClientEvent, { type: Type }>;
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { type: Type }>;
 
-/** A group as it was submitted, in short. */
+/** A summary of a group of commands that the session has submitted. */
 export interface Submitted {
   readonly session: string;
   readonly firstSeq: number;
@@ -124,7 +124,7 @@ export class Script {
     return effects;
   }
 
-  /** Assigned, welcome, everything read: online. */
+  /** Brings the session online: assigns it a server, welcomes it, and lets it read to the end of the log. */
   online(position = 0): this {
     this.assigned(1).welcome({ position });
     this.page({ after: position, through: position, live: true });
@@ -230,7 +230,7 @@ export class Script {
     return this;
   }
 
-  /** Notes what the session did. The server answers a greeting at once, unless it is deaf. */
+  /** Records the session's effects. The scripted server answers a greeting at once, unless `deaf` is set. */
   did(effects: readonly SessionEffect[]): this {
     this.effects.push(...effects);
     this.dueMs = Math.min(this.dueMs, this.nowMs + this.session.tickMs);
@@ -286,7 +286,7 @@ export function statesIn(effects: readonly SessionEffect[]): readonly string[] {
   return eventsIn(effects, 'status').map(({ state, server }) => `${state} ${server}`);
 }
 
-/** A message in the lobby. */
+/** Builds a message event in the lobby. */
 export function message(position: number, index: number, fields: Partial<WireEvent> = {}): WireEvent {
   return {
     kind: 'message',
@@ -305,7 +305,7 @@ export function message(position: number, index: number, fields: Partial<WireEve
   };
 }
 
-/** This session joins a room. */
+/** Builds the event of this session joining a room. */
 export function ownJoin(position: number, index: number, room = 'lobby', session = SESSION): WireEvent {
   return message(position, index, { kind: 'join', session, nick: 'alice', room, text: '' });
 }

@@ -93,7 +93,7 @@ test('a search with an invalid text is refused without being sent', () => {
   }
 });
 
-describe('in a new session, whose commands are numbered from 1 again', () => {
+describe('in a replacement session, whose sequence numbers start at 1 again,', () => {
   function interrupted(query: Parameters<Script['sendQuery']>[0]): Script {
     const script = new Script().online().command({ type: 'leave', room: 'attic', text: '' }).flush().acks(1, 1, 1);
     script.sendQuery(query).assigned(2, 'moved').refused('session-gone').welcome().look();
@@ -107,7 +107,7 @@ describe('in a new session, whose commands are numbered from 1 again', () => {
   });
 });
 
-test('the forms of a word that the server names are highlighted', () => {
+test('the word forms that the server reports for a search are highlighted', () => {
   const runs = [runOf({ ...message(9, 8), text: 'no teeing', details: '{"forms":["teeing"]}' })];
   const told = searching().says({ type: 'found', id: 1, runs, before: 0, indexed: 100 }).look();
   expect(eventsIn(told, 'found')).toMatchObject([{ messages: [{ matches: [[3, 9]] }] }]);

@@ -16,11 +16,11 @@ import {
   statesIn,
 } from './script';
 
-/** The end of an empty log. */
+/** The fields of the last page of an empty log. */
 const END = { after: 0, through: 0, live: true };
 
 describe('while connecting to a server,', () => {
-  test('a client says hello, opens its session, reads to the end and is online', () => {
+  test('a client sends hello, opens its session, reads to the end of the log and goes online', () => {
     const script = new Script();
     expect(framesIn(script.look())).toEqual(['hello']);
     const [open] = requestsIn(script.assigned(2).look(), 'open');
@@ -74,7 +74,7 @@ describe('while connecting to a server,', () => {
     },
   );
 
-  test('without an answer, a client names the address that it tries', () => {
+  test('a client that gets no answer reports the address that it is trying', () => {
     const script = new Script();
     script.look();
     expect(eventsIn(script.pass(6000, true).look(), 'status')).toMatchObject([
@@ -128,7 +128,7 @@ describe('while connecting to a server,', () => {
     expect(hellos.length).toBeLessThan(8);
   });
 
-  test('a client says hello once when its connection is back, and not while it is down', () => {
+  test('a client sends one hello when its connection is back, and none while it is down', () => {
     const script = new Script().socket('up').online();
     script.look();
     const down = script.socket('down').pass(20_000, true).look();
@@ -143,7 +143,7 @@ describe('while connecting to a server,', () => {
     expect(framesIn(script.pass(120_000, true).look())).toContain('hello');
   });
 
-  test('a client that the balancer does not know says hello again, once', () => {
+  test('a client that the balancer does not recognize sends one new hello', () => {
     const script = new Script().online();
     script.look();
     expect(framesIn(script.frame({ type: 'unknown' }).look())).toEqual(['hello']);
@@ -273,7 +273,7 @@ describe('when a client resumes its session,', () => {
     expect(script.welcome().look()).toEqual([]);
   });
 
-  test('a client that read too slowly says so, and reads what it missed', () => {
+  test('a client that was disconnected for reading too slowly reports that, and fetches what it missed', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();
@@ -327,7 +327,7 @@ describe('when a client resumes its session,', () => {
         { kind: 'join', nick: 'alice' },
       ],
     ],
-  ])('a post of an ended session to a room that the user %s is unconfirmed, and is not sent again', (_, changes) => {
+  ])('a post of an ended session to a room that the user %s is reported as unconfirmed, and is not resent', (_, changes) => {
     const script = new Script().online().deliver(ownJoin(1, 0)).post('a');
     script.command({ type: 'say', room: 'Attic', text: 'elsewhere', kind: 'message' });
     script.command({ type: 'say', room: '@bob', text: 'psst', kind: 'message' }).flush();
@@ -364,7 +364,7 @@ describe('when a client resumes its session,', () => {
     expect(requestsIn(script.acks(1, 1, 6).look(), 'query')).toHaveLength(1);
   });
 
-  test('late messages for the old session do not count for the new one', () => {
+  test('late frames for the old session are ignored in the new one', () => {
     const script = new Script().online().post('old');
     script.refused('session-gone').post('new');
     script.look();
@@ -402,7 +402,7 @@ describe('when a client resumes its session,', () => {
     ['kick', 'bob', ['lobby', 'attic']],
     ['room-deleted', 'bob', ['attic']],
   ] as const)(
-    'a log rollback makes it rejoin only rooms that it was still in (last event: %s, of the user %s)',
+    'after a log rollback, it rejoins only the rooms that it was still in (last event: %s, of the user %s)',
     (kind, nick, rooms) => {
       const script = new Script().online();
       script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), message(3, 0, { kind, nick }));
@@ -414,7 +414,7 @@ describe('when a client resumes its session,', () => {
   );
 
   test.each(['log-rolled-back', 'other-log'])(
-    'after %s it creates no missing room but the lobby, as that would be public',
+    'after the error %s, it recreates only the lobby, because any other missing room may have been private',
     (code) => {
       const script = new Script().online();
       script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'incident'));
@@ -438,7 +438,7 @@ describe('when a client resumes its session,', () => {
     expect(eventsIn(effects, 'ended')).toMatchObject([{ status: 1 }]);
   });
 
-  test('a client that posts too fast is `slowed` until no post waits', () => {
+  test('a client that posts too fast has the state `slowed` until all its posts are acknowledged', () => {
     const script = new Script().online().post('a').post('b').flush();
     script.look();
     expect(statesIn(script.says({ type: 'slowed', perSecond: 100 }).look())).toEqual(['slowed 1']);
@@ -467,7 +467,7 @@ describe('when a client resumes its session,', () => {
     expect(eventsIn(script.refused('log-rolled-back').look(), 'error')).toMatchObject([{ code: 'log-rolled-back' }]);
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
     const [history] = requestsIn(script.deliver(ownJoin(61, 12, 'lobby', NEXT_SESSION)).look(), 'history');
-    // Messages from the restored copy, and newer ones, some at positions that the old log also used.
+    // The log now has the messages of the restored copy and newer ones, some of them at positions that the old log also used.
     const runs = [
       message(30, 8),
       { ...message(45, 9), time: 51_000 },
@@ -481,7 +481,7 @@ describe('when a client resumes its session,', () => {
   });
 
   test.each(['log-rolled-back', 'other-log'])(
-    'no outage summary is emitted if the server refuses it with the code %s',
+    'no outage summary is emitted if the server refuses to resume with the code %s',
     (code) => {
       const script = new Script().online().assigned(2, 'lost').refused(code);
       script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });

@@ -21,7 +21,7 @@ test('many changes during a sidebar fetch cause only one more fetch', () => {
   expect(requestsIn(answer(script).look(), 'sidebar').map(({ room }) => room)).toEqual([undefined]);
 });
 
-test('"Mark unread" is not undone by a marker that was still waiting to be sent', () => {
+test('"Mark unread" is not undone by a read marker that was still waiting to be sent', () => {
   const script = new Script().online();
   script.session.markRead('lobby', 9);
   script.command({ type: 'mark-unread', room: 'lobby', index: 3 }, '');

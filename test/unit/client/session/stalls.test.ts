@@ -1,4 +1,4 @@
-/** When a session reports that the cluster confirms nothing, although its balancer answers pings. */
+/** Tests when a session reports a stall: the balancer answers pings, but the cluster confirms nothing. */
 import { Script } from './script';
 
 const stallsOf = (script: Script) => script.look().filter(({ type }) => type === 'stall').length;

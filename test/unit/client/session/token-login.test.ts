@@ -1,16 +1,19 @@
-/** When a client sends a token's secret in the clear, which a server of 0.5.0 needs at the first use (ADR 97). */
+/**
+ * A client normally sends a token's secret only in sealed form. A server of 0.5.0 needs the plain secret at the token's first use, so these
+ * tests check when the client falls back to that (ADR 97).
+ */
 import { requestsIn, Script } from './script';
 
 const TOKEN = { code: 'sealed', tokenSecret: 'secret' };
 const GATEWAY = { url: 'https://former/', chatUrl: undefined };
 const codesOf = (script: Script) => requestsIn(script.look(), 'open').map(({ code }) => code);
 
-test('a balancer gets the secret only after the sealed one was refused, and a second refusal ends the session', () => {
+test('a client sends a balancer the plain token secret only after the sealed one was refused, and gives up after a second refusal', () => {
   const script = new Script(TOKEN).assigned(1).refused('bad-code').refused('bad-code');
   expect([codesOf(script), script.session.ended]).toEqual([['sealed', 'secret'], true]);
 });
 
-test('a gateway that refuses the sealed secret does not get the plain one', () => {
+test('a client never sends the plain token secret to a gateway, even if the gateway refuses the sealed one', () => {
   expect(codesOf(new Script({ ...TOKEN, dialled: GATEWAY }).assigned(1).refused('bad-code'))).toEqual([
     'sealed',
     'sealed',

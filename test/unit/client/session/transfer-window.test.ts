@@ -7,6 +7,6 @@ function sizeAfter(pattern: readonly number[]): number {
   return window.size;
 }
 
-test('answers that come in bursts let the window grow, and a standing queue of the same mean does not', () => {
+test('the transfer window grows if round-trip times vary in bursts, but not if they stay high with the same mean', () => {
   expect([sizeAfter([220, 340, 460]), sizeAfter([340])]).toEqual([16, 3]);
 });

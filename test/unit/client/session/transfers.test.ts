@@ -3,7 +3,7 @@ import type { ClientEvent } from '../../../../src/client/session/events';
 import { MAX_CHUNKS, Transfers } from '../../../../src/client/session/transfers';
 import { defaultLimits } from '../../../../src/config/limits';
 
-/** Sends a file of six chunks. @param onChunk gets each index, and returns how many chunks the server has then */
+/** Uploads a file of six chunks. @param onChunk gets each chunk's index, and returns how many chunks the server has stored by then */
 async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEvent> {
   return new Promise((resolve) => {
     const transfers: Transfers = new Transfers({
@@ -47,12 +47,12 @@ test('after an upload loses a chunk, only the chunks that were in flight are res
 
 const [CHUNK_BYTES, PART_BYTES, FILE_BYTES] = [64 * 1024, 256 * 1024, 10_000_000];
 
-/** A server behind a line that sends one thing after the other, on a virtual clock. */
+/** Simulates a server behind a network link of limited bandwidth, on a virtual clock. The link sends one request at a time. */
 class Line {
   nowMs = 0;
   /** The most requests that were unanswered at once. */
   widest = 0;
-  /** The longest that a post would have waited for the line, in the second half of a file. */
+  /** The longest time that a post would have waited for the link, measured during the second half of a file. */
   longestWaitMs = 0;
   events = 0;
   private freeMs = 0;
@@ -88,7 +88,7 @@ class Line {
     return (8 * bytes) / this.mbits / 1000;
   }
 
-  /** Answers until nothing is asked. @returns the share of the time in which the line carried a file */
+  /** Answers requests until none are left. Returns the fraction of the time during which the link carried file data. */
   async run(): Promise<number> {
     for (await new Promise(setImmediate); this.answers[0]; await new Promise(setImmediate)) {
       this.nowMs = this.answers[0].atMs;
@@ -117,14 +117,14 @@ test.each([
   [150, 20],
   [300, 20],
   [600, 5],
-])('an upload with a round trip of %d ms fills a line of %d Mbit/s, and a post waits little', async (ms, mbits) => {
+])('an upload with a round trip of %d ms uses most of a %d Mbit/s link, and delays a post only briefly', async (ms, mbits) => {
   const line = new Line(ms, mbits);
   upload(line);
   expect(await line.run()).toBeGreaterThan(2 / 3);
   expect(line.longestWaitMs).toBeLessThan(150 + line.msFor(CHUNK_BYTES));
 });
 
-test('an upload on a fast line sends no more chunks at once than a server queues', async () => {
+test('an upload on a fast link has no more chunks in flight than a server queues', async () => {
   const line = new Line(100, 1000);
   upload(line);
   await line.run();
@@ -138,28 +138,28 @@ test('an upload reports its progress four times a second, not for each chunk', a
   expect(Math.round(line.events / (line.nowMs / 1000))).toBe(4);
 });
 
-test('an upload on a slow line keeps three chunks in flight', async () => {
+test('an upload on a slow link keeps three chunks in flight', async () => {
   const line = new Line(100, 1);
   upload(line);
   await line.run();
   expect(line.widest).toBe(3);
 });
 
-test('a download with a round trip of 100 ms fills a line of 50 Mbit/s with four parts in flight', async () => {
+test('a download with a round trip of 100 ms uses most of a 50 Mbit/s link with four parts in flight', async () => {
   const line = new Line(100, 50);
   void download(line);
   expect(await line.run()).toBeGreaterThan(0.8);
   expect(line.widest).toBe(4);
 });
 
-test('a download on a slow line puts at most two parts in front of a post', async () => {
+test('a download on a slow link delays a post by at most two parts', async () => {
   const line = new Line(100, 1);
   void download(line);
   await line.run();
   expect(Math.round(line.longestWaitMs / line.msFor(PART_BYTES))).toBeLessThanOrEqual(2);
 });
 
-test('many downloads of one client do not read ahead', async () => {
+test('downloads do not read ahead when one client runs many of them at once', async () => {
   const line = new Line(10, 10_000);
   for (let count = 0; count < 8; count += 1) void download(line);
   await line.run();

@@ -22,7 +22,7 @@ const CLUSTER: ClusterEvent = {
 };
 
 describe('/cluster', () => {
-  test('needs no room, and has a JSON form', () => {
+  test('works without an open room, and can also be sent as JSON', () => {
     const action = { type: 'query', query: { type: 'cluster' } };
     expect(parseInput('/cluster', '', 'window')).toEqual(action);
     expect(parseJsonInput('{"type":"cluster","id":"c"}', 'lobby').action).toEqual(action);
@@ -53,7 +53,7 @@ describe('the cluster status', () => {
     expect(eventsIn(told, 'cluster')).toEqual([{ ...CLUSTER, id: 'c' }]);
   });
 
-  test('names no leader before the first ballot', () => {
+  test('names no leader before the first election', () => {
     const script = new Script().online();
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs));
     script.says({ type: 'cluster', id: 1, server: 1, ballot: { counter: 0, server: 0 }, servers: [], balancers: [] });

@@ -5,12 +5,12 @@ import { inboxEvent, message } from '../events';
 
 const ignored = ['Troll', 'Ωμέγα', 'Strauß'].map((nick, at) => ({ nick, person: at + 1 }));
 
-test('a person is ignored under any nick, and whoever had their nick before is not', () => {
+test('an ignored person stays ignored under any nick, and an earlier holder of their nick is not ignored', () => {
   expect(isIgnored(ignored, message({ nick: 'angel', author: 1 }))).toBe(true);
   expect(isIgnored(ignored, message({ nick: 'Troll', author: 9 }))).toBe(false);
 });
 
-test("a conversation's name is matched with the ignored people, whatever its case", () => {
+test('a conversation with an ignored person is recognized by its name, whatever the letter case', () => {
   const nicks = ['TROLL', 'ΩΜΈΓΑ', 'strauss', 'trol', 'alice', ''];
   expect(nicks.filter((nick) => ignoresAllIn(ignored, `@${nick}`))).toEqual(nicks.slice(0, 3));
 });

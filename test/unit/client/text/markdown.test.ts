@@ -115,7 +115,7 @@ test('no word is lost, however Markdown syntax is mixed and nested', () => {
       fc.array(fc.tuple(fc.constantFrom(...marks), fc.constantFrom(1, 1, 1, 2, 20)), { maxLength: 30 }),
       (parts) => {
         const text = parts.map(([mark, times]) => mark.repeat(times)).join('');
-        // What follows a fence on its line names a language.
+        // Skips code fences, because the word after a fence names a language and is not shown.
         fc.pre(!text.includes('```'));
         expect(drawn(blocksOf(text)).split('word').length).toBe(text.split('word').length);
       },
@@ -134,12 +134,12 @@ test('a code block preserves any content exactly', () => {
   expect(withEmoji(':tada: `:tada:`\n```\n:tada:\n```')).toBe('🎉 `:tada:`\n```\n:tada:\n```');
 });
 
-test('a draft is in a block of code until its fence is closed', () => {
+test('a draft counts as being inside a code block until the closing fence is typed', () => {
   const drafts = ['```', 'see ```js\na', '```\na\n```', '`a`', '```a```', '````\n```', 'put ``` around'];
   expect(drafts.map(isInCodeBlock)).toEqual([true, true, false, false, false, true, false]);
 });
 
-test('program output is posted without escape sequences, and only its end if it is too long', () => {
+test('program output is posted without escape sequences, and is cut to its last part if it is too long', () => {
   expect(messageOf('\u001b[31merror\u001b[0m\r\n10%\r100%\n\tat x\n', true, 100)).toBe('```\nerror\n100%\n\tat x\n```');
   const long = messageOf(Array.from({ length: 999 }, (_, at) => `é ${at}`).join('\n'), true, 64);
   expect(long).toBe('[the start was left out]\n```\né 995\né 996\né 997\né 998\n```');
@@ -181,18 +181,18 @@ test.each([
   ['mailto:ann@example.org', undefined],
 ])('the host that is shown for the link %s is %s', (link, host) => expect(hostOf(link)).toBe(host));
 
-test("an address after a label is a labelled link in a bot's message, but not in a person's or in code", () => {
+test("`label (URL)` becomes a labelled link in a bot's message, but not in a person's message or in code", () => {
   const text = 'build (https://a.example/x_(y)) `b (https://b.example)`';
   expect(drawn(blocksOf(text))).toBe('build<https://a.example/x_(y):> <c:b (https://b.example)>');
   expect(drawn(blocksOf(text, [], [], true))).toBe('build (https://a.example/x_(y)) <c:b (https://b.example)>');
 });
 
-test('the links that can be opened are those whose hosts are shown', () => {
+test('a link can be opened only if its host is shown to the user', () => {
   const text = '[https://a.example](https://b.example),[c **d**](https://c.example) e (https://e.example)@f.example';
   expect(linksOf(text, false)).toEqual(['https://b.example', 'https://c.example', 'https://e.example']);
 });
 
-describe('a time in UTC', () => {
+describe('a UTC time in a message', () => {
   /** Simulates a time zone, because a test cannot change that of its process. */
   function readIn(eastMinutes: number, read: () => string): string {
     const shifted = (date: Date) => new Date(date.getTime() + eastMinutes * 60_000);
@@ -215,11 +215,11 @@ describe('a time in UTC', () => {
       '<c:2027-01-15 08:00 UTC>\n<code:2027-01-15 08:00 UTC>',
     ],
     [60, '2027-01-15 08:00 UTC+2, 2027-13-45 08:00 UTC', '2027-01-15 08:00 UTC+2, 2027-13-45 08:00 UTC'],
-  ])("is shown to a reader %i minutes east in their zone, outside a bot's code: %j", (east, text, expected) => {
+  ])('from a bot is converted for a reader %i minutes east of UTC, except in code: %j', (east, text, expected) => {
     expect(readIn(east, () => drawn(blocksOf(text)))).toBe(expected);
   });
 
-  test("stays in a person's message, and in the text of a notification", () => {
+  test("is not converted in a person's message, or in the text of a notification", () => {
     const text = '2027-01-15 08:00 UTC';
     expect(readIn(60, () => `${drawn(blocksOf(text, [], [], true))}, ${plainOf(text)}`)).toBe(`${text}, ${text}`);
   });

@@ -31,7 +31,7 @@ test.each([
   expect(sanitize(text)).toBe(expected);
 });
 
-test('an escape sequence without an end removes nothing of the next line', () => {
+test('an unterminated escape sequence does not remove any text from the next line', () => {
   expect(sanitize('\u001b]0;title\nnext')).toBe('\nnext');
   expect(sanitize('\u001b[31\nnext')).toBe('\nnext');
 });

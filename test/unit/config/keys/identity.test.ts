@@ -90,7 +90,7 @@ test('if the key cannot be created, the error says what to do', () => {
   expect(existsSync(file)).toBe(false);
 });
 
-test('the key is where the XDG Base Directory Specification says, or where the user says', () => {
+test('the device key is stored where the XDG Base Directory Specification says, unless the user chooses a path', () => {
   expect(identityFile('', { XDG_DATA_HOME: '/data' })).toBe('/data/synod/identity.pem');
   const usual = path.join(homedir(), '.local/share/synod/identity.pem');
   expect([
@@ -99,7 +99,7 @@ test('the key is where the XDG Base Directory Specification says, or where the u
     identityFile('', { XDG_DATA_HOME: 'here' }),
   ]).toEqual([usual, usual, usual]);
   expect(identityFile('', { SYNOD_IDENTITY: 'mine.pem', XDG_DATA_HOME: '/data' })).toBe('mine.pem');
-  // For a second person on the same device.
+  // A second person on the same machine gets a separate key file.
   expect(identityFile('bob', { XDG_DATA_HOME: '/data' })).toBe('/data/synod/identity-bob.pem');
   expect(identityFile('../é', { SYNOD_IDENTITY: 'mine.pem' })).toBe('mine-%2e%2e%2fé.pem');
 });

@@ -31,7 +31,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 let made = 0;
 let config: ClusterConfig;
-// Each test gets a copy, because `init` waits for the disk many times.
+// Each test gets a copy of one initialized cluster, because `init` is slow: it syncs the disk many times.
 const original = path.join(root, 'original');
 beforeAll(() => init({ servers: 3, basePort: 40_000, out: original }));
 beforeEach(() => {
@@ -50,7 +50,7 @@ function change(file: string, from: string | RegExp, to: string): void {
   writeFileSync(file, changed);
 }
 
-/** Lets the keyring follow the list without its timer. @returns a function that has it check once, and waits until it has */
+/** Lets the keyring watch the list of keys without its timer. Returns a function that triggers one check and waits for it. */
 function follow(keyring: Keyring, told: string[]): () => Promise<void> {
   const every = jest.spyOn(globalThis, 'setInterval');
   keyring.follow({ info: (text) => told.push(text), warn: (text) => told.push(text) });
@@ -70,7 +70,7 @@ function folderInPlaceOf(file: string): void {
 }
 
 describe('synod init', () => {
-  it('creates a key pair for everybody, and secret keys that only their owner can read', () => {
+  it('creates a key pair for each key holder, and secret keys that only their owner can read', () => {
     const known = readPublicKeys(config);
     expect([...known.keys()]).toEqual(HOLDERS);
     expect(new Set(known.values()).size).toBe(HOLDERS.length);
@@ -189,7 +189,7 @@ describe('synod keygen', () => {
 describe('a key file is refused', () => {
   const file = () => keyFileOf(config, 'server-1');
 
-  it.each([0o644, 0o640, 0o604, 0o660, 0o620, 0o601])('that other users may read or change, mode %o', (mode) => {
+  it.each([0o644, 0o640, 0o604, 0o660, 0o620, 0o601])('if other users may read or change it (mode %o)', (mode) => {
     chmodSync(file(), mode);
     const expected = `server-1.key: other users may read this secret key (mode 0${mode.toString(8)}): chmod 600 ${file()}`;
     expect(() => readKeyFile(file())).toThrow(expected);
@@ -220,7 +220,7 @@ describe('a key file is refused', () => {
     expect(message).not.toContain('\n');
   });
 
-  it('without quoting the secret', () => {
+  it('with an error that does not quote the secret', () => {
     const { secretKey } = readKeyFile(file());
     change(file(), '"cluster"', '"Cluster"');
     expect(() => readKeyFile(file())).toThrow(
@@ -279,7 +279,7 @@ describe('a list of public keys is refused', () => {
     expect(() => readPublicKeys(config, neededBy(config, CLIENT))).toThrow('balancer has no key');
   });
 
-  it.each([0o666, 0o664, 0o646])('that other users may change, mode %o', (mode) => {
+  it.each([0o666, 0o664, 0o646])('if other users may change it (mode %o)', (mode) => {
     chmodSync(list(), mode);
     expect(() => readPublicKeys(config)).toThrow(`chmod go-w ${list()}`);
     chmodSync(list(), 0o644);
@@ -287,7 +287,7 @@ describe('a list of public keys is refused', () => {
     expect(() => readPublicKeys(config)).toThrow(`chmod go-w ${config.keys}`);
   });
 
-  it('with the same key for two holders', () => {
+  it('if two holders have the same key', () => {
     const { publicKey } = readKeyFile(keyFileOf(config, 'server-1'));
     change(list(), /("client": ").*"/, `$1${publicKey.replaceAll('$', '$$$$')}"`);
     expect(() => readPublicKeys(config)).toThrow('client has the same key as another holder');
@@ -295,7 +295,7 @@ describe('a list of public keys is refused', () => {
 });
 
 describe('a keyring', () => {
-  it('admits servers to the ports for servers, clients to those for clients, and nobody else', () => {
+  it('admits servers on the server ports, clients on the client ports, and nobody else', () => {
     const known = readPublicKeys(config);
     const keyring = new Keyring(config, readPublicKeys(config), { clients: newKeyPair() });
     const admitted = (domain: string) => HOLDERS.filter((holder) => keyring.admits(domain, known.get(holder) ?? ''));
@@ -306,7 +306,7 @@ describe('a keyring', () => {
     expect(keyring.admits('servers', '')).toBe(false);
   });
 
-  it('expects at each address the key of its owner', () => {
+  it('expects each address to present the key of the server or balancer that listens there', () => {
     const known = readPublicKeys(config);
     const own = newKeyPair();
     const keyring = new Keyring(config, readPublicKeys(config), { servers: own, clients: own });

@@ -39,14 +39,14 @@ describe('the URL of a link or token', () => {
   const given = { ...GIVEN, url: 'https://given' };
   const isDialled = (addresses: KnownAddresses) => addresses.all().includes('https://given/');
 
-  test('is dialled until the chat has reported another, even if the report that had it was never stored', () => {
+  test('is dialled until the chat reports another URL, even if the chat never reported this one', () => {
     const addresses = new KnownAddresses(given);
     expect(isDialled(addresses)).toBe(true);
     addresses.learn(REPORTED);
     expect(isDialled(addresses)).toBe(false);
   });
 
-  test('is no longer dialled once the chat has given it up', () => {
+  test('is not dialled after a restart once the chat has moved to another URL', () => {
     const restarted = () => new KnownAddresses(given, path.join(folder, 'moved.json'));
     restarted().learn({ ...REPORTED, url: given.url });
     restarted().learn(REPORTED);
@@ -54,13 +54,13 @@ describe('the URL of a link or token', () => {
   });
 });
 
-test('a file of 0.5.0 keeps its addresses, and its alias is no longer dialled', () => {
+test('an address cache written by 0.5.0 keeps its addresses, but its alias is no longer dialled', () => {
   const file = path.join(folder, 'alias.json');
   writeFileSync(file, JSON.stringify({ ...REPORTED, alias: 'https://alias/', bindsLogins: false }));
   expect(new KnownAddresses(GIVEN, file).all().slice(3)).toEqual(['https://chat/', 'https://c/']);
 });
 
-test("a token's process writes no file until the chat has moved, and the next one then leaves the old URL out", () => {
+test("a client with a token writes no address cache until the chat's URL changes, and after that omits the old URL", () => {
   const security = { connecting: () => ({ theirs: 'key' }) } as unknown as KeyTarget['security'];
   const chat = { endpoints: GIVEN.balancers, cluster: 'test', security };
   const restarted = (isByToken = true) => knownAddressesOf({ ...GIVEN, url: 'https://old' }, chat, isByToken);
@@ -69,7 +69,7 @@ test("a token's process writes no file until the chat has moved, and the next on
   expect(existsSync(path.join(folder, 'state'))).toBe(false);
   restarted().learn(REPORTED);
   expect(restarted().all()).not.toContain('https://old/');
-  // Anybody can make a token that names this chat's key.
+  // Clients without a token ignore this cache, because anybody can forge a token that names this chat's key.
   expect(restarted(false).url).toBe('https://old');
   jest.restoreAllMocks();
 });

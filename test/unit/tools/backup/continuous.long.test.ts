@@ -1,4 +1,7 @@
-/** Continuous backups of real servers in this process, into a folder. */
+/**
+ * Tests continuous backups into a folder, from real servers that run in this process. Each backup run adds a restore point. The log rounds
+ * since the last snapshot are stored in objects called pieces.
+ */
 
 import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import path from 'node:path';
@@ -36,7 +39,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([cluster.stop(), transport.close()]));
 
-/** About twenty messages fill a segment. */
+/** Posts messages. With the default size, about twenty of them fill a history segment. */
 async function post(count: number, bytes = 3000): Promise<void> {
   for (let left = count; left > 0; left -= 1) {
     posted.push(`${posted.length} ${'x'.repeat(bytes)}`);
@@ -48,7 +51,7 @@ async function post(count: number, bytes = 3000): Promise<void> {
 interface Run extends Partial<PointOptions> {
   /** Changes a server's answers. */
   readonly change?: (answer: PeerEnvelope, server: number) => PeerEnvelope;
-  /** The run is killed before it writes more objects than this. */
+  /** Simulates a crash: the backup run is aborted once it has written this many objects. */
   readonly writes?: number;
 }
 
@@ -94,14 +97,14 @@ const textsIn = async (folder: string, options?: Partial<ReadOptions>) =>
 const pointsIn = (folder: string) => Points.open(new FolderDestination(folder));
 const firstSegmentIn = (folder: string) => `history/${readdirSync(path.join(folder, 'history')).sort()[0]}`;
 
-/** Adds a point like the newest, as another log would have. */
+/** Adds a modified copy of the newest restore point, as a backup of a different log would have written it. */
 async function addLike(folder: string, change: (newest: Manifest) => Partial<Manifest>): Promise<void> {
   const points = await pointsIn(folder);
   const newest = (await points.manifestOf(points.all.at(-1) as Point)) as Manifest;
   await points.add(Date.now(), { ...newest, ...change(newest) });
 }
 
-/** Makes the servers' log look like one that began from a backup. */
+/** Makes the servers' log look like one that was restored from a backup. */
 const asRestored = (answer: PeerEnvelope) => withOrigin(answer, '0'.repeat(16));
 
 function withOrigin(answer: PeerEnvelope, origin: string): PeerEnvelope {
@@ -127,7 +130,7 @@ test.each([
   },
 );
 
-test('a run writes only what is new, nothing for an idle chat, and each point can be read', async () => {
+test('a backup run writes only new data, nothing for an idle chat, and every restore point is readable', async () => {
   const folder = newFolder();
   await settled(folder);
   const [earlier, atMs] = [[...posted], (await pointsIn(folder)).all.at(-1)?.timeMs];
@@ -142,7 +145,7 @@ test('a run writes only what is new, nothing for an idle chat, and each point ca
   await expect(textsIn(folder, { atMs: 1 })).rejects.toThrow('give --at a later time');
 });
 
-test('a run reads the log only from the last piece of the newest point, unless it joins earlier pieces', async () => {
+test('a backup run fetches the log only from the last piece of the newest restore point on, unless it merges earlier pieces', async () => {
   const folder = newFolder();
   await settled(folder);
   const skipped: number[] = [];
@@ -162,7 +165,7 @@ test('a run reads the log only from the last piece of the newest point, unless i
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('no piece is taken from a point whose last rounds have other values in the log', async () => {
+test("a backup run reuses no log piece of a restore point whose last rounds differ from the cluster's log", async () => {
   const folder = newFolder();
   await settled(folder);
   await (await pointsIn(folder)).write('rounds/other', Buffer.of(1));
@@ -171,7 +174,7 @@ test('no piece is taken from a point whose last rounds have other values in the 
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('a run that is killed between two writes leaves the previous point, and the next one continues', async () => {
+test('a backup run that is killed between two writes leaves the previous restore point intact, and the next run continues', async () => {
   const folder = newFolder();
   await backUp(folder);
   const earlier = [...posted];
@@ -181,7 +184,7 @@ test('a run that is killed between two writes leaves the previous point, and the
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('a copy can be read, whichever of its folders were copied before the next run', async () => {
+test('a copy of a backup is readable even if a backup run happened while its folders were being copied', async () => {
   const [folder, before] = [newFolder(), newFolder()];
   await backUp(folder);
   cpSync(folder, before, { recursive: true });
@@ -191,7 +194,7 @@ test('a copy can be read, whichever of its folders were copied before the next r
   for (const mixed of mixturesOf(before, folder)) expect([earlier, posted]).toContainEqual(await textsIn(mixed));
 });
 
-test('two writers at once leave points that can be read', async () => {
+test('two concurrent backup runs leave readable restore points', async () => {
   const folder = newFolder();
   await Promise.all([backUp(folder, { local: [1] }), post(30), backUp(folder, { local: [2] })]);
   for (const { timeMs: atMs } of (await pointsIn(folder)).all) {
@@ -200,7 +203,7 @@ test('two writers at once leave points that can be read', async () => {
   }
 });
 
-test('pruning removes what only expired points need, and spares the young objects of another writer', async () => {
+test('pruning deletes the objects that only expired restore points need, and spares recent objects of another writer', async () => {
   const folder = newFolder();
   await backUp(folder);
   await post(30);
@@ -214,7 +217,7 @@ test('pruning removes what only expired points need, and spares the young object
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('no object is removed while the index of a point cannot be read', async () => {
+test('pruning deletes no object while the index of any restore point is unreadable', async () => {
   const folder = newFolder();
   await backUp(folder);
   const segments = readdirSync(path.join(folder, 'history'));
@@ -223,7 +226,7 @@ test('no object is removed while the index of a point cannot be read', async () 
   expect(readdirSync(path.join(folder, 'history'))).toEqual(segments);
 });
 
-test('a missing object is written again at once, and a damaged one when it is read back', async () => {
+test('a backup run rewrites a missing object at once, and a damaged one when it verifies that object', async () => {
   const folder = newFolder();
   await settled(folder);
   rmSync(path.join(folder, 'rounds'), { recursive: true });
@@ -234,7 +237,7 @@ test('a missing object is written again at once, and a damaged one when it is re
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test("a piece of the newest point that another host's interrupted upload has truncated is written again at once", async () => {
+test("a backup run rewrites a log piece of the newest restore point that another host's interrupted upload has truncated", async () => {
   const folder = newFolder();
   await post(1, 1);
   await settled(folder);
@@ -243,7 +246,7 @@ test("a piece of the newest point that another host's interrupted upload has tru
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('a damaged piece that the new point does not need is not reported as replaced', async () => {
+test('a damaged log piece that the new restore point does not need is not reported as repaired', async () => {
   const folder = newFolder();
   await settled(folder);
   await post(1, 1);
@@ -252,18 +255,18 @@ test('a damaged piece that the new point does not need is not reported as replac
   const { rounds } = (await points.manifestOf(points.all.at(-1) as Point)) as Manifest;
   const last = rounds.at(-1) as string;
   damage(folder, last);
-  // The last piece is the shortest, and is joined with later rounds.
+  // The last piece is the shortest, so the next run merges it with the new rounds.
   for (let left = 16; left > 0; left -= 1) await post(1, 1);
   const { repaired, written } = await backUp(folder, { checkedShare: 1 });
   expect(repaired).toBe(written.includes(last) ? 1 : 0);
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test.each(['history', 'snapshots', 'rounds'])('a truncated object in %s is written again at once', async (kind) => {
+test.each(['history', 'snapshots', 'rounds'])('a backup run rewrites a truncated object in the folder %s at once', async (kind) => {
   const folder = newFolder();
   await post(1);
   await settled(folder);
-  // As after a run whose last write was interrupted: no point names the objects yet.
+  // Simulates a run whose last write was interrupted, so that no restore point refers to the objects yet.
   rmSync(path.join(folder, 'points'), { recursive: true });
   for (const name of readdirSync(path.join(folder, kind))) {
     const file = path.join(folder, kind, name);
@@ -273,7 +276,7 @@ test.each(['history', 'snapshots', 'rounds'])('a truncated object in %s is writt
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('a block that no server has costs only its messages, and only until a server has it again', async () => {
+test('if a history block is damaged on all servers, the backup lacks only its messages, and only until a server has it intact again', async () => {
   const [folder, other] = [newFolder(), newFolder()];
   await settled(other);
   const lost = firstSegmentIn(other);
@@ -295,14 +298,14 @@ test('a block that no server has costs only its messages, and only until a serve
 test.each<[string, (newest: Manifest) => Partial<Manifest>]>([
   ['has more rounds', ({ round }) => ({ round: round + 1000 })],
   ['has another epoch', ({ tip }) => ({ tip: tip && { ...tip, epoch: { ...tip.epoch, id: 'other' } } })],
-])('a chat that was rolled back does not add to a backup that %s', async (_, change) => {
+])('a chat that was rolled back refuses to write to a backup that %s', async (_, change) => {
   const folder = newFolder();
   await backUp(folder);
   await addLike(folder, change);
   await expect(backUp(folder)).rejects.toThrow('has lost in a rollback');
 });
 
-test("a new chat, or one restored from elsewhere, does not add to another cluster's backup", async () => {
+test("a new chat, or one restored from elsewhere, refuses to write to another cluster's backup", async () => {
   const folder = newFolder();
   await backUp(folder, { change: asRestored, owner: 'theirs' });
   await expect(backUp(folder, { owner: 'theirs' })).rejects.toThrow("holds another cluster's backup");
@@ -311,14 +314,14 @@ test("a new chat, or one restored from elsewhere, does not add to another cluste
   await expect(backUp(other, { change: asRestored })).rejects.toThrow("holds another cluster's backup");
 });
 
-test('an imported chat does not add to the backup of the chat that it replaces, although it has the same keys', async () => {
+test('an imported chat refuses to write to the backup of the chat that it replaces, although it has the same keys', async () => {
   const folder = newFolder();
   await backUp(folder);
   const change = (answer: PeerEnvelope) => withOrigin(answer, importedLogId('0'.repeat(16)));
   await expect(backUp(folder, { change })).rejects.toThrow("holds another cluster's backup");
 });
 
-test('a restored chat continues in its backup, but stops for an hour if the original still writes there', async () => {
+test('a restored chat keeps writing to the backup that it came from, but pauses for an hour if the original chat still writes there', async () => {
   const folder = newFolder();
   await backUp(folder);
   for (const _ of [1, 2]) await backUp(folder, { change: asRestored });
@@ -328,7 +331,7 @@ test('a restored chat continues in its backup, but stops for an hour if the orig
   expect((await backUp(folder, { change: later })).point).toBeDefined();
 });
 
-test('if an old host writes after a restore, a reader must choose between the two chats', async () => {
+test('if the original chat writes to a backup after it was restored, reading the backup requires choosing one of the two chats', async () => {
   const folder = newFolder();
   await backUp(folder);
   const restored = (await backUp(folder, { change: asRestored })).point as Point;
@@ -344,7 +347,7 @@ test('if an old host writes after a restore, a reader must choose between the tw
   expect(await textsIn(folder, { logIds: [tail.status.logId] })).toEqual(posted);
 });
 
-test('the choice between two chats names a point of the restored one that can be read', async () => {
+test('the error that asks to choose between the original and the restored chat suggests a readable restore point', async () => {
   const folder = newFolder();
   await backUp(folder);
   const restored = (await backUp(folder, { change: asRestored })).point as Point;
@@ -354,7 +357,7 @@ test('the choice between two chats names a point of the restored one that can be
   await expect(textsIn(folder)).rejects.toThrow(`--at ${new Date(restored.timeMs).toISOString()} for the restored one`);
 });
 
-test('a second restore is a later generation than the first, although the original wrote last', async () => {
+test('a second restore from a backup gets a later generation than the first, even if the original chat wrote last', async () => {
   const folder = newFolder();
   for (const change of [undefined, asRestored, undefined]) await backUp(folder, change && { change });
   await backUp(folder, { change: (answer) => withOrigin(answer, '1'.repeat(16)) });
@@ -362,7 +365,7 @@ test('a second restore is a later generation than the first, although the origin
   expect(all.map(({ manifest }) => manifest.generation)).toEqual([0, 1, 0, 2]);
 });
 
-test('full and continuous backups do not share a folder', async () => {
+test('full and continuous backups refuse to share a folder', async () => {
   const folder = newFolder();
   await backUp(folder);
   await expect(withBackup(folder, 'write', async () => {})).rejects.toThrow('holds a continuous backup');

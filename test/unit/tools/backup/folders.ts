@@ -17,7 +17,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 export const newFolder = () => mkdtempSync(path.join(root, 'folder-'));
 export const load = (folder: string) => withBackup(folder, 'read', (backup) => backup.load());
 
-/** A backup with a segment for each few runs. */
+/** Writes a backup of this chat with one history segment for every five runs of events, and returns its folder. */
 export function backupOf({ state, runs, round }: World): Promise<string> {
   return withBackup(newFolder(), 'write', async (backup) => {
     const history = new History([], 0);
@@ -30,7 +30,10 @@ export function backupOf({ state, runs, round }: World): Promise<string> {
   });
 }
 
-/** Copies of a backup, in each of which the first entries in one order or its reverse are from `before`. */
+/**
+ * Yields the copies that result if a backup run happens while the backup is being copied. In each copy, the first few entries (in sorted or
+ * reverse order) come from `before`, and the rest from `after`.
+ */
 export function* mixturesOf(before: string, after: string): Iterable<string> {
   const names = readdirSync(before).sort();
   for (const order of [names, names.toReversed()]) {

@@ -1,4 +1,4 @@
-/** Backups of real servers in this process. The tests change what these are asked, and what they answer. */
+/** Tests backups from real servers that run in this process. The tests can tamper with the requests and with the servers' answers. */
 
 import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -16,7 +16,7 @@ import { backupOf, damage, load, messagesIn, mixturesOf, newFolder } from './fol
 import { requestOutsideElections } from './requester';
 
 type Message = PeerEnvelope['message'];
-/** Stands between the backup and a server. undefined: no answer. */
+/** Intercepts a request from the backup to a server. Returns the answer, or undefined to drop it. */
 type Meddle = (requested: Message, pass: () => Promise<Message>, server: number) => Promise<Message | undefined>;
 
 const codec = createPeerCodec('test');
@@ -40,7 +40,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([cluster.stop(), transport.close()]));
 
-/** About twenty messages fill a segment. */
+/** Posts messages. About twenty of them fill a history segment. */
 async function post(count: number): Promise<void> {
   for (let left = count; left > 0; left -= 1) {
     posted.push(`${posted.length} ${'x'.repeat(3000)}`);
@@ -99,7 +99,7 @@ test('an incremental backup fetches only new or damaged history segments, and de
   expect(readdirSync(path.join(folder, 'snapshots'))).toHaveLength(1);
 });
 
-test('a copy of a full backup can be read, whichever of its entries were copied before the next run', async () => {
+test('a copy of a full backup is readable even if a backup run happened while its entries were being copied', async () => {
   const [folder, before] = [newFolder(), newFolder()];
   await copy(folder);
   cpSync(folder, before, { recursive: true });
@@ -132,7 +132,7 @@ test.each<[string, (answer: Message) => Message | undefined]>([
     'has a diverged state',
     (answer) => ('status' in answer ? { ...answer, status: { ...answer.status, digest: '' } } : answer),
   ],
-])('if a server %s, the backup comes from another', async (_, change) => {
+])('if a server %s, the backup is taken from another server', async (_, change) => {
   const folder = newFolder();
   let faulty = 0;
   const { server } = await copy(folder, async ({ type }, pass, id) => {
@@ -165,7 +165,7 @@ test("a backup overwrites neither another cluster's backup, a newer backup, nor 
   expect(readdirSync(folder)).toEqual(['owner.json']);
 });
 
-test('a backup is not changed while somebody reads it', async () => {
+test('a backup is not changed while another process reads it', async () => {
   const folder = await backupOf(new World());
   await withBackup(folder, 'read', async () => {
     await load(folder);

@@ -10,10 +10,12 @@ import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 import { storageOn } from '../../server/storage';
 import { messagesIn, newFolder } from './folders';
 
-/** Round r has the text `line r-1`. */
+/** The log's rounds. Round r contains a message with the text `line r-1`. */
 const rounds = roundsOf(30);
 
-/** A server with snapshots at 10 and 20, which has noted 25 rounds as committed, and has accepted all but round 31. */
+/**
+ * Creates a stopped server's data folder with snapshots at rounds 10 and 20. It has 25 committed rounds, and has accepted all but round 31.
+ */
 async function stopped() {
   const storage = await storageOn();
   const history = new History([], 0);

@@ -6,7 +6,7 @@ const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
 
 const newestAt = (points: readonly Point[], ms: number) => points.findLast(({ timeMs }) => timeMs <= ms);
 
-test('however often points are pruned, those of the last day and of each kept midnight stay, and others go', () => {
+test('pruning, however often it runs, keeps the restore points of the last day and one for each retained midnight, and deletes the others', () => {
   const gaps = fc.array(fc.oneof(fc.integer({ min: 1, max: 180 }), fc.integer({ min: 1, max: 5000 })), {
     size: 'medium',
   });
@@ -31,7 +31,7 @@ test('however often points are pruned, those of the last day and of each kept mi
   fc.assert(property);
 });
 
-test('a log that grows is divided into few pieces, and keeps its large ones', () => {
+test('the log is divided into few pieces for a backup, and the large pieces stay the same as the log grows', () => {
   const lengthsOf = (rounds: number) => Array.from(piecesOf(7, 7 + rounds), ({ start, end }) => end - start);
   expect([0, 1000, 1010].map(lengthsOf)).toEqual([[], [512, 256, 128, 64, 32, 8], [512, 256, 128, 64, 32, 16, 2]]);
 });

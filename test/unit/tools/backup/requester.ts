@@ -7,8 +7,8 @@ import { PATIENCE_MS, until } from '../../../support/harness/until';
 const codec = createPeerCodec('test');
 
 /**
- * Sends a request, and repeats one for the status during an election. A backup waits for the end of an election, but the tests
- * shorten its pauses too much for that.
+ * Sends a request. A status request is repeated while the servers hold an election. A real backup waits for the election to end, but the
+ * tests shorten its pauses too much for that.
  */
 export async function requestOutsideElections(requester: Requester, payload: Uint8Array) {
   let bytes: Uint8Array | undefined;

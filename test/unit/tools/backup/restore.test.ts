@@ -25,7 +25,7 @@ import { imported } from '../import/imported';
 import { backupOf, damage, load, newFolder } from './folders';
 
 const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
-/** A snapshot's name has the hash of its content. */
+/** Lists the snapshot files of a data folder. Their names contain a hash of the content, so equal names mean equal snapshots. */
 const snapshotsIn = (dataDir: string) => readdirSync(path.join(dataDir, 'snapshots'));
 const restore = (from: string, to = newFolder(), server = 4, fenceAbove = 0) =>
   withBackup(from, 'read', (backup) =>
@@ -49,7 +49,7 @@ function talked(): World {
   return world;
 }
 
-test('the log of an import continues no backup, but one that is restored from that log does', async () => {
+test('the log ID that a restore creates marks the chat as continuing a backup, except for the first restore of an import', async () => {
   const continues = async (logId: string) => {
     const world = talked();
     world.state.logId = logId;
@@ -63,7 +63,7 @@ test('the log of an import continues no backup, but one that is restored from th
   ]);
 });
 
-test('a restored folder verifies, and has the people and rooms but no state of the old servers', async () => {
+test('a restored data folder passes verification, and has the people and rooms but no state of the old servers', async () => {
   const [world, folder] = [talked(), newFolder()];
   const backup = await backupOf(world);
   await restore(backup, folder);
@@ -76,7 +76,7 @@ test('a restored folder verifies, and has the people and rooms but no state of t
   expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
   expect(snapshot?.segments).toEqual((await load(backup)).segments);
-  // The devices were last used when their sessions ended, and the messages of these count for their people.
+  // A restore ends all sessions, which updates each device's last use and each person's message count. Closing them here does the same.
   for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<{ key: string; marks?: Marks }> = []) =>
@@ -104,7 +104,7 @@ test('a backup has the previous format until the log has enabled this version, s
   expect(await formatsOfBackup()).toEqual([FORMAT, FORMAT]);
 });
 
-test('a backup that 0.5.0 made of a chat before its switch is restored, but one without restore points is too old', async () => {
+test('a backup that 0.5.0 made before the cluster had enabled that version can be restored, unless it has no restore points', async () => {
   const folder = await backupOf(new World({}, OLDEST_VERSION - 1));
   const label = JSON.parse(readFileSync(path.join(folder, LABEL), 'utf8'));
   writeFileSync(path.join(folder, LABEL), JSON.stringify({ ...label, format: OLDEST_FORMAT - 1 }));
@@ -191,13 +191,13 @@ test('any damaged file of a backup is noticed before anything is written', async
   for (const { name } of [{ name: 'backup.json' }, file, ...segments]) {
     damage(backup, name);
     await expect(restore(backup, folder)).rejects.toMatchObject({ status: 65, message: expect.stringContaining(name) });
-    // Applying the damage again reverts it.
+    // Applying the same damage a second time reverts it.
     damage(backup, name);
   }
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('a server refuses what an interrupted restore left, and the next restore replaces it', async () => {
+test('a server refuses to start on the files of an interrupted restore, and the next restore replaces them', async () => {
   const [backup, folder] = [await backupOf(talked()), newFolder()];
   const interrupted = createStorage(folder, identityOf(4), async (storage) => {
     await storage.keep('snapshots', 1e6, [Buffer.from('half')]);

@@ -17,7 +17,7 @@ const FILES = {
   '雑談/2024-05-17.json': [{ ts: '1715938200.0', user: 'U1', text: 'hello' }],
 };
 
-/** @param change edits the archive, as one character for each byte */
+/** Imports a zip archive. @param change edits the archive, which it gets as a string with one character per byte */
 async function importZip(compress: boolean, change: (zip: string) => string) {
   const zip = new ZipFile();
   for (const [name, list] of Object.entries(FILES))

@@ -68,18 +68,18 @@ test.each([
   ['a second card of an alert', asAlert({}, [card, card])],
   ['a time that no date has', asAlert({ until: 2 ** 53 - 1 })],
   ['an endless state', asAlert({ by: 'a'.repeat(9000) })],
-])('cards with %s leave only their text, and are reported', async (_, { text, ...details }) => {
+])('an import keeps only the plain text of cards with %s, and reports them as skipped', async (_, { text, ...details }) => {
   const edit = { ...posted, bot: undefined, type: 'event', kind: 'edit', target: 1, text, details };
   const { folder, report } = await imported({ all: jsonl({ ...posted, id: 1, text, ...details }, edit) });
   expect(JSON.stringify(await exported(folder))).not.toMatch(/"cards"|"alert"/);
   expect(report.join()).toContain('2 skipped: cards that are invalid');
 });
 
-test('cards of a wrong shape end the import', async () => {
+test('cards of the wrong shape make the import fail', async () => {
   await expect(imported({ all: jsonl({ ...posted, text: 'a', cards: [{ color: 'pink' }] }) })).rejects.toThrow(/cards/);
 });
 
-test('after an export and import, a webhook calls the same group, and its heartbeat begins a new interval', async () => {
+test('after an export and import, a webhook pages the same group, and its heartbeat begins a new interval', async () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(
     ALICE,
@@ -100,12 +100,12 @@ test.each([
   [{ role: 'member', alertGroup: { name: 'oncall', severity: 'error' } }, /only a bot or a webhook/],
   [{ role: 'bot', heartbeatSeconds: 300 }, /only a webhook/],
   [{ role: 'webhook', heartbeatSeconds: 1 }, /heartbeatSeconds/],
-])('the alert settings %j end the import', async (settings, error) => {
+])('the invalid alert settings %j make the import fail', async (settings, error) => {
   const all = jsonl({ type: 'person', nick: 'ci', ...settings }, { type: 'group', name: 'oncall' });
   await expect(imported({ all })).rejects.toThrow(error);
 });
 
-test('more heartbeats than a chat can have end the import', async () => {
+test('an import fails if it has more webhook heartbeats than a chat allows', async () => {
   const webhook = { type: 'person', role: 'webhook', heartbeatSeconds: 300 };
   const webhooks = Array.from({ length: MAX_HEARTBEATS.ofAll + 1 }, (_, at) => ({ ...webhook, nick: `job${at}` }));
   await expect(imported({ all: jsonl(...webhooks) })).rejects.toThrow(/at most 2000 heartbeats/);

@@ -1,4 +1,4 @@
-/** Groups, urgent messages and the setting for mails in backups, exports and imports. */
+/** Tests groups, urgent messages and the mail setting in backups, exports and imports. */
 
 import { readFileSync } from 'node:fs';
 import { MailService } from '../../../../src/chat/features/notifications/mailboxes';
@@ -35,7 +35,7 @@ const storedIn = (folder: string, room: string) =>
     }));
   });
 
-/** Three urgent messages to a group with Bob: an acknowledged one, an unanswered one, and one that waits. */
+/** Creates a chat with three urgent messages to Bob's group: one is acknowledged, one is unanswered, and one is still paging. */
 function worldWithCalls(): World {
   const world = World.withTwo({ sessionTtlMs: 2 * HOUR_MS }).governedBy(ALICE);
   world.does(
@@ -66,7 +66,7 @@ function worldWithCalls(): World {
 
 const listed = (chat: ChatMachine) => runQuery(chat, keyFor(ALICE), 'groups');
 
-test('a backup keeps groups, the opt-out and waiting messages', async () => {
+test("a backup keeps groups, a person's opt-out from urgent messages, and urgent messages that are still paging", async () => {
   const world = worldWithCalls();
   const { chat } = await load(await backupOf(world));
   expect(listed(chat)).toEqual(listed(world.state));
@@ -74,7 +74,7 @@ test('a backup keeps groups, the opt-out and waiting messages', async () => {
   expect(allowsUrgent(chat, keyFor(BOB))).toBe(false);
 });
 
-test('an export keeps groups, their mentions, the opt-out and final states, and its import calls nobody', async () => {
+test('an export keeps groups, group mentions, opt-outs and the final states of urgent messages, and importing it pages nobody', async () => {
   const { chat, folder, told } = await imported({ all: jsonl(...(await exported(await backupOf(worldWithCalls())))) });
   expect(await groupsIn(folder)).toEqual([
     {
@@ -108,12 +108,12 @@ test('an export keeps groups, their mentions, the opt-out and final states, and 
   expect(JSON.stringify(events)).not.toContain('called');
 });
 
-test('the recorded export of 0.4.0 imports', async () => {
+test('the recorded export of 0.4.0 can be imported', async () => {
   const all = readFileSync(require.resolve('../../../e2e/releases/recorded/0.4.0/export.jsonl'));
   expect((await imported({ all })).messages.length).toBeGreaterThan(0);
 });
 
-test('a group gets a free name, and loses the members that it cannot have', async () => {
+test('an imported group is renamed if its name is not available, and loses members that a group cannot have, such as bots', async () => {
   const { folder, report } = await imported({
     all: jsonl(
       { type: 'person', nick: 'ci', role: 'bot' },
@@ -141,12 +141,12 @@ test.each([
   [[{ name: 'a', fallback: { name: 'b', afterMinutes: 5 } }], /another group/],
   [[{ name: 'a', managers: many(17) }], /more than 16/],
   [many(257).map((name) => ({ name })), /at most 256/],
-])('invalid groups end the import (%#)', async (groups, error) => {
+])('invalid groups make the import fail (case %#)', async (groups, error) => {
   const all = jsonl({ type: 'person', nick: 'ann' }, ...groups.map((one) => ({ type: 'group', ...one })));
   await expect(imported({ all })).rejects.toThrow(error);
 });
 
-test('a Slack import writes handles, creates the groups of usergroups.json, and reports the others', async () => {
+test('a Slack import converts group mentions to handles, creates the groups in usergroups.json, and reports the other groups', async () => {
   const element = { type: 'rich_text_section', elements: [{ type: 'usergroup', usergroup_id: 'S2' }] };
   const { said, told, report, folder } = await imported({
     'users.json': [
@@ -174,7 +174,7 @@ test('a Slack import writes handles, creates the groups of usergroups.json, and 
   expect(told).toContain('the group "devs" is not created, as the export does not list its members');
 });
 
-test.each([true, false])('whether mails have the texts of messages survives an export and import (%s)', async (on) => {
+test.each([true, false])('the setting for including message texts in mails survives an export and import (on: %s)', async (on) => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, { type: 'mail-texts', on });
   const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });

@@ -34,7 +34,7 @@ export const OPTIONS = {
   downloads: downloadsWith({}),
 };
 
-/** Imports the file `all`, or else the folder with these files as a Slack export. A list is written as JSON. */
+/** Imports the file named `all` if there is one, and otherwise all files as a Slack export. A file given as an array is written as JSON. */
 export async function imported(
   files: Record<string, string | Buffer | object[]>,
   nick?: string,

@@ -4,7 +4,7 @@ import { downloadsWith } from './imported';
 const FILE = { url: 'https://files.slack.com/F1', maxBytes: 10 };
 const status = (code: number, headers = {}) => new Response(null, { status: code, headers });
 
-/** Downloads from a Slack that gives these responses, and then becomes unreachable. */
+/** Creates a downloader for a fake Slack that gives these responses and then becomes unreachable. */
 function slackWith(responses: Response[], folder = newFolder()) {
   const log: unknown[] = [];
   const downloads = downloadsWith({

@@ -256,7 +256,7 @@ test('a room imported from Slack keeps its latest pins', async () => {
   expect(report).toContain('pins: 52 read, 50 imported, 2 skipped');
 });
 
-test('files and photos come from the export or from Slack, and a missing file leaves its name', async () => {
+test('files and photos are taken from the export or downloaded from Slack, and a missing file is replaced by its name', async () => {
   const file = (id: string, size = 3) => ({
     id,
     name: `${id}.txt`,
@@ -389,7 +389,7 @@ test('a good copy of a file is found in any attachments folder, and a failed one
   expect(await contents(online.folder)).toEqual(['one', 'new', 'new', page, 'cut']);
 });
 
-test('guests keep their end dates, and one whose date has passed gets no link', async () => {
+test('imported guests keep their end dates, and a guest whose date has passed gets no invitation link', async () => {
   const guest = (id: string, guest_expiration_ts: number) => ({
     id,
     is_restricted: true,
@@ -407,7 +407,7 @@ test('guests keep their end dates, and one whose date has passed gets no link', 
   expect(lines[0]).toMatch(/end date has passed: past$/);
 });
 
-test('links to imported messages lead to them without disclosing private names, and the others are counted', async () => {
+test('Slack links to imported messages are converted without disclosing private room names, and other Slack links are counted in the report', async () => {
   const link = (channel: string, at: number) => `https://x.slack.com/archives/${channel}/p171593820${at}000000`;
   const post = (at: number, text: string) => ({ user: 'U1', ts: `171593820${at}.000000`, text });
   const { messages, folder, chat, report } = await imported(
@@ -445,7 +445,7 @@ test('links to imported messages lead to them without disclosing private names, 
   expect(JSON.stringify(world.join(BOB, 'G1'))).not.toContain('secret');
 });
 
-describe('of the authors in a Slack export,', () => {
+describe('for authors in a Slack export who get no active account,', () => {
   const files = {
     'users.json': [...users, { id: 'U2', name: 'gone', deleted: true }, { id: 'U3', name: 'app', is_bot: true }],
     'channels.json': [{ id: 'C1', name: 'a', members: ['U1'] }],
@@ -457,7 +457,7 @@ describe('of the authors in a Slack export,', () => {
     ),
   };
 
-  test('each can be ignored and erased, also after a further export', async () => {
+  test('each can be ignored and erased, even after another export and import', async () => {
     const first = await imported(files, 'ann');
     const records = await exported(first.folder);
     expect(records).toContainEqual(expect.objectContaining({ realName: 'Vi Sitor', role: 'guest', removed: true }));
@@ -471,14 +471,14 @@ describe('of the authors in a Slack export,', () => {
     }
   });
 
-  test('all lose their old messages to retention', async () => {
+  test('retention deletes their old messages', async () => {
     const world = worldOf((await imported(files, 'ann')).chat);
     world.does(ALICE, { type: 'retain', room: 'a', ageMs: 86_400_000, confirmed: true });
     world.sweep(1);
     expect(world.state.roomNamed('a')?.floor.index).toBe(4);
   });
 
-  test('only an integration can continue as a webhook', async () => {
+  test('only an integration can be turned into a webhook', async () => {
     const world = worldOf((await imported(files, 'ann')).chat);
     const add = (nick: string) =>
       verdicts(world.does(ALICE, { type: 'add-webhook', nick, room: 'a', renew: false, code: code(nick) }));
@@ -525,7 +525,7 @@ describe('a link to a message of a private channel', () => {
   test.each([
     ['the name of another room', 'G1'],
     ['too long for a name', 'G'.repeat(300)],
-  ])('leads there even if its ID is %s', async (_, id) => {
+  ])("still leads to the message if the channel's ID is %s", async (_, id) => {
     const { messages, chat } = await importWith(id, linkTo(id));
     const rooms = messages.slice(1).map(({ text }) => restored(chat).roomNamed(text.split('/')[2] ?? '')?.name);
     expect(rooms).toEqual(['secret', 'secret']);
@@ -552,7 +552,7 @@ test('an unlisted person who also posted through an app becomes a guest, and a b
   expect(['visitor', 'slackbot'].map((nick) => chat.personNamed(nick)?.role)).toEqual(['guest', 'bot']);
 });
 
-test("an uploaded file that is named like a day's messages is imported as a file", async () => {
+test("an uploaded file that is named like a day's message file is imported as a file, not as messages", async () => {
   const { report } = await imported({
     'users.json': users,
     'channels.json': [{ id: 'C1', name: 'a' }],
@@ -564,7 +564,7 @@ test("an uploaded file that is named like a day's messages is imported as a file
   expect(skippedIn(report)).toEqual(['1 in a folder of no listed channel']);
 });
 
-test("the report has no control characters from a channel's ID", async () => {
+test("the import report contains no control characters from a channel's ID", async () => {
   const topic = { value: 'https://x.slack.com/archives/C9/p1715938200000000' };
   const { report } = await imported({
     'users.json': users,

@@ -1,16 +1,16 @@
-/** A setting that an export forgets returns to its default without a word, so each table needs a decision. */
+/** If an export omits a setting, an import silently resets it to its default. So each table must be listed here as exported or not. */
 
 import { TABLES } from '../../../../src/chat/snapshot';
 
-/** What users have set or written in these tables is in the records of an export, or follows from them. */
+/** Tables whose user data is in the records of an export, or can be derived from them. */
 const EXPORTED = `people rooms credentials lastCredential permissions files ownBudgets pins threads profiles identities emailAddresses
   guestEndDates branding chatRetention userGroups urgentOptOuts mailService alertGroups heartbeats`;
-/** An export has their result: it lacks what was deleted. */
+/** Tables of deletions and erasures. An export reflects them by leaving out what was deleted. */
 const APPLIED = 'deletedMessages replacedTexts movedFloors erasedAuthors deletedFiles erasures';
-/** About the running cluster, or about something that is under way. */
+/** Tables that describe the running cluster or operations in progress, and so are not exported. */
 const TRANSIENT = `sessions endedSessions usedKeys pushSender identityProvider terminals alerts lastBackup backupReports incidents
   accountRequests alarms deviceLinks urgentMessages urgentAllowances letters notificationTests monitorAlerts alertCards exportGrants`;
-/** docs/reference/export.md tells users that these are left out. Of the settings, the time zone is kept. */
+/** Tables that docs/reference/export.md documents as left out. The time zone is the only personal setting that is exported. */
 const LEFT_OUT = `grants markers conversationMarkers threadReaders markedReplies inbox settled outsideMentions reminders settings locks
   subscribers mailboxes joinLinks`;
 

@@ -26,7 +26,9 @@ const DAY_MS = 86_400_000;
 const time = '2024-05-17T09:30:00.000Z';
 const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick: 'bob', text: 'hi', ...more });
 
-/** An import gives out numbers of its own, so only `fenceAbove` differs in its export. */
+/**
+ * Returns the records that are expected after importing and exporting again. Only `fenceAbove` may differ, as an import chooses its own.
+ */
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
 describe('in JSON Lines exports and imports,', () => {
@@ -49,7 +51,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect([...chat.people.values()].map(({ role }) => role)).toEqual(['admin', 'guest', 'guest']);
   });
 
-  test("the hash of an erased person's address is kept, and shown to nobody", async () => {
+  test("the hash of an erased person's email address is kept, and shown to nobody", async () => {
     const world = World.withTwo().governedBy(ALICE);
     world.does(ALICE, { type: 'set-email', who: 'bob', email: 'bob@example.org' });
     world.does(ALICE, { type: 'erase-person', who: 'bob', confirmed: true });
@@ -91,7 +93,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(report.join()).toContain('1 skipped: the target of a synod:// link');
   });
 
-  test('an export leaves out the alerts to admins', async () => {
+  test('an export leaves out the health notices for admins', async () => {
     const world = new World().governedBy(ALICE);
     world.open(ALICE, 'alice');
     const { events } = world.apply({ type: 'announce', key: 'disks', after: 0, announced: [], text: 'nearly full' });
@@ -170,7 +172,7 @@ describe('in JSON Lines exports and imports,', () => {
     await expect(imported({ all: jsonl(...records, twin) })).rejects.toThrow(/same email/);
   });
 
-  test("photos and the chat's name, icon and permissions survive, and what is no picture is left out", async () => {
+  test("photos and the chat's name, icon and permissions are kept, but files that are not images are left out", async () => {
     const data = btoa(`RIFF1234WEBP${'x'.repeat(70_000)}`);
     const kept = [
       { type: 'chat', name: 'Acme', icon: data, permissions: { invite: 'admins', deleteHistory: 'moderators' } },
@@ -205,7 +207,7 @@ describe('in JSON Lines exports and imports,', () => {
     );
   });
 
-  test('an imported export gives the same export, which lacks deleted messages', async () => {
+  test('exporting an imported export gives the same records, without the deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
     const profile = { name: 'Alice 李', realName: 'Alice Li', title: 'CTO', timeZone: 'Asia/Tokyo' };
     world.open(id(3), 'mallory');
@@ -262,7 +264,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'indexes', 'lock', 'parts', 'points', 'snapshots']);
   });
 
-  test('pins come back, except those that were removed', async () => {
+  test('pins are kept, except those that were removed', async () => {
     const world = World.withTwo().governedBy(ALICE);
     for (const index of [1, 2]) {
       const { position = 0 } = world.say(BOB, 'lobby', 'text').events[0] ?? {};
@@ -303,7 +305,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(chat.nickOf(chat.credentialWithHash(code('alerts'))?.owner ?? '')).toBe('alerts');
   });
 
-  test('passkeys come back, and recovery codes are not exported', async () => {
+  test('passkeys are kept, but recovery codes are not exported', async () => {
     const world = World.withTwo();
     world.does(BOB, addPasskey(1), { type: 'add-recovery-code', code: code('paper') });
     const all = jsonl(...(await exported(await backupOf(world))));
@@ -408,7 +410,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(records[2]).not.toHaveProperty('target');
   });
 
-  test('the replies of a deleted root stay one thread, under the first of them', async () => {
+  test('the replies to a deleted message stay in one thread, which the first reply now starts', async () => {
     const { folder } = await imported({
       all: jsonl(
         message({ id: 8, target: 7, threadOnly: true }),
@@ -558,7 +560,7 @@ describe('in JSON Lines exports and imports,', () => {
     ['an earlier username', [{ type: 'person', nick: 'a', otherNicks: [...'bcdef'] }]],
     ['the end date', [{ type: 'person', nick: 'a', until: time }]],
     ['the e-mail address of a bot', [{ type: 'person', nick: 'a', role: 'bot', email: 'a@example.org' }]],
-  ])('the report counts "%s"', async (what, records) => {
+  ])('the import report counts the skipped item "%s"', async (what, records) => {
     const { report } = await imported({ all: jsonl(...records) });
     expect(report.filter((line) => line.includes('skipped:'))).toEqual([expect.stringContaining(`1 skipped: ${what}`)]);
   });
@@ -570,7 +572,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(messages[0]?.text).toBe('a\nb\nc');
   });
 
-  test('whatever names and texts come in, the chat gets only valid ones', () => {
+  test('arbitrary names and texts in the input result only in valid names and texts in the chat', () => {
     const any = fc.oneof(fc.string({ unit: 'binary', minLength: 1 }), fc.string({ minLength: 1, size: 'medium' }));
     const property = fc.property(any, any, any, (room, nick, text) => {
       const record = { type: 'message', room, nick, text, time: 0, kind: 'message' } as const;
@@ -613,7 +615,7 @@ describe('in JSON Lines exports and imports,', () => {
   });
 });
 
-test('sorting on disk gives what a stable sort in memory gives', () => {
+test("the import's on-disk sort gives the same order as a stable sort in memory", () => {
   const items = Array.from({ length: 500 }, (_, item) => ({ key: (item * 7919) % 23, item }));
   const folder = newFolder();
   const sorter = new Sorter<number>(folder, 400);

@@ -21,7 +21,7 @@ const MINUTE_MS = 60_000;
 const WELL = report();
 const withFree = (gib: number) => withThird({ disk: { freeBytes: gib * GIB, sizeBytes: 100 * GIB } });
 
-/** A leader's announcer, and the chat that applies what it says. */
+/** A leader's announcer of health notices, together with the chat that applies its log entries. */
 class Watch {
   readonly world: World;
   announcer = new Announcer();
@@ -36,7 +36,7 @@ class Watch {
     return this.world.history.flatMap(({ kind, nick, text }) => (kind === 'message' && nick === '_synod' ? text : []));
   }
 
-  /** @returns the messages that the admin gets while the cluster is like this */
+  /** Lets time pass while the cluster is in the state `found`, and returns the messages that the admin gets meanwhile. */
   during(ms: number, found: ClusterReport): readonly string[] {
     const { world } = this;
     const [checks, before] = [checked(found), this.messages.length];
@@ -77,7 +77,7 @@ test('a dead host causes one health notice for all its processes within two minu
   expect(watch.during(60 * MINUTE_MS, WELL)).toEqual([]);
 });
 
-test('a health notice that began beside a server of 0.4.0 is a plain message, and so is its end after the upgrade', () => {
+test('a health notice that began while a server still ran 0.4.0 is a plain message, and so is its resolution after the upgrade', () => {
   const watch = new Watch(VERSION_0_5 - 1);
   expect(watch.during(2 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([
     'Health notice: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
@@ -153,7 +153,7 @@ test.each([1, 2, 5, 30, 200])(
   },
 );
 
-test('a restart soon after an incident is over raises no second health notice', () => {
+test('a restart soon after an outage was resolved causes no second health notice', () => {
   const watch = new Watch();
   expect([...watch.during(2 * MINUTE_MS, WITHOUT_NODE_3), ...watch.during(MINUTE_MS, WELL)]).toHaveLength(2);
   expect(watch.during(CHECK_MS, WITHOUT_NODE_3)).toEqual([]);

@@ -123,7 +123,7 @@ test.each<[string, ClusterReport]>([
     'a certificate of twelve hours is due for renewal',
     withAll({}, () => ({ certificate: { fromMs: NOW_MS - DAY_MS / 3, untilMs: NOW_MS + DAY_MS / 6 } })),
   ],
-])('the health checks raise no alarm if %s', (_, found) => expect(failing(found)).toEqual([]));
+])('no health check fails if %s', (_, found) => expect(failing(found)).toEqual([]));
 
 test('if hosts cannot reach their public URLs, a dead gateway is still detected by a probe from its own host', () => {
   const found = withAll({}, ({ isLocal }, from) => (!isLocal || from === 2) && NO_ANSWER);
@@ -155,7 +155,7 @@ test.each<[string, readonly BackupHealth[], readonly string[]]>([
   expect(failing(found, { backup })).toEqual(warnings.map((text) => `warning: ${text}`));
 });
 
-test('a dead server is not listed again for each balancer that misses it', () => {
+test('a dead server is reported once, not again for each balancer that cannot reach it', () => {
   const found = withBalancer({ ...SERVING, connected: [1, 2] }, WITHOUT_NODE_3);
   expect(failing(found).filter((text) => text.includes('server 3'))).toEqual([
     'problem: server 3 on node3 does not answer',

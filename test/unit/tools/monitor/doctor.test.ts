@@ -19,7 +19,7 @@ const PORTS = ['tcp://a:1', 'tcp://a:2'].map((address) => ({
   domain: 'servers' as const,
 }));
 
-/** The doctor's complaints if server 3 has these properties. */
+/** Returns the findings of `synod doctor` if server 3 has these properties. */
 function found(third: Partial<Host>, all: Partial<Host> = {}): readonly string[] {
   const well = { checkup: WELL, clock: { aheadMs: 0, errorMs: 0 } };
   const servers = [1, 2, 3].map((id) => ({
@@ -35,7 +35,7 @@ function found(third: Partial<Host>, all: Partial<Host> = {}): readonly string[]
     .map(({ level, text }) => `${level}: ${text}`);
 }
 
-/** The doctor's complaints about this examination. */
+/** Returns the findings of `synod doctor` for this examination. */
 function diagnosed(more: Partial<Examination>): readonly string[] {
   const hosts = [{ name: 'this host', isServer: false, checkup: WELL }];
   return diagnose({ hosts, ports: [], checks: [], chatHosts: [], electionTimeoutMs: 400, ...more })
@@ -134,7 +134,7 @@ test('synod doctor blames the clock that differs from the majority, and does not
   expect(found({ clock: { aheadMs: 1500, errorMs: 700 } })).toEqual([]);
 });
 
-test('the doctor shows the round trips between servers, and advises a timeout that it then accepts', () => {
+test('synod doctor shows the round trips between servers, and recommends an election timeout that passes its own check', () => {
   const distance = (ms: number, electionTimeoutMs: number) => {
     const trips = [
       [

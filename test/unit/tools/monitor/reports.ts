@@ -21,14 +21,14 @@ export const CONFIG: ClusterConfig = {
   gateway: { host: '127.0.0.1', port: 6667, webPort: 6680, proxies: [] },
 };
 
-/** A certificate of 90 days. */
+/** Returns a certificate with a lifetime of 90 days that expires in `days` days. */
 export function expiringIn(days: number): Probe['certificate'] {
   return { fromMs: NOW_MS + (days - 90) * DAY_MS, untilMs: NOW_MS + days * DAY_MS };
 }
 
 export const NO_ANSWER = { status: 0, error: 'timeout', certificate: undefined };
 
-/** @param change says how a probe of the server `from` differs from a good one */
+/** Returns how a probe made by the server `from` differs from a successful one. */
 export type ChangeProbe = (probe: Probe, from: number) => Partial<Probe> | false;
 
 export function server(id: number, fields: Partial<ServerStatus> = {}, change?: ChangeProbe): ServerStatus {
@@ -66,7 +66,7 @@ export function server(id: number, fields: Partial<ServerStatus> = {}, change?: 
   };
 }
 
-/** The report that a server gets, which has no key for the balancers. */
+/** Builds the cluster report as a server would collect it. A server has no key for querying the balancers. */
 export function report(fields: Partial<ClusterReport> = {}): ClusterReport {
   const balancer = { phase: 'not-queried' } as const;
   const balancers = IDS.map((id) => ({ id, ...balancer }));
