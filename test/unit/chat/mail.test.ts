@@ -69,7 +69,7 @@ describe('an email address that single sign-on has verified', () => {
     expect(addressOf(world, BOB)).toBe(email);
   });
 
-  test('is the only kind that needs no confirmation: an address that an admin has set does not count as verified', () => {
+  test('does not include an address that an admin has set, which still needs a confirmation', () => {
     const world = withGateways();
     world.does(FIRST, offer());
     world.does(ALICE, { type: 'set-email', who: 'bob', email });

@@ -40,7 +40,7 @@ describe('the gateway that sends push notifications', () => {
     expect(verdicts(world.does(GATEWAY, { type: 'join', room: 'lobby' }))).toEqual(['not-invited']);
   });
 
-  test('is only one at a time, and another gateway takes over when it disconnects', () => {
+  test('is the only sender, until it disconnects and another gateway takes over', () => {
     const world = withSender();
     world.open(OTHER_GATEWAY, '', AS_GATEWAY);
     expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['not-allowed']);

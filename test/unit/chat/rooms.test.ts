@@ -78,7 +78,7 @@ describe('a room', () => {
     ['a nick that is taken', { type: 'nick', nick: 'BOB' }, 'nick-in-use'],
     ['an invalid nick', { type: 'nick', nick: '' }, 'bad-nick'],
     ['a message to an unknown nick', direct('carol', 'x'), 'no-such-nick'],
-  ] as const)("refuses %s, and only advances the session's sequence number", (_, command, code) => {
+  ] as const)("refuses %s, which changes nothing except the session's sequence number", (_, command, code) => {
     const world = World.withTwo();
     const { position } = world.state;
     const applied = world.does(ALICE, command);

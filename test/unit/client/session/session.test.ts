@@ -273,7 +273,7 @@ describe('when a client resumes its session,', () => {
     expect(script.welcome().look()).toEqual([]);
   });
 
-  test('a client that was disconnected for reading too slowly reports that, and fetches what it missed', () => {
+  test('a client that fell behind because it read too slowly reports that, and fetches what it missed', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();

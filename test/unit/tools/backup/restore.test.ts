@@ -49,7 +49,7 @@ function talked(): World {
   return world;
 }
 
-test('the log ID that a restore creates marks the chat as continuing a backup, except for the first restore of an import', async () => {
+test('a chat that is started from an import does not count as restored from a backup, but a later restore of it does', async () => {
   const continues = async (logId: string) => {
     const world = talked();
     world.state.logId = logId;
