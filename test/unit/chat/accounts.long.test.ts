@@ -171,13 +171,16 @@ describe('the last admin', () => {
     ['remove', remove, 'session-gone'],
     ['recover', recover, 'session-gone'],
     ['demote', (who: string) => role(who, 'member'), 'missing-role'],
-  ])('is the one whose command is logged first when two admins try to %s each other at the same time', (_, against, second) => {
-    const world = team();
-    world.does(ALICE, role('bob', 'admin'));
-    const done = world.apply(world.group(BOB, against('alice')), world.group(ALICE, against('bob')));
-    expect(verdicts(done)).toEqual(['ok', second]);
-    expect([world.state.isAdmin(keyFor(BOB)), world.state.sessions.has(BOB)]).toEqual([true, true]);
-  });
+  ])(
+    'is the one whose command is logged first when two admins try to %s each other at the same time',
+    (_, against, second) => {
+      const world = team();
+      world.does(ALICE, role('bob', 'admin'));
+      const done = world.apply(world.group(BOB, against('alice')), world.group(ALICE, against('bob')));
+      expect(verdicts(done)).toEqual(['ok', second]);
+      expect([world.state.isAdmin(keyFor(BOB)), world.state.sessions.has(BOB)]).toEqual([true, true]);
+    },
+  );
 });
 
 describe("admin rescue with a server's key", () => {

@@ -112,12 +112,15 @@ describe('reporting a device as stolen after the device that added it has signed
     ['more than 30 days ago', 31 * DAY_MS, {}, 'in'],
     ['more than 30 days ago, but after the theft began', 31 * DAY_MS, { since: DAY_MS }, 'account-unconfirmed'],
     ['before the theft began', DAY_MS, { since: DAY_MS + 1 }, 'in'],
-  ])("%s revokes the signed-out device's invitee only if the sign-out falls within the period of the theft", (_, afterMs, more, outcome) => {
-    const world = imitated();
-    world.timeMs += afterMs;
-    expect(verdicts(world.does(BOB, remove('phone 2', { stolen: true, ...more })))).toEqual(['ok']);
-    expect(world.knock(EVE, '')).toBe(outcome);
-  });
+  ])(
+    "%s revokes the signed-out device's invitee only if the sign-out falls within the period of the theft",
+    (_, afterMs, more, outcome) => {
+      const world = imitated();
+      world.timeMs += afterMs;
+      expect(verdicts(world.does(BOB, remove('phone 2', { stolen: true, ...more })))).toEqual(['ok']);
+      expect(world.knock(EVE, '')).toBe(outcome);
+    },
+  );
 
   test('spares the credentials of the signed-out device if that device also added the one that reports the theft', () => {
     const world = imitated();
@@ -219,22 +222,25 @@ describe('when an imported account has not been claimed yet,', () => {
     ['kaz', ''],
     ['ken-adams', ''],
     ['kenny', 'ken adams'],
-  ])('using a join link with the username %s (full name: %s) requests that account, and an admin can confirm the request', (nick, fullName) => {
-    const world = imported();
-    const join = (device: string) => world.knock(device, nick, { ...asKen, fullName });
-    expect([KEN, KEN, OTHER].map(join)).toEqual(new Array(3).fill('account-requested'));
-    const ids = waiting(world).map((row) => row.id);
-    expect(verdicts(world.does(ALICE, confirm(ids), confirm(ids.slice(0, 1)), confirm(ids.slice(1))))).toEqual([
-      'not-allowed',
-      'ok',
-      'no-such-person',
-    ]);
-    expect([join(KEN), world.state.personOf(keyFor(KEN)), world.knock(OTHER, '')]).toEqual([
-      'in',
-      keyFor(id(99)),
-      'not-invited',
-    ]);
-  });
+  ])(
+    'using a join link with the username %s (full name: %s) requests that account, and an admin can confirm the request',
+    (nick, fullName) => {
+      const world = imported();
+      const join = (device: string) => world.knock(device, nick, { ...asKen, fullName });
+      expect([KEN, KEN, OTHER].map(join)).toEqual(new Array(3).fill('account-requested'));
+      const ids = waiting(world).map((row) => row.id);
+      expect(verdicts(world.does(ALICE, confirm(ids), confirm(ids.slice(0, 1)), confirm(ids.slice(1))))).toEqual([
+        'not-allowed',
+        'ok',
+        'no-such-person',
+      ]);
+      expect([join(KEN), world.state.personOf(keyFor(KEN)), world.knock(OTHER, '')]).toEqual([
+        'in',
+        keyFor(id(99)),
+        'not-invited',
+      ]);
+    },
+  );
 
   test('a matching first name requests the account only if no full name was imported', () => {
     const world = imported();

@@ -148,7 +148,11 @@ describe('when a member has joined with one of two join links,', () => {
     ['removing another member revokes both links', remove('bob'), [ENDED, ENDED]],
     ['erasing that member revokes both links', { type: 'erase-person', who: 'eve', confirmed: true }, [ENDED, ENDED]],
     ['making that member a guest revokes the used link', { type: 'make-guest', who: 'eve', until: 0 }, [ENDED, OPEN]],
-    ['an admin can remove that member and keep both links', { type: 'remove-keeping-links', who: 'eve', text: '' }, [OPEN, OPEN]],
+    [
+      'an admin can remove that member and keep both links',
+      { type: 'remove-keeping-links', who: 'eve', text: '' },
+      [OPEN, OPEN],
+    ],
     ['removing a bot revokes neither link', remove('robot'), [OPEN, OPEN]],
     ['removing an invitee who never joined revokes neither link', remove('tom'), [OPEN, OPEN]],
   ])('%s', (_, command, outcomes) => {

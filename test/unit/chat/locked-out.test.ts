@@ -133,16 +133,19 @@ describe.each(SCENARIOS)("a member's %s", (name, start) => {
     expect(pagesIn(pass(world, 2 * HOUR_MS))).not.toEqual([]);
   });
 
-  test.each(Object.entries(LOCK_OUTS))('will page nobody and leave no scheduled work once the member is %s', (_, lockOut) => {
-    const world = withMax();
-    start(world);
-    lockOut(world);
-    expect(listedFor(world, CAROL)).toEqual([]);
-    // The first sweep comes late, so that the next page is due in it.
-    expect(pagesIn(world.sweep(6 * MINUTE_MS))).toEqual([]);
-    expect(pass(world, 2 * HOUR_MS).events).toEqual([]);
-    expect(sweepDue(world.state, world.timeMs)).toBe(false);
-  });
+  test.each(Object.entries(LOCK_OUTS))(
+    'will page nobody and leave no scheduled work once the member is %s',
+    (_, lockOut) => {
+      const world = withMax();
+      start(world);
+      lockOut(world);
+      expect(listedFor(world, CAROL)).toEqual([]);
+      // The first sweep comes late, so that the next page is due in it.
+      expect(pagesIn(world.sweep(6 * MINUTE_MS))).toEqual([]);
+      expect(pass(world, 2 * HOUR_MS).events).toEqual([]);
+      expect(sweepDue(world.state, world.timeMs)).toBe(false);
+    },
+  );
 
   test('will keep paging after the identity provider has suspended the member only if a webhook is the sender', () => {
     const world = withMax();

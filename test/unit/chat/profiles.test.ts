@@ -182,9 +182,12 @@ describe('when the user bob has the display name bobby and the full name Bob Oka
     ['Bob I', '@Bob I agree', '@Bob=bob', /write @alice$/],
     ['Bob van Dyke', '@Bob van Dyke hi', '@Bob van Dyke=alice', /bobby was not notified; write @bob/],
     ['bob please', '@bob please sign', '@bob=bob', /fits several.*write @alice$/],
-  ])('and the user alice has the display name %j, the sender of %j is told who was not notified', (name, text, found, told) => {
-    expect(mention(name, text)).toMatchObject({ found, told: expect.stringMatching(told) });
-  });
+  ])(
+    'and the user alice has the display name %j, the sender of %j is told who was not notified',
+    (name, text, found, told) => {
+      expect(mention(name, text)).toMatchObject({ found, told: expect.stringMatching(told) });
+    },
+  );
 
   test('a search finds that user by the full name', () => {
     const { state } = mention('', '');

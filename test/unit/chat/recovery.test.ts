@@ -212,19 +212,22 @@ describe("after a thief has recovered a second admin's account and used its reco
   test.each<[string, Command]>([
     ['alice', RECOVER],
     ['bob', REPORT],
-  ])('the response of %s to the theft signs the second account out, so that confirming it cannot return it to the thief', (who, command) => {
-    const team = takenOver();
-    team.as('taken', {
-      type: 'remove-device',
-      device: team.state.credentialsOf(team.keyOf('carl'))[0]?.name ?? '',
-      stolen: false,
-    });
-    team.as(who, command);
-    expect(team.noticeOfAdmins).toContain('/people recover carl');
-    team.confirmsAll('alice');
-    expect(team.knock(id(2), '')).toBe('device-removed');
-    expect(team.effect()).toMatchObject([{ name: 'carl', status: 'recovered' }]);
-  });
+  ])(
+    'the response of %s to the theft signs the second account out, so that confirming it cannot return it to the thief',
+    (who, command) => {
+      const team = takenOver();
+      team.as('taken', {
+        type: 'remove-device',
+        device: team.state.credentialsOf(team.keyOf('carl'))[0]?.name ?? '',
+        stolen: false,
+      });
+      team.as(who, command);
+      expect(team.noticeOfAdmins).toContain('/people recover carl');
+      team.confirmsAll('alice');
+      expect(team.knock(id(2), '')).toBe('device-removed');
+      expect(team.effect()).toMatchObject([{ name: 'carl', status: 'recovered' }]);
+    },
+  );
 
   test('the second account is only suspended, not signed out, if an honest admin has since recovered it again', () => {
     const team = takenOver();
@@ -305,13 +308,16 @@ describe('recovering the account of an admin whose device was stolen', () => {
   test.each([
     ['before the team came', 0, ['max', 'tina']],
     ['after the promotion', 41 * DAY_MS, []],
-  ])('with a theft time %s suspends the accounts that the stolen device invited or promoted since then', (_, since, expected) => {
-    const team = new Team();
-    team.as('phone', role('max', 'admin'));
-    team.timeMs += 2 * DAY_MS;
-    team.as('alice', { type: 'recover-since', nick: 'bob', code: code('link'), since });
-    expect(team.suspended).toEqual(expected);
-  });
+  ])(
+    'with a theft time %s suspends the accounts that the stolen device invited or promoted since then',
+    (_, since, expected) => {
+      const team = new Team();
+      team.as('phone', role('max', 'admin'));
+      team.timeMs += 2 * DAY_MS;
+      team.as('alice', { type: 'recover-since', nick: 'bob', code: code('link'), since });
+      expect(team.suspended).toEqual(expected);
+    },
+  );
 
   test('with a theft time in the future is refused, because such a typing error would spare the thief', () => {
     const team = new Team();
@@ -510,32 +516,35 @@ describe('a device that signs out', () => {
 test.each([
   [VERSION_0_6, true],
   [VERSION_0_5, false],
-])('under protocol version %i, whether a recovery resets the settings that suppress pages and reports that is: %s', (version, isReset) => {
-  const team = new Team(version);
-  team.as(
-    'phone',
-    { type: 'join', room: 'ops' },
-    { type: 'join', room: 'news' },
-    say('@alice', 'hello'),
-    { type: 'level', room: 'ops', level: 'muted' },
-    { type: 'level', room: '@alice', level: 'mentions' },
-    { type: 'level', room: 'news', level: 'all' },
-    { type: 'allow-urgent', on: false },
-    { type: 'pause', minutes: 600 },
-    { type: 'quiet-hours', from: '00:00', to: '23:59', timeZone: 'UTC' },
-    { type: 'ignore', nick: 'alice', on: true },
-    { type: 'keyword', text: 'disk', on: true },
-  );
-  const settingsOf = ({ state }: Team) => ({
-    ...ownSettings(state, keyFor(BOB)),
-    levels: state.personNamed('bob')?.levels,
-    urgent: allowsUrgent(state, keyFor(BOB)),
-  });
-  const before = settingsOf(team);
-  team.as('alice', RECOVER);
-  const reset = { pausedUntil: 0, quietHours: undefined, ignored: [], urgent: true };
-  const levels = [{ room: 'news', level: 'all' }];
-  expect(settingsOf(team)).toEqual(isReset ? { ...before, ...reset, levels } : before);
-  const names = /urgent messages.*pause.*00:00 to 23:59.*1 ignored account.*2 rooms/;
-  expect(names.test(team.noticeOfBob ?? '')).toBe(isReset);
-});
+])(
+  'under protocol version %i, whether a recovery resets the settings that suppress pages and reports that is: %s',
+  (version, isReset) => {
+    const team = new Team(version);
+    team.as(
+      'phone',
+      { type: 'join', room: 'ops' },
+      { type: 'join', room: 'news' },
+      say('@alice', 'hello'),
+      { type: 'level', room: 'ops', level: 'muted' },
+      { type: 'level', room: '@alice', level: 'mentions' },
+      { type: 'level', room: 'news', level: 'all' },
+      { type: 'allow-urgent', on: false },
+      { type: 'pause', minutes: 600 },
+      { type: 'quiet-hours', from: '00:00', to: '23:59', timeZone: 'UTC' },
+      { type: 'ignore', nick: 'alice', on: true },
+      { type: 'keyword', text: 'disk', on: true },
+    );
+    const settingsOf = ({ state }: Team) => ({
+      ...ownSettings(state, keyFor(BOB)),
+      levels: state.personNamed('bob')?.levels,
+      urgent: allowsUrgent(state, keyFor(BOB)),
+    });
+    const before = settingsOf(team);
+    team.as('alice', RECOVER);
+    const reset = { pausedUntil: 0, quietHours: undefined, ignored: [], urgent: true };
+    const levels = [{ room: 'news', level: 'all' }];
+    expect(settingsOf(team)).toEqual(isReset ? { ...before, ...reset, levels } : before);
+    const names = /urgent messages.*pause.*00:00 to 23:59.*1 ignored account.*2 rooms/;
+    expect(names.test(team.noticeOfBob ?? '')).toBe(isReset);
+  },
+);

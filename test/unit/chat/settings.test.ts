@@ -93,11 +93,14 @@ test.each([
   ['26T23:00', '27T23:00', true],
   ['26T20:59', '26T21:01', true],
   ['27T22:00', '28T04:00', false],
-])('resuming notifications at %s UTC suspends quiet hours only for that night (at %s, paused: %s)', (resumed, now, expected) => {
-  const at = (time: string) => Date.parse(`2027-03-${time}Z`);
-  const quietHours = { from: '22:00', to: '07:00', resumedAt: at(resumed) };
-  expect(isPaused({ pausedUntil: 0, quietHours, timeZone: 'Europe/Paris' }, at(now))).toBe(expected);
-});
+])(
+  'resuming notifications at %s UTC suspends quiet hours only for that night (at %s, paused: %s)',
+  (resumed, now, expected) => {
+    const at = (time: string) => Date.parse(`2027-03-${time}Z`);
+    const quietHours = { from: '22:00', to: '07:00', resumedAt: at(resumed) };
+    expect(isPaused({ pausedUntil: 0, quietHours, timeZone: 'Europe/Paris' }, at(now))).toBe(expected);
+  },
+);
 
 test("setting quiet hours in another time zone keeps the person's own time zone, and resuming notifications keeps the quiet hours", () => {
   const world = World.withTwo();

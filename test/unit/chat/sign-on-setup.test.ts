@@ -50,15 +50,18 @@ class Chat extends World {
   }
 }
 
-test.each([[[NEW]], [['', NEW]]])('after the single sign-on issuer was changed to %j without confirmation, sign-ins are refused until the old issuer is back', (issuers) => {
-  const chat = new Chat();
-  for (const issuer of issuers) chat.moveTo(issuer);
-  expect(chat.accept('https://typo.example.org')).toEqual(['not-allowed']);
-  expect(chat.signIn('eve', OTHER)).toMatch(/has changed/);
-  expect(chat.health).toMatchObject([{ undecided: [OLD], linked: 1, checked: 0 }]);
-  chat.moveTo(OLD);
-  expect(chat.signIn('maria', PHONE)).toBe('maria');
-});
+test.each([[[NEW]], [['', NEW]]])(
+  'after the single sign-on issuer was changed to %j without confirmation, sign-ins are refused until the old issuer is back',
+  (issuers) => {
+    const chat = new Chat();
+    for (const issuer of issuers) chat.moveTo(issuer);
+    expect(chat.accept('https://typo.example.org')).toEqual(['not-allowed']);
+    expect(chat.signIn('eve', OTHER)).toMatch(/has changed/);
+    expect(chat.health).toMatchObject([{ undecided: [OLD], linked: 1, checked: 0 }]);
+    chat.moveTo(OLD);
+    expect(chat.signIn('maria', PHONE)).toBe('maria');
+  },
+);
 
 test('if an admin confirms that the new issuer has the same user IDs, people keep their accounts, and the next change needs a new confirmation', () => {
   const chat = new Chat();

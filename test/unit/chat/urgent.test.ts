@@ -97,11 +97,14 @@ describe('an urgent message', () => {
     expect(passMinutes(world, 3)).toEqual(['2: waiting carol,bob +leads']);
   });
 
-  test.each([[[]], [['alice']], [['outsider']]])('escalates at once if its group has nobody to page (members: %j)', (members) => {
-    const world = onCall();
-    world.does(ALICE, setGroup('oncall', ...members));
-    expect(posted(world, ALICE, urgent('@oncall'))).toEqual(['waiting carol +leads -oncall']);
-  });
+  test.each([[[]], [['alice']], [['outsider']]])(
+    'escalates at once if its group has nobody to page (members: %j)',
+    (members) => {
+      const world = onCall();
+      world.does(ALICE, setGroup('oncall', ...members));
+      expect(posted(world, ALICE, urgent('@oncall'))).toEqual(['waiting carol +leads -oncall']);
+    },
+  );
 
   test('in a conversation pages the other participants, except bots and people who ignore the sender', () => {
     const world = team();
@@ -380,13 +383,16 @@ describe('the `unreachable` query', () => {
     [[{ type: 'leave', room: 'lobby', text: '' }], 'outside', 'outside'],
     [[{ type: 'close' }], undefined, undefined],
     [[{ type: 'unsubscribe', endpoint: subscribing('phone').endpoint }, { type: 'close' }], 'no-device', 'no-device'],
-  ])('reports a group member who sent %j as %s for a plain message, and as %s for an urgent one', (commands, ...whys) => {
-    const world = withPhone();
-    world.does(BOB, ...commands);
-    expect([false, true].map((isUrgent) => unreachable(world, isUrgent, ['oncall']))).toEqual(
-      whys.map((why) => (why ? [`bob oncall ${why}`] : [])),
-    );
-  });
+  ])(
+    'reports a group member who sent %j as %s for a plain message, and as %s for an urgent one',
+    (commands, ...whys) => {
+      const world = withPhone();
+      world.does(BOB, ...commands);
+      expect([false, true].map((isUrgent) => unreachable(world, isUrgent, ['oncall']))).toEqual(
+        whys.map((why) => (why ? [`bob oncall ${why}`] : [])),
+      );
+    },
+  );
 
   test('reports invitees who have not joined, empty groups, and the paused recipient of a first direct message', () => {
     const world = onCall();

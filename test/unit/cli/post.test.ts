@@ -46,9 +46,12 @@ describe('an alert from synod post', () => {
     ]);
   });
 
-  test.each([{ resolve: true }, { severity: 'info' }, { alert: '' }] as const)('is refused without a key, for the flags %j', (flags) => {
-    expect(() => keyAndWords([], flags)).toThrow(/key/i);
-  });
+  test.each([{ resolve: true }, { severity: 'info' }, { alert: '' }] as const)(
+    'is refused without a key, for the flags %j',
+    (flags) => {
+      expect(() => keyAndWords([], flags)).toThrow(/key/i);
+    },
+  );
 });
 
 test.each([

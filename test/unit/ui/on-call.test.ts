@@ -41,10 +41,13 @@ describe('an urgent message that pages the user', () => {
     expect(rings(call(client()))).toMatchObject([{ isCall: true, how: 'bell', title: 'Urgent: bob in #lobby' }]);
   });
 
-  test.each([paused, muted])('is shown without ringing during a pause or in a muted room if the user has opted out of urgent messages', (client) => {
-    const optedOut = call(client().hear(news('urgent-setting', [{ on: false }])));
-    expect([rings(optedOut), currentCall(optedOut.chat)?.index]).toEqual([[], 2]);
-  });
+  test.each([paused, muted])(
+    'is shown without ringing during a pause or in a muted room if the user has opted out of urgent messages',
+    (client) => {
+      const optedOut = call(client().hear(news('urgent-setting', [{ on: false }])));
+      expect([rings(optedOut), currentCall(optedOut.chat)?.index]).toEqual([[], 2]);
+    },
+  );
 
   test('rings again at each repetition, but not twice for the same one', () => {
     const client = call(TestClient.online());

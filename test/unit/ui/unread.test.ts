@@ -29,10 +29,13 @@ function markers(client: TestClient, index: number, room = 'lobby'): TestClient 
 test.each([
   ['this device', 'laptop', 0],
   ['another device', 'phone', 1],
-])('the security notice about a credential that %s has created is unread only on the other devices', (_, maker, unread) => {
-  const client = coming(['lobby']).hear(message({ room: '@alice', index: 1, nick: 'sign-in', knownTo: [maker] }));
-  expect(room(client, '@alice')).toMatchObject({ unread });
-});
+])(
+  'the security notice about a credential that %s has created is unread only on the other devices',
+  (_, maker, unread) => {
+    const client = coming(['lobby']).hear(message({ room: '@alice', index: 1, nick: 'sign-in', knownTo: [maker] }));
+    expect(room(client, '@alice')).toMatchObject({ unread });
+  },
+);
 
 describe('a message from another user', () => {
   function elsewhere(fields: Parameters<typeof message>[0]) {

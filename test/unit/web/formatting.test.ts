@@ -17,14 +17,17 @@ test.each([
   ['**', '**two words |**', '**two words** |'],
   ['*', '***both|***', '***both*|**'],
   ['**', '***both*|**', '***both***|'],
-])('the shortcut for the Markdown marker %s turns %j into %j (| marks the cursor or selection)', (mark, before, after) => {
-  const [head = '', selected = '', tail] = before.split('|');
-  const draft = before.replaceAll('|', '');
-  const end = head.length + (tail === undefined ? 0 : selected.length);
-  const { from, to, text, cursor } = toggleEmphasis(draft, head.length, end, mark);
-  const marked = cursor === undefined ? `|${text}|` : `${text.slice(0, cursor)}|${text.slice(cursor)}`;
-  expect(draft.slice(0, from) + marked + draft.slice(to)).toBe(after);
-});
+])(
+  'the shortcut for the Markdown marker %s turns %j into %j (| marks the cursor or selection)',
+  (mark, before, after) => {
+    const [head = '', selected = '', tail] = before.split('|');
+    const draft = before.replaceAll('|', '');
+    const end = head.length + (tail === undefined ? 0 : selected.length);
+    const { from, to, text, cursor } = toggleEmphasis(draft, head.length, end, mark);
+    const marked = cursor === undefined ? `|${text}|` : `${text.slice(0, cursor)}|${text.slice(cursor)}`;
+    expect(draft.slice(0, from) + marked + draft.slice(to)).toBe(after);
+  },
+);
 
 test("pasted rich text becomes a Markdown link at the right place, even if the link's label occurs twice", () => {
   expect(withAddresses('not here,\nbut here.', [['not here,'], ['but '], ['here', 'https://a.org/(1)']])).toBe(

@@ -7,11 +7,14 @@ jest.mock('../../../../src/lib/machine', () => ({
   pause: async () => {},
 }));
 
-test.each([true, false])('a restore test right after an earlier one is reported as recorded only if the servers stored it (stored: %s)', async (records) => {
-  let succeededAt = 1000;
-  jest.mocked(requestHealth).mockImplementation(async (_config, _ids, _transport, report) => {
-    if (report && records) succeededAt += 1;
-    return [{ backups: [{ subject: 'test', problem: '', successAgeMs: 10, succeededAt }] }] as never;
-  });
-  expect(await recordSuccess({ servers: [] } as never, {} as never, 'test')).toBe(records);
-});
+test.each([true, false])(
+  'a restore test right after an earlier one is reported as recorded only if the servers stored it (stored: %s)',
+  async (records) => {
+    let succeededAt = 1000;
+    jest.mocked(requestHealth).mockImplementation(async (_config, _ids, _transport, report) => {
+      if (report && records) succeededAt += 1;
+      return [{ backups: [{ subject: 'test', problem: '', successAgeMs: 10, succeededAt }] }] as never;
+    });
+    expect(await recordSuccess({ servers: [] } as never, {} as never, 'test')).toBe(records);
+  },
+);

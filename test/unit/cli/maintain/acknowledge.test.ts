@@ -59,11 +59,14 @@ function setUp({ version = VERSION_0_6, user = ALICE, afterQuery = [] as Inciden
   return { open, printed: () => jest.mocked(print).mock.calls.flat() };
 }
 
-test.each([VERSION_0_5, VERSION_0_6])('synod acknowledge acknowledges and prints a logged data loss under protocol version %i', async (version) => {
-  const { open, printed } = setUp({ version });
-  await acknowledge({});
-  expect([printed(), open()]).toEqual([['acknowledged: one.'], []]);
-});
+test.each([VERSION_0_5, VERSION_0_6])(
+  'synod acknowledge acknowledges and prints a logged data loss under protocol version %i',
+  async (version) => {
+    const { open, printed } = setUp({ version });
+    await acknowledge({});
+    expect([printed(), open()]).toEqual([['acknowledged: one.'], []]);
+  },
+);
 
 test("a disk event that is logged after the command's query is neither acknowledged nor printed", async () => {
   const { open, printed } = setUp({ afterQuery: [loss('two')] });

@@ -39,14 +39,17 @@ test.concurrent.each<[string, boolean, number, (folder: string) => void]>([
 test.each([
   [true, expect.objectContaining({ status: EXIT.data })],
   [false, new Error('a write failed')],
-])('a failed write is reported as a lost data folder only if the folder is gone (gone: %s)', async (isGone, expected) => {
-  const dataDir = mkdtempSync(path.join(tmpdir(), 'synod-watch-'));
-  writeFileSync(path.join(dataDir, 'lock'), '');
-  // The write fails between two periodic checks of the folder.
-  const write = sleep(50).then(() => {
-    if (isGone) rmSync(dataDir, { recursive: true });
-    return new Error('a write failed');
-  });
-  expect(await watchFolder({ failed: write, close: async () => {} }, dataDir, () => false).failed).toEqual(expected);
-  rmSync(dataDir, { recursive: true, force: true });
-});
+])(
+  'a failed write is reported as a lost data folder only if the folder is gone (gone: %s)',
+  async (isGone, expected) => {
+    const dataDir = mkdtempSync(path.join(tmpdir(), 'synod-watch-'));
+    writeFileSync(path.join(dataDir, 'lock'), '');
+    // The write fails between two periodic checks of the folder.
+    const write = sleep(50).then(() => {
+      if (isGone) rmSync(dataDir, { recursive: true });
+      return new Error('a write failed');
+    });
+    expect(await watchFolder({ failed: write, close: async () => {} }, dataDir, () => false).failed).toEqual(expected);
+    rmSync(dataDir, { recursive: true, force: true });
+  },
+);

@@ -327,17 +327,20 @@ describe('when a client resumes its session,', () => {
         { kind: 'join', nick: 'alice' },
       ],
     ],
-  ])('a post of an ended session to a room that the user %s is reported as unconfirmed, and is not resent', (_, changes) => {
-    const script = new Script().online().deliver(ownJoin(1, 0)).post('a');
-    script.command({ type: 'say', room: 'Attic', text: 'elsewhere', kind: 'message' });
-    script.command({ type: 'say', room: '@bob', text: 'psst', kind: 'message' }).flush();
-    script.refused('session-gone').welcome().post('new').look();
-    const events = [ownJoin(2, 0, 'attic'), ...changes.map((change, at) => message(5 + at, 1, change))];
-    const read = script.page({ after: 1, through: 9, live: true, events }).look();
-    expect(eventsIn(read, 'error')).toMatchObject([{ id: 'a', code: 'unconfirmed' }]);
-    expect(groupsIn(read)).toMatchObject([{ firstSeq: 1, texts: ['elsewhere', 'psst', 'new'] }]);
-    expect(script.session.unconfirmedMessages).toBe(3);
-  });
+  ])(
+    'a post of an ended session to a room that the user %s is reported as unconfirmed, and is not resent',
+    (_, changes) => {
+      const script = new Script().online().deliver(ownJoin(1, 0)).post('a');
+      script.command({ type: 'say', room: 'Attic', text: 'elsewhere', kind: 'message' });
+      script.command({ type: 'say', room: '@bob', text: 'psst', kind: 'message' }).flush();
+      script.refused('session-gone').welcome().post('new').look();
+      const events = [ownJoin(2, 0, 'attic'), ...changes.map((change, at) => message(5 + at, 1, change))];
+      const read = script.page({ after: 1, through: 9, live: true, events }).look();
+      expect(eventsIn(read, 'error')).toMatchObject([{ id: 'a', code: 'unconfirmed' }]);
+      expect(groupsIn(read)).toMatchObject([{ firstSeq: 1, texts: ['elsewhere', 'psst', 'new'] }]);
+      expect(script.session.unconfirmedMessages).toBe(3);
+    },
+  );
 
   test("after a kick and the session's end, a pending post is reported unconfirmed and blocks no query", () => {
     const script = new Script()

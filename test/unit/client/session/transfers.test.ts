@@ -117,12 +117,15 @@ test.each([
   [150, 20],
   [300, 20],
   [600, 5],
-])('an upload with a round trip of %d ms uses most of a %d Mbit/s link, and delays a post only briefly', async (ms, mbits) => {
-  const line = new Line(ms, mbits);
-  upload(line);
-  expect(await line.run()).toBeGreaterThan(2 / 3);
-  expect(line.longestWaitMs).toBeLessThan(150 + line.msFor(CHUNK_BYTES));
-});
+])(
+  'an upload with a round trip of %d ms uses most of a %d Mbit/s link, and delays a post only briefly',
+  async (ms, mbits) => {
+    const line = new Line(ms, mbits);
+    upload(line);
+    expect(await line.run()).toBeGreaterThan(2 / 3);
+    expect(line.longestWaitMs).toBeLessThan(150 + line.msFor(CHUNK_BYTES));
+  },
+);
 
 test('an upload on a fast link has no more chunks in flight than a server queues', async () => {
   const line = new Line(100, 1000);

@@ -262,19 +262,22 @@ test('a damaged log piece that the new restore point does not need is not report
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test.each(['history', 'snapshots', 'rounds'])('a backup run rewrites a truncated object in the folder %s at once', async (kind) => {
-  const folder = newFolder();
-  await post(1);
-  await settled(folder);
-  // Simulates a run whose last write was interrupted, so that no restore point refers to the objects yet.
-  rmSync(path.join(folder, 'points'), { recursive: true });
-  for (const name of readdirSync(path.join(folder, kind))) {
-    const file = path.join(folder, kind, name);
-    truncateSync(file, statSync(file).size - 1);
-  }
-  await backUp(folder);
-  expect(await textsIn(folder)).toEqual(posted);
-});
+test.each(['history', 'snapshots', 'rounds'])(
+  'a backup run rewrites a truncated object in the folder %s at once',
+  async (kind) => {
+    const folder = newFolder();
+    await post(1);
+    await settled(folder);
+    // Simulates a run whose last write was interrupted, so that no restore point refers to the objects yet.
+    rmSync(path.join(folder, 'points'), { recursive: true });
+    for (const name of readdirSync(path.join(folder, kind))) {
+      const file = path.join(folder, kind, name);
+      truncateSync(file, statSync(file).size - 1);
+    }
+    await backUp(folder);
+    expect(await textsIn(folder)).toEqual(posted);
+  },
+);
 
 test('if a history block is damaged on all servers, the backup lacks only its messages, and only until a server has it intact again', async () => {
   const [folder, other] = [newFolder(), newFolder()];

@@ -68,12 +68,15 @@ test.each([
   ['a second card of an alert', asAlert({}, [card, card])],
   ['a time that no date has', asAlert({ until: 2 ** 53 - 1 })],
   ['an endless state', asAlert({ by: 'a'.repeat(9000) })],
-])('an import keeps only the plain text of cards with %s, and reports them as skipped', async (_, { text, ...details }) => {
-  const edit = { ...posted, bot: undefined, type: 'event', kind: 'edit', target: 1, text, details };
-  const { folder, report } = await imported({ all: jsonl({ ...posted, id: 1, text, ...details }, edit) });
-  expect(JSON.stringify(await exported(folder))).not.toMatch(/"cards"|"alert"/);
-  expect(report.join()).toContain('2 skipped: cards that are invalid');
-});
+])(
+  'an import keeps only the plain text of cards with %s, and reports them as skipped',
+  async (_, { text, ...details }) => {
+    const edit = { ...posted, bot: undefined, type: 'event', kind: 'edit', target: 1, text, details };
+    const { folder, report } = await imported({ all: jsonl({ ...posted, id: 1, text, ...details }, edit) });
+    expect(JSON.stringify(await exported(folder))).not.toMatch(/"cards"|"alert"/);
+    expect(report.join()).toContain('2 skipped: cards that are invalid');
+  },
+);
 
 test('cards of the wrong shape make the import fail', async () => {
   await expect(imported({ all: jsonl({ ...posted, text: 'a', cards: [{ color: 'pink' }] }) })).rejects.toThrow(/cards/);

@@ -174,9 +174,12 @@ test('a Slack import converts group mentions to handles, creates the groups in u
   expect(told).toContain('the group "devs" is not created, as the export does not list its members');
 });
 
-test.each([true, false])('the setting for including message texts in mails survives an export and import (on: %s)', async (on) => {
-  const world = World.withTwo().governedBy(ALICE);
-  world.does(ALICE, { type: 'mail-texts', on });
-  const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
-  expect(chat.table(MailService).of().withTexts).toBe(on);
-});
+test.each([true, false])(
+  'the setting for including message texts in mails survives an export and import (on: %s)',
+  async (on) => {
+    const world = World.withTwo().governedBy(ALICE);
+    world.does(ALICE, { type: 'mail-texts', on });
+    const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    expect(chat.table(MailService).of().withTexts).toBe(on);
+  },
+);
