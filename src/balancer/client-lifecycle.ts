@@ -34,7 +34,7 @@ export class ClientLifecycle {
     private readonly out: EffectQueue,
   ) {}
 
-  /** @returns the client, unless it is refused or has to catch up first */
+  /** Registers a client and assigns it to a server. @returns undefined if it is refused, or must first read its queued data */
   onHello(peer: PeerKey, hello: Hello, nowMs: number): Client | undefined {
     const known = this.clients.ofPeer(peer);
     const refusal = refuseHello(hello, this.cluster, known ? 0 : this.clients.size, this.limits.clients);
@@ -42,7 +42,7 @@ export class ClientLifecycle {
     const client = known ?? this.admit(peer, hello.previous, nowMs);
     // A client repeats `hello` if the reply was late. Keep it on the same server.
     if (client.server !== 0) client.preferred = client.server;
-    // A client that stopped reading is served again only once it has caught up, even if it sends `hello`.
+    // A client that stopped reading is served again only once it has read its queued data, even if it sends `hello`.
     if (client.stalled ? !this.flow.hasCaughtUp(client.account) : this.flow.isFull(client.account)) {
       return void this.stall(client, nowMs);
     }

@@ -31,7 +31,7 @@ const MAX_ASSIGNMENT = 0xffff_ffff;
 export class Clients {
   private readonly byPeer = new Map<PeerKey, Client>();
   private readonly byAssignment = new Map<Assignment, Client>();
-  /** How many clients each gateway hosts, as its server last reported. */
+  /** The number of users' connections behind each gateway, as last reported by the gateway's server. */
   private readonly hosted = new Map<Client, number>();
   private readonly byServer = new Map<number, Set<Client>>();
 

@@ -44,7 +44,7 @@ export interface BalancerOptions {
   readonly serverIds: readonly number[];
   /** Whether the cluster has other balancers. */
   readonly hasSiblings: boolean;
-  /** The addresses that clients learn. */
+  /** The cluster's addresses, which are sent to clients that ask for them. */
   readonly addresses: Addresses;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
@@ -147,13 +147,13 @@ export class Balancer {
     }
   }
 
-  /** A peer that only polls sends no pings. It is asked for an acknowledgement, or its count of unread bytes would grow forever. */
+  /** Answers a status request. Such peers send no pings, so they are asked to acknowledge, or their unread count would grow forever. */
   private answerPoll(account: Account, frame: ToClientFrame): void {
     this.out.answer(account.peer, frame);
     if (this.flow.isCheckDue(account)) this.out.token(account.peer, 'check');
   }
 
-  /** The longest time for which one of these servers has been able to serve. Without IDs, all servers count. */
+  /** The longest time for which one of these servers has been able to serve without a break. An empty list means all servers. */
   private servingMs(ids: readonly number[], nowMs: number): number {
     if (!this.startup.isOpen) return 0;
     const wanted = this.servers.serving().filter(({ id }) => ids.length === 0 || ids.includes(id));

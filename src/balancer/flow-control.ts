@@ -15,9 +15,9 @@ import type { Token } from '../protocol/wire/frames';
 
 export interface Account {
   readonly peer: PeerKey;
-  /** Whether a server has reported that the peer has the gateways' key. */
+  /** Whether the peer is a gateway. A server reports this after the peer has proved that it has the gateway key. */
   isGateway: boolean;
-  /** The servers that the peer has asked for with `prefer`. */
+  /** The servers that the peer has asked for with a `prefer` frame. A gateway asks for those on its own host. */
   homeServers: readonly number[];
   /** Total bytes sent on this connection. */
   sent: number;

@@ -1,7 +1,7 @@
 /**
- * Chooses a server for each client: its previous server if it prefers that, otherwise the one with the fewest clients, for a
- * gateway first among those of its own host. If no server can serve, the client waits and is sent the reason. A server is notified
- * when an assignment to it ends.
+ * Chooses a server for each client. A client returns to its previous server if it prefers that one, and otherwise gets the server
+ * with the fewest clients. A gateway gets a server on its own host if one can serve. If no server can serve, the client waits and is
+ * sent the reason. A server is notified when an assignment to it ends.
  */
 import type { AssignReason } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
@@ -29,7 +29,7 @@ export class Placement {
     else this.out.toClient(client.peer, this.startup.waitStatus());
   }
 
-  /** Ends the client's assignment and notifies its server. @param hasLeft whether the client itself is the cause */
+  /** Ends the client's assignment and notifies its server. @param hasLeft whether the client left or stalled, and was not just moved */
   unassign(client: Client, hasLeft = false): void {
     const server = this.servers.get(client.server);
     const assignment = this.clients.unassign(client);

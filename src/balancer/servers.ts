@@ -26,7 +26,7 @@ export interface ConnectedServer {
   clientsElsewhere: number;
   /** Since when the server has been unable to serve; undefined while it can. */
   idleSinceMs: number | undefined;
-  /** While the server can serve: since when it could, and this balancer has been running, without a break. */
+  /** Since when the server has been able to serve without a break. A pause of this balancer counts as a break. */
   servingSinceMs: number;
 }
 

@@ -12,7 +12,7 @@ import { readEvent } from '../webhooks/pagerduty';
 import { keyOf } from './operations';
 import { webhookError } from './webhooks';
 
-/** PagerDuty's limit, which senders such as Alertmanager keep to. */
+/** The maximum size of an event. It is PagerDuty's limit, which senders such as Alertmanager respect. */
 const MAX_EVENT_BYTES = 512 * 1024;
 const ROUTING_KEY = /^"routing_key"\s*:\s*"([^"]*)"/;
 const NO_KEY = "send a JSON object with a webhook's secret as 'routing_key'";
@@ -28,7 +28,7 @@ export async function enqueue(request: PendingRequest, callers: Callers): Promis
     await caller.until('writable', request);
     const key = keyOf(headers, caller);
     const newKey = key ?? hexOf(machine.randomBytes(16));
-    // Each event is a single conversion, so the events of one key keep their order.
+    // Parse the event in a single step, so that events with the same dedup key are posted in their order of arrival.
     const { report, dedupKey } = await caller.parse(request, () =>
       readEvent(Object(parseJson(decoded()) ?? fail('bad-request', NO_KEY)), newKey, limits.textBytes),
     );
@@ -38,7 +38,7 @@ export async function enqueue(request: PendingRequest, callers: Callers): Promis
   });
 }
 
-/** Finds the key without the cost of parsing. Only the outermost object counts, because a label may have the same name. */
+/** Finds `routing_key` without the cost of parsing the JSON. Only a top-level field counts, because a label may have the same name. */
 function routingKeyIn(json: string): string | undefined {
   let depth = 0;
   let isInString = false;
@@ -54,7 +54,7 @@ function routingKeyIn(json: string): string | undefined {
   return undefined;
 }
 
-/** An error in PagerDuty's form. There, an unknown routing key is an invalid event too. */
+/** Formats an error as PagerDuty does, which also reports an unknown routing key as an invalid event (400). */
 export function enqueueProblem(why: Problem): Response {
   const status = why.code === 'bad-token' ? 400 : statusOf(why.code);
   const { code, message } = webhookError(why);

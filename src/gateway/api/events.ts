@@ -36,7 +36,7 @@ const HEADERS = {
 
 const streamsByCaller = new WeakMap<Caller, { open: number; readonly starts: TokenBucket }>();
 
-/** Runs until the request is aborted. @throws HttpError, SchemaError */
+/** Streams events to the client until the request is aborted. @throws HttpError, SchemaError */
 export async function streamEvents(request: PendingRequest, caller: Caller): Promise<Response | undefined> {
   request.isEndless = true;
   request.abortOnHangUp();
@@ -127,5 +127,5 @@ async function startOf(request: PendingRequest, { session }: Caller): Promise<nu
   if (consumer === undefined) return undefined;
   const [found] = (await session.query('consumers', { name: consumer })) ?? [];
   if (found) return found.position;
-  fail('no-such-consumer', `you have no consumer ${consumer}; add it first`);
+  fail('no-such-consumer', `you have no consumer named ${consumer}; create it with /api/add-consumer first`);
 }

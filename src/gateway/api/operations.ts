@@ -47,7 +47,7 @@ export interface Operation {
   readonly fields: Fields;
   /** Request fields that `fields` cannot describe, as JSON Schema. They are accepted unchecked, so `run` must validate them. */
   readonly more?: Readonly<Record<string, JsonSchema>>;
-  /** The field that a GET may also call `name`. */
+  /** The query parameter for which a GET also accepts the alias `name`. */
   readonly subject?: string | undefined;
   readonly takesKey?: true;
   readonly result: JsonSchema;

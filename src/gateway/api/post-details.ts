@@ -1,4 +1,7 @@
-/** What the answers of `post` and `acknowledge` say beyond a position. The command is committed by then, so nothing here may fail it. */
+/**
+ * The extra fields in the responses to `post` and `acknowledge`, such as who cannot be reached. They are queried after the command is
+ * committed, so a failure here must not fail the request.
+ */
 
 import { type Card, textOfCards } from '../../chat/values/cards';
 import { leadingName } from '../../chat/values/mentions';
@@ -7,7 +10,7 @@ import { phrasesIn, sendableNames } from '../../client/session/mention-queries';
 import { settledWithin } from '../../lib/machine';
 import type { Caller } from '../http/callers';
 
-/** How long an answer waits for its details. A server that fails after the commit must not make the request time out. */
+/** How long a response waits for these fields. A server that fails after the commit must not make the request time out. */
 export const DETAILS_MS = 2000;
 
 type Values = Readonly<Record<string, unknown>>;
@@ -16,7 +19,7 @@ type Post = { room: string; text?: string; cards?: Card[]; urgent?: boolean };
 export async function postDetails(caller: Caller, values: Values, position: number): Promise<object> {
   const { room, cards = [], text = textOfCards(cards), urgent = false } = values as Post;
   const index = await indexOf(caller, room, position);
-  // A first word with a colon is usually no name, as in `error: disk full`.
+  // A leading `word:` is usually not a nick, as in `error: disk full`. Ignore it if the posted message is known to mention nobody.
   const leading = (caller.posted.get(position)?.hasMentions !== false && leadingName(text)) || [];
   const nicks = sendableNames([leading, ...phrasesIn(text).values()].flat());
   const isAddressed = nicks.length > 0 || isConversation(room);
@@ -29,7 +32,7 @@ export async function postDetails(caller: Caller, values: Values, position: numb
   return { index, unreachable: unreachable ?? [], urgency, ...(isIncomplete && { incomplete: true }) };
 }
 
-/** The header in which a webhook's answer says how many people its urgent message has called; none if that is unknown. */
+/** The response header that tells a webhook's sender how many people its urgent message has paged. Omitted if that is unknown. */
 export async function calledHeader(caller: Caller, position: number): Promise<Record<string, string>> {
   const [row] = (await inTime(caller, caller.session.query('called', { position }))) ?? [];
   return row ? { 'synod-called': String(row.people) } : {};

@@ -1,4 +1,4 @@
-/** `POST /api/upload`: stores the body as a file, and then posts its message. An Idempotency-Key covers that message. */
+/** `POST /api/upload`: stores the body as a file, and then posts a message with it. An Idempotency-Key deduplicates that message. */
 
 import { createHash } from 'node:crypto';
 import type { PictureUse } from '../../chat/features/files/pictures';
@@ -59,7 +59,7 @@ async function sourceOf(
   if (!isMultipart(request)) {
     await caller.until('writable', request);
     if (encodingOf(request) === '') return { query: queryOf(request), content: streamedBody(request) };
-    fail('unsupported-type', 'send the file without a Content-Encoding');
+    fail('unsupported-type', 'an upload cannot be compressed; send the file without a Content-Encoding');
   }
   const body = await readBody(request, caller);
   const { fields, files } = await parseForm(request, caller, body);

@@ -26,7 +26,7 @@ const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webh
 const NO_ROOM: Problem = { code: 'not-in-room', message: 'this webhook no longer has a room; add a new webhook' };
 const EMPTY = 'The message is empty. Send bare text, or JSON like {"text": "backup done"}.';
 
-/** Words an error for a webhook's sender. The token is part of the URL, so a wrong token is a 404 and not a 401. */
+/** Adapts an error for a webhook's sender. The token is part of the URL, so a wrong token is a 404 and not a 401. */
 export function webhookError(why: Problem): Problem {
   return why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why;
 }
@@ -47,7 +47,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const message = await caller.parseInSteps(request, converted(read));
   if (!message) return new Response(null, { status: 204 });
   const { text } = message;
-  // GitHub keeps the ID when it redelivers an event. Gitea does not, and GitLab sends an Idempotency-Key.
+  // GitHub's delivery ID serves as an idempotency key, because a redelivery keeps it. Gitea's changes, and GitLab sends a real key.
   const delivery = sender.event?.host === 'github' && headers['x-github-delivery'];
   const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
@@ -74,8 +74,8 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
 }
 
 /**
- * Reads a request, and adds the commands that post it without files; none if it is empty. This is one conversion, because parsed
- * requests that waited for a second one would fill the memory.
+ * Parses a webhook request, and builds the commands that post it without its files; none if the message is empty. Both happen in one
+ * queued job, because parsed requests that waited for a second job would fill the memory.
  */
 function* converted(
   read: () => WebhookMessage | undefined,
@@ -91,7 +91,7 @@ function* converted(
   };
 }
 
-/** @throws HttpError 400 unless the webhook expects heartbeats */
+/** Treats an empty message as a heartbeat. @throws HttpError 400 unless the webhook expects heartbeats */
 async function postHeartbeat(request: PendingRequest, { session }: Caller): Promise<AckEvent> {
   request.markSubmitted();
   const outcome = await session.post({ type: 'heartbeat' });
@@ -100,8 +100,9 @@ async function postHeartbeat(request: PendingRequest, { session }: Caller): Prom
 }
 
 /**
- * Posts the commands of one request. Two attempts may turn it into different numbers of commands: with its files or without.
- * The form without them is `isVariant`, and has another request hash, so that a retry does not add to the other.
+ * Posts the commands of one request. A request with files becomes one command per file, or a single text-only command (`isVariant`) if
+ * storing the files failed. The two forms have different request hashes, so that a retry in one form adds nothing to an earlier
+ * attempt in the other.
  * @returns the outcome of the first command @throws HttpError if a later one fails
  */
 async function postAll(
@@ -117,10 +118,10 @@ async function postAll(
   await caller.waitInLine(request);
   request.markSubmitted();
   const posted = postFirst(isVariant);
-  // The session keeps the order of commands, so the next request need not wait for the outcome of this one's last command.
+  // The session keeps commands in order, so the next request may proceed as soon as this request's last command is submitted.
   if (commands.length === 1) caller.leaveLine(request);
   const first = await posted;
-  // `key-reused` may mean that an earlier attempt posted the other form. Its request hash gets that attempt's acknowledgement.
+  // `key-reused` may mean that an earlier attempt posted the other form. Retry with that form's hash to get its acknowledgement.
   if (first.type === 'error') return first.code === 'key-reused' ? postFirst(!isVariant) : first;
   const outcomes = commands
     .slice(1)
@@ -148,7 +149,7 @@ async function storeFiles(
 ): Promise<readonly PlainCommand[]> {
   const { limits, machine } = caller.connection;
   const timeout = new AbortController();
-  // If storing the files is slow, give up and post only the text. Without text, go on, but let later requests pass.
+  // If storing the files is slow, give up and post only the text. If there is no text, keep storing, but let later requests overtake.
   const cancelTimeout = machine.timers.after(FILES_MS, () => (text ? timeout.abort() : caller.leaveLine(request)));
   try {
     for (const { name: wanted, content } of files) {

@@ -1,6 +1,9 @@
 /**
  * The chat sessions of API tokens, and the memory budgets of their requests. The gateway validates a token by opening a session
  * with it. Until the servers accept that, the token's requests count as unauthenticated.
+ *
+ * Memory and CPU time are shared out by budget owner: the token's person or, for a bot or webhook, the person who owns it. Creating
+ * more tokens therefore does not increase anybody's share.
  */
 
 import { createHmac } from 'node:crypto';
@@ -26,11 +29,11 @@ import { tooMany } from './responses';
 
 /** The memory charged to each request in addition to its body. */
 export const REQUEST_BYTES = 16 * 1024;
-/** The memory limit for all authenticated requests. `Caller.mayHold` divides it. */
+/** The memory limit for all authenticated requests together. `Caller.mayHold` decides how much of it one token may use. */
 const TOTAL_BYTES = 80 * 1024 * 1024;
-/** A budget owner's requests must leave this many times their own size free, so one owner gets at most a quarter. */
+/** A budget owner's requests must leave this many times their own size free, so one owner gets at most a quarter of the memory. */
 const RESERVE_FACTOR = 3;
-/** What these allow one token at most: about 1,000 small requests. It is also the limit for all unauthenticated requests. */
+/** The most memory that one token can get under the limits above: about 1,000 small requests. All unauthenticated requests share as much. */
 const TOKEN_BYTES = 16 * 1024 * 1024;
 /** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;
@@ -38,7 +41,7 @@ const MAX_CALLERS = 5000;
 const IDLE_MS = 600_000;
 /** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
-/** The same for the refusals that a person can lift. */
+/** How long a refusal is cached if the account is suspended or unconfirmed. It is short, because that can be lifted at any time. */
 const SUSPENDED_MS = 5000;
 const SUSPENDED_CODES = ['suspended', 'account-unconfirmed'];
 /** The error codes that mean the token itself is invalid. */
@@ -51,9 +54,9 @@ const BAD_TOKEN: Problem = {
   message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
 };
 const TOO_MUCH = 'too many requests with this token, or of its owner, are still in progress';
-const DELAYED: Problem = { code: 'unavailable', message: 'earlier requests of this sender are still being converted' };
+const DELAYED: Problem = { code: 'unavailable', message: 'the gateway is still parsing earlier requests with this token' };
 
-/** The memory held by all requests, and their work. Unauthenticated requests are accounted per client address. */
+/** The memory and CPU budgets that all callers share. Unauthenticated requests are accounted per client address. */
 interface Budgets {
   readonly work: WorkBudgets;
   readonly pacer: Pacer;
@@ -132,7 +135,7 @@ export class Callers {
   }
 }
 
-/** The owner of one token. All their requests share a session. */
+/** The gateway's state for one API token. All requests with that token share one chat session. */
 export class Caller {
   readonly session: ChatSession;
   /** Whether the servers are delaying this caller's posts because of the rate limit. */
@@ -144,9 +147,9 @@ export class Caller {
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
   bytes = 0;
-  /** Runs one conversion at a time, so that only one half-converted request is in memory. */
+  /** Parses and converts one request body at a time, so that only one half-converted request of this token is in memory. */
   private readonly conversions = new FairQueue(1);
-  /** The webhook requests that have not submitted their commands yet, in the order in which their bodies arrived. */
+  /** Keeps webhook posts in order: the requests that have not submitted their commands yet, in the order in which their bodies arrived. */
   private readonly line = new Map<PendingRequest, ReturnType<typeof deferred<void>>>();
   private hasMajority = false;
   /** Wakes the requests that wait for a change of the session's state. */
@@ -205,8 +208,9 @@ export class Caller {
   }
 
   /**
-   * The more an owner holds, the more memory must stay free, so a busy gateway refuses the largest holders first (ADR 94).
-   * The token's own bytes must stay free once more, so that a flood at one token leaves room for its owner's other tokens.
+   * Whether this token's requests may use `more` bytes. The more memory a budget owner uses, the more must remain free, so a busy
+   * gateway refuses its heaviest users first (ADR 94). The token's own usage is counted once more, so that a flood of requests with
+   * one token leaves room for the other tokens of the same owner.
    */
   private mayHold(more: number): boolean {
     let freeBytes = TOTAL_BYTES - more;
@@ -218,12 +222,12 @@ export class Caller {
     return RESERVE_FACTOR * ownerBytes + this.bytes + more <= freeBytes;
   }
 
-  /** Parses or converts a request at its owner's expense. The session must be open. @throws HttpError if it is aborted first */
+  /** Runs parsing work, and charges its CPU time to the budget owner. The session must be open. @throws HttpError if aborted first */
   parse<Result>(request: PendingRequest, work: () => Result | Promise<Result>): Promise<Result> {
     return this.enqueue(request, () => this.inTurn(request, work));
   }
 
-  /** Like `parse`, for work that lets others run between its steps. */
+  /** Like `parse`, for long work that is split into steps, so that other requests can run in between. */
   parseInSteps<Result>(request: PendingRequest, steps: Steps<Result>): Promise<Result> {
     return this.enqueue(request, async () => {
       for (;;) {
@@ -250,7 +254,7 @@ export class Caller {
     this.line.set(request, deferred());
   }
 
-  /** Waits for the requests ahead in the line, which may need more conversions or an upload. @throws HttpError if it is aborted */
+  /** Waits until all earlier webhook requests of this token have submitted their commands. @throws HttpError if aborted first */
   async waitInLine(request: PendingRequest): Promise<void> {
     const turn = this.line.get(request);
     if (turn && turn !== this.line.values().next().value) await request.wait(turn.promise);
@@ -261,7 +265,7 @@ export class Caller {
     this.line.values().next().value?.resolve();
   }
 
-  /** Resolves when the owner's budget has paid for work that must not fail, such as converting an event. */
+  /** Charges work that must not be refused, such as converting an event, to the budget owner. Resolves when the budget allows it. */
   waitForBudget(bytes: number): Promise<void> {
     return this.budgets.work.wait(this.session.state.payer, bytes);
   }

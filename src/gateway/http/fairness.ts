@@ -4,7 +4,7 @@ import { addTo, removeFrom } from '../../lib/multimap';
 
 /** A shared memory limit. When it is exceeded, the owner using the most memory loses its oldest request or response. */
 export class FairBudget<Holder> {
-  /** What all holders use together. */
+  /** The memory used by all requests and responses together. */
   bytes = 0;
   private readonly owners = new Map<string, { bytes: number; readonly holders: Map<Holder, number> }>();
 
@@ -39,7 +39,7 @@ export class FairQueue {
 
   constructor(private freeSlots: number) {}
 
-  /** Whether a new task would start at once, and leave a slot for somebody else's. */
+  /** Whether a new task would start at once and still leave a slot free for another owner. */
   get hasSpareSlot(): boolean {
     return this.freeSlots > 1;
   }

@@ -30,8 +30,8 @@ export interface FileOptions {
 export type FileContent = Pick<FileToSend, 'bytes' | 'read'>;
 
 /**
- * Lets the web app's service worker fetch from any host. This does not cover requests with cookies, so another site can read only
- * what its own ticket or token allows.
+ * CORS headers that let the web app's service worker download from any gateway. They do not apply to requests with cookies, so
+ * another site can read only what its own ticket or token allows.
  */
 export const ANY_ORIGIN = {
   'access-control-allow-origin': '*',
@@ -94,7 +94,7 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
       const token = bearerOf(headers);
       if (token === undefined) throw new HttpError(NO_LOGIN);
       return callers.serve(token, request, async (caller) => {
-        // A token becomes a device when its first session opens.
+        // Wait for the token's first session, which registers the token's key as a device. The servers refuse its ticket before that.
         await caller.until('valid', request);
         return downloads.send(request, { ...file, ticket: caller.ticket() });
       });

@@ -19,7 +19,7 @@ const MAX_FORM_BYTES = 10 * 1024 * 1024;
 /** The maximum size of a webhook's body. A push to GitHub lists up to 2,048 commits, and Alertmanager sends thousands of alerts at once. */
 export const MAX_WEBHOOK_BYTES = 5 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
-/** The maximum size of what precedes the file in a form. */
+/** The maximum size of the fields and headers that precede the file in a streamed multipart form. */
 const MAX_PREAMBLE_BYTES = 4096;
 const SLICE_BYTES = 16 * 1024;
 /**
@@ -45,7 +45,7 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
   return /\?(.*)/.exec(incoming.url ?? '')?.[1] ?? '';
 }
 
-/** Parses and validates a query string. A list repeats its parameter. @param subject as in `Operation` @throws SchemaError */
+/** Parses and validates a query string. A list repeats its parameter. @param subject the field with the alias `name` @throws SchemaError */
 export function fromQuery<Given extends Fields>(
   fields: Given,
   query: string | URLSearchParams,
@@ -109,9 +109,9 @@ export async function readBody(
 }
 
 /**
- * Reads a small body that has the token in it, within the budget of unauthenticated requests. Nobody pays for work on it yet,
- * so only scan it for the token.
- * @param advice for the sender of a larger body @throws HttpError 408, 413, 429
+ * Reads a small body that contains the API token. Its memory is charged to the budget of unauthenticated requests. No budget owner
+ * can be charged for CPU time yet, so the caller should only scan the body for the token, and not parse it.
+ * @param advice added to the error for a body that is too large @throws HttpError 408, 413, 429
  */
 export async function readBodyWithToken(
   request: PendingRequest,
@@ -138,7 +138,7 @@ function receive({ http: { incoming, outgoing } }: PendingRequest, declared: num
     let body: Buffer = Buffer.alloc(0);
     let size = 0;
     const onData = (part: Buffer) => {
-      // One growing buffer: a list of tiny parts would take far more memory than their bytes.
+      // Collect the body in one growing buffer, because a list of tiny chunks would use far more memory than the bytes in them.
       if (size > 0 && size + part.length > body.length)
         body = Buffer.concat([body], Math.max(declared, Math.ceil(1.5 * (size + part.length))));
       if (size === 0) body = part;
@@ -200,14 +200,14 @@ async function formOf(body: Buffer, contentType: string): Promise<Form> {
   return { fields: Object.fromEntries(fields), files: files.filter(({ content }) => content.length > 0) };
 }
 
-/** Streams the first file of a form, whose size is known. `parseForm` holds a form in memory, so it takes only smaller files. */
+/** Streams the first file of a multipart form, given its size. This is for files too large for `parseForm`, which buffers the form. */
 export async function fileInForm(request: PendingRequest, bytes: number): Promise<FileContent> {
   const readPart = readerOf(request);
   const textAt = async (offset: number, length: number) =>
     Buffer.from(await readPart(offset, length)).toString('latin1');
   let preamble = '';
   while (!preamble.endsWith('\r\n\r\n') || !/;\s*filename\*?=/i.test(preamble)) {
-    if (preamble.length === MAX_PREAMBLE_BYTES) throw new SchemaError('the form has to begin with the file');
+    if (preamble.length === MAX_PREAMBLE_BYTES) throw new SchemaError('the multipart form has to begin with the file');
     preamble += await textAt(preamble.length, 1);
   }
   const boundary = `\r\n${preamble.trim().split('\r', 1)[0]}`;

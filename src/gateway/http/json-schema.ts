@@ -53,7 +53,7 @@ export function objectOf(properties: Properties): JsonSchema {
   };
 }
 
-/** A request's schema, in which no object may have other properties than those listed. */
+/** Adds `additionalProperties: false` to every object in a schema, because requests must not have unknown fields. */
 export function closed(schema: JsonSchema): JsonSchema {
   return JSON.parse(JSON.stringify(schema), (_, part) =>
     part?.type === 'object' ? { ...part, additionalProperties: false } : part,

@@ -1,22 +1,23 @@
 /**
- * Shares the gateway's thread among those whose requests it parses and converts (ADR 94). The cost of a byte varies a hundredfold
- * with its content, so the work is timed, and its budget owner then waits in proportion. Work is delayed, and never refused.
+ * Shares the CPU time for parsing and converting requests fairly among budget owners (ADR 94). The cost of a byte varies a hundredfold
+ * with its content, so the work is timed instead of estimated. Each job reserves ("books") a multiple of the time that it took, and the
+ * owner's next job waits while the reservation reaches too far into the future. Work is delayed, and never refused.
  */
 import { setBounded } from '../../lib/bounded-map';
 import { type Clock, type Machine, pause } from '../../lib/machine';
 import { FairQueue } from './fairness';
 
-/** Each millisecond of work books this many milliseconds, so one budget owner gets a quarter of the thread. */
+/** Each millisecond of work reserves this many milliseconds, so one budget owner gets at most a quarter of the thread's time. */
 const BOOKING_FACTOR = 4;
-/** How far bookings may reach into the future before the next work waits. Ordinary requests never get there. */
+/** How far an owner's reserved time may reach into the future before their next job waits. Ordinary traffic stays below this. */
 const FREE_MS = 200;
-/** The longest wait, because the process may have been stopped in the middle of the work. */
+/** The longest wait. Without a cap, a job during which the process was suspended would block its owner for a very long time. */
 const MAX_WAIT_MS = 3000;
-/** A long conversion lets others go first after this time. */
+/** A long conversion yields to other requests after running for this long. */
 const TURN_MS = 10;
 const MAX_OWNERS = 10_000;
 
-/** A long conversion. It yields wherever it may be interrupted. */
+/** A long conversion, written as a generator that yields wherever it may be interrupted. */
 export type Steps<Result> = Generator<void, Result, void>;
 
 export class Pacer {
@@ -25,8 +26,9 @@ export class Pacer {
   constructor(private readonly machine: Pick<Machine, 'clock' | 'timers'>) {}
 
   /**
-   * Runs work in its turn. The senders of one budget owner alternate, so that a flood at one webhook does not starve the others.
-   * @param work may be asynchronous only if it waits for nothing but its own computation
+   * Runs a job when its budget owner may work again. The owner's senders (tokens) take turns, so that a flood at one webhook does not
+   * starve the others.
+   * @param work must not wait for I/O or timers, because all the time until it resolves is charged to the owner
    */
   run<Result>(owner: string, sender: string, work: () => Result | Promise<Result>): Promise<Result> {
     const { clock } = this.machine;
@@ -38,7 +40,7 @@ export class Pacer {
       const beganMs = clock.monotonicMs();
       try {
         const value = work();
-        // An `await` after synchronous work would also time whatever else is ready to run.
+        // Do not `await` a synchronous result: other ready callbacks would run first, and their time would be charged to this owner.
         return value instanceof Promise ? await value : value;
       } finally {
         const endedMs = clock.monotonicMs();
@@ -50,7 +52,7 @@ export class Pacer {
   }
 }
 
-/** Takes steps until the conversion ends or its turn is over. */
+/** Runs the steps of a conversion until it is finished or has used `TURN_MS`. */
 export function advance<Result>(steps: Steps<Result>, clock: Clock): IteratorResult<void, Result> {
   const untilMs = clock.monotonicMs() + TURN_MS;
   let step = steps.next();

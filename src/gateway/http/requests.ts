@@ -24,7 +24,7 @@ export const STALLED: Problem = { code: 'unavailable', message: `the transfer st
 const NO_MAJORITY: Problem = { code: 'unavailable', message: `too few servers answered within ${HOLD_MS / 1000} s` };
 const HUNG_UP: Problem = { code: 'unavailable', message: 'the client closed the connection' };
 const NOT_DONE = 'nothing was done, so try again';
-const MAYBE_DONE = 'the request may take effect or not; with an Idempotency-Key it can safely be sent again';
+const MAYBE_DONE = 'the request may or may not take effect; with an Idempotency-Key it can safely be sent again';
 
 /** Formats an error as an HTTP response. */
 type Format = (why: Problem) => Response;
@@ -37,7 +37,7 @@ export class PendingRequest {
   /** True for an event stream. It never ends by itself, so a shutdown does not wait for it. */
   isEndless = false;
   isAnswered = false;
-  /** While the request waits for something other than the cluster: the error to give if it times out. */
+  /** The error to report on a timeout, set while the request waits for something other than the cluster, such as its turn to be parsed. */
   delayedBy: Problem | undefined;
   private abortedBy: HttpError | undefined;
   private interrupt: ((error: HttpError) => void) | undefined;

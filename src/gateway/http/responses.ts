@@ -55,7 +55,7 @@ export function detailsOf({ code, message }: Problem) {
   return { title: STATUS_CODES[status], status, detail: message, code };
 }
 
-/** Plain objects as headers keep the response on the fast path of `@hono/node-server`. */
+/** Builds a response. Its headers are a plain object and not `Headers`, which keeps it on the fast path of `@hono/node-server`. */
 export function respond(body: string, type: string, status = 200, headers = {}): Response {
   return new Response(body, { status, headers: { 'content-type': type, 'cache-control': 'no-store', ...headers } });
 }

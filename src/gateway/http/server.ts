@@ -1,6 +1,6 @@
 /** The web port: it accepts WebSockets, passes all other requests to one handler, and bounds what a connection can hold. */
 
-import { createServer as createHttpServer, type IncomingMessage, maxHeaderSize, type ServerResponse } from 'node:http';
+/** The gateway's HTTP server. It accepts WebSockets, passes all other requests to one handler, and limits each connection's memory. */
 import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -12,7 +12,7 @@ import { acceptWebSockets, type OnWebSocket, WebRequest } from '../net/websocket
 import { FairBudget } from './fairness';
 import { detailsOf } from './responses';
 
-/** What a handler gets with a request. `outgoing` always emits `close`, when it is sent or its connection ends. */
+/** The Node objects and client details that a handler gets. `outgoing` always emits `close`, once it is sent or its connection ends. */
 export interface Bindings extends HttpBindings {
   /** The client's address, for rate limits. */
   readonly address: string;
@@ -33,12 +33,12 @@ interface Connection {
 const REQUEST_MS = 3_600_000;
 /** How long the rest of a refused body is discarded before its connection is closed. */
 const LINGER_MS = 10_000;
-/** A connection with more unanswered requests is closed. */
+/** The maximum number of unanswered requests on one connection. A client that pipelines more is disconnected. */
 const MAX_PIPELINED = 4;
 /** The memory limit for response data that is buffered for slow clients, across all connections. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 const NO_UPGRADE =
-  'a proxy does not pass WebSockets on, so the web app cannot connect; let it send the headers Upgrade and Connection';
+  'a proxy does not forward WebSockets, so the web app cannot connect; configure it to pass the headers Upgrade and Connection';
 const HEAD_TOO_LARGE = {
   code: 'head-too-large',
   message: `the URL and the headers exceed ${maxHeaderSize} bytes; shorten them`,
@@ -137,7 +137,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
 /** Answers a request that Node cannot parse. Node's own answer has no body, and a client that is still sending gets a TCP reset instead. */
 function refuseUnparsed({ code }: NodeJS.ErrnoException, socket: Duplex & { _httpMessage?: ServerResponse }): void {
   const isTooLarge = code === 'HPE_HEADER_OVERFLOW';
-  // Each further part of the request is reported again.
+  // Node reports the overflow again for each further chunk of the request, which has been answered already.
   if (isTooLarge && socket.writableEnded) return;
   const why = isTooLarge ? HEAD_TOO_LARGE : code === 'ERR_HTTP_REQUEST_TIMEOUT' ? TOO_SLOW : NOT_HTTP;
   const details = detailsOf(why);

@@ -162,7 +162,7 @@ export class Connection implements Handler, Recipient {
     });
   }
 
-  /** Whether another connection may write this client a line that needs this capability. Such lines have no backpressure. */
+  /** Whether another connection may send this client a line that needs `capability`. Such lines are dropped if its buffer is full. */
   accepts(capability: string): boolean {
     return this.isRegistered && !this.output.isFull && this.capabilities.has(capability);
   }
@@ -296,7 +296,7 @@ export class Connection implements Handler, Recipient {
     if (this.commands.hasUnfinished)
       this.notice('your last messages were not confirmed; check whether they have arrived');
     if (!this.isGone) this.disconnect(RESTARTING);
-    // The session is not closed: the user is expected back, and one log entry ends all anonymous users (`Upstream.stop`).
+    // Do not close the session. The user is expected to reconnect, and `Upstream.stop` ends all anonymous sessions with one log entry.
     if (this.account !== '') await this.endSession((chat) => chat.marked);
   }
 

@@ -69,7 +69,7 @@ export class Delivery {
     const missed = events.filter((event) => event.position < end && !this.isHidden(event));
     for (const line of linesOfMissed(connection, room, missed)) connection.write(line);
     const messages = missed.filter((event) => event.type === 'message');
-    // One notice for each reason is enough to highlight the room, however many replies were missed.
+    // Send one highlight notice per reason (mention, reply, keyword). That marks the room, however many messages were missed.
     const latestByReason = new Map(messages.map((message) => [message.notifies, message]));
     for (const message of latestByReason.values()) this.highlight(message);
     for (const message of messages) this.onSent(message);
@@ -128,7 +128,7 @@ export class Delivery {
     }
   }
 
-  /** Whether an ignored person wrote this. Their joins and nick changes are sent, because the client keeps the list of members. */
+  /** Whether an ignored person wrote this event. Their joins and nick changes are not hidden, because the client tracks the members. */
   private isHidden(event: ClientEvent): boolean {
     const ignored = this.connection.chat?.settings.ignored;
     if (!ignored?.length) return false;
@@ -173,11 +173,11 @@ export class Delivery {
     this.onSent(message);
   }
 
-  /** IRC clients highlight only their own nick, so a notice with the nick follows a message that notifies without it. */
+  /** IRC clients highlight only lines with the user's nick. If a message notifies the user without it, this sends a notice that has it. */
   private highlight(message: MessageEvent): void {
     const { connection } = this;
     const { room, nick, text, notifies, everyone, mentions, groups = [], urgent, urgency } = message;
-    // An urgent message that still waits is followed by the notice of its call.
+    // An urgent message that is still unacknowledged needs no highlight here, because a separate notice pages the user.
     const isCalled = urgent && (urgency?.state ?? 'waiting') === 'waiting';
     const isHighlighted = isCalled || mentions?.some(({ person }) => person === connection.person);
     const names = [...new Set(groups.map(({ from, to }) => text.slice(from, to)))].join(', ');
@@ -200,7 +200,7 @@ export class Delivery {
     if (connection.capabilities.has('echo-message')) reply.only(lines);
     // A direct message to oneself is also delivered as an incoming message.
     if (this.isToSelf(message)) connection.write(...lines);
-    // Clients send notices by themselves.
+    // A NOTICE does not show that the user has read the room, because clients send notices automatically.
     if (!message.notice) connection.receipts.onUserWrote(message.roomId ?? message.room, message.index);
     this.onSent(message);
   }

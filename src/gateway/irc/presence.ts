@@ -18,7 +18,7 @@ export class Presence {
   private refreshes = 0;
   /** The nick and text of the last AWAY sent to the client, to suppress duplicates. */
   private lastAway = '';
-  /** The names last sent with SETNAME, by the person's number, to suppress duplicates. */
+  /** The display names last sent with SETNAME, by user ID, to suppress duplicates. */
   private readonly names = new Map<number, string>();
   /** The user's own display name, for their JOIN lines. */
   ownName = '';
@@ -30,7 +30,7 @@ export class Presence {
     this.connection.session.watch([...this.monitored.values()]);
   }
 
-  /** Reports the changes that happened while no server had the MONITOR list. A later call ends an earlier one. */
+  /** Reports the presence changes missed during an outage, by querying each nick on the MONITOR list. A new call cancels a running one. */
   async refreshMonitored(): Promise<void> {
     const refresh = ++this.refreshes;
     for (const [key, nick] of this.monitored) {

@@ -1,7 +1,7 @@
 /**
  * Tracks which messages a client has received, so that the rest can be replayed when it reconnects. A PONG confirms all messages
- * sent before its PING. Markers are written to the log when the client leaves, and otherwise only periodically. A client may run
- * unattended, so messages count as read only once the user has written in their room.
+ * sent before its PING. Markers are written to the log when the client leaves, and otherwise only periodically. An IRC client may run
+ * unattended, so messages are marked only as delivered. They count as read once the user has written in the same room.
  *
  * A PING is sent together with a message if possible. A client that closes before reading a lone PING causes a TCP reset, after
  * which the gateway cannot tell what the client has read.
@@ -27,14 +27,14 @@ const MARK_PER_CLIENT_MS = 30;
 type Indexes = Map<WhichRoom, number>;
 
 export class Receipts {
-  /** False for an anonymous user. They do not outlive this gateway, so markers matter only once their connection has broken. */
+  /** Whether markers are written on a timer. An anonymous user ends with this gateway, so needs them only after a lost connection. */
   marksPeriodically = true;
   /** Messages that the client has confirmed, but that are not yet marked in the log. */
   private readonly confirmed: Indexes = new Map();
   private confirmedSinceMs: number | undefined;
   /** Messages written to the socket that the client has not confirmed yet. */
   private readonly written: Indexes = new Map();
-  /** The user's own last messages, until they are marked. */
+  /** The user's own last message in each room, until a read marker is written for it. */
   private readonly own: Indexes = new Map();
   private sinceMs: number | undefined;
   /** The token of a PING to send along with the next message. `tick` sets it. */

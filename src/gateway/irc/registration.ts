@@ -130,7 +130,7 @@ export class Registration {
       void session.close();
       return 'wrong';
     });
-    // Only the right password gets this refusal.
+    // It is safe to reveal that the account is suspended or unconfirmed: the servers say so only if the password was right.
     if (session && ['suspended', 'account-unconfirmed'].includes(session.problem.code)) return session.problem.message;
     if (verdict !== 'right' || !session) return verdict === 'too-many' ? TOO_MANY_TRIES : WRONG_PASSWORD;
     if (connection.isGone) return void session.close();

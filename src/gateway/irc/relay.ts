@@ -57,9 +57,9 @@ function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipie
 }
 
 /**
- * Whether a client can be expected to use the reply tag. No capability says so: WeeChat asks for `message-tags`, and senpai also for
- * the history and labeled responses, but both ignore this tag. A client that supports deletion finds messages by their IDs. One with
- * labeled responses but no history is probably a bot, which would not recognise a command after a quotation.
+ * Guesses whether a client understands the reply tag, since no capability announces that. `message-tags` is not enough: WeeChat and
+ * senpai request it, but ignore this tag. A client with chat history must also support deletion, which shows that it finds messages by
+ * ID. A client without history must support labeled responses: it is then probably a bot, and a quotation would hide its commands.
  */
 function showsReplies(capabilities: ReadonlySet<string>): boolean {
   const sign = capabilities.has('draft/chathistory') ? 'draft/message-redaction' : 'labeled-response';
@@ -71,7 +71,7 @@ export function needsQuotation(
   { room, index, target, alertChange }: MessageEvent,
   capabilities: ReadonlySet<string>,
 ): boolean {
-  // The change of an alert has its title already.
+  // A reply that reports a change of an alert already contains the alert's title, so it needs no quotation.
   if (target === undefined || alertChange || showsReplies(capabilities)) return false;
   // Between two people, a reply to the previous message is clear without a quotation.
   return !(isTwoPersonConversation(room) && target === index - 1);
@@ -116,7 +116,7 @@ export function linesOfMessage(
     if (message.author === recipient.me.author) return [];
     return [{ tags: first, source, command: 'INVITE', params: [target, `#${invitation}`] }];
   }
-  // As a private message, the chat's own reply would open a conversation with its sender, who cannot be answered.
+  // Send a reply from Synod itself as a server notice. As a private message, it would open a conversation that nobody reads.
   if (message.nick === NOTICE_SENDER_NICK && message.target && isTwoPersonConversation(message.room)) {
     const note = `in your conversation with ${targetOf(message.room)}: ${quotationFor(message, recipient)}${message.text}`;
     return [{ tags: first, command: 'NOTICE', params: [target, note] }];
@@ -215,7 +215,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       return [mode ? line('MODE', target, `${event.event === 'option' ? '+' : '-'}${mode}`) : asText()];
     }
     case 'edit': {
-      // A reply follows each change of an alert.
+      // Skip the edit of an alert's card, because each change of an alert is also posted as a reply.
       if (event.alert) return [];
       // Send an edit as a NOTICE, so that bots do not treat it as a new command.
       const params = [addresseeOf(event, recipient), `(edited) ${clipped(text.replace(/\s+/g, ' '), EDIT_UNITS)}`];
@@ -225,7 +225,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       if (!capabilities.has('draft/message-redaction')) return [asText(`${nick} deleted a message`)];
       return [line('REDACT', addresseeOf(event, recipient), idOfMessage(event, event.target ?? 0))];
     case 'urgency': {
-      // A reply tells the room that a message is unanswered or resolved, and a step concerns only those whom it calls.
+      // "Unanswered" and "resolved" are also posted as replies, so skip them. An escalation step is shown only to the people it pages.
       if (event.state === 'unanswered' || event.state === 'resolved') return [];
       if (event.state === 'waiting' && !event.called?.includes(me.author ?? 0)) return [];
       const quoted = quotationFor(event, recipient);

@@ -104,7 +104,7 @@ async function select(
   [one, other]: readonly (HistoryAnchor | undefined)[],
   limit: number,
 ): Promise<readonly Entry[]> {
-  // Edit events are left out, because messages already have their latest text. So are calls, which may be long over.
+  // Leave out edit events, because messages already have their latest text. Also leave out pages, which may have ended long ago.
   const isOutdated = (one: RoomEvent) => one.event === 'edit' || (one.event === 'urgency' && one.state === 'waiting');
   const isIncluded = (one: RoomEvent) => connection.capabilities.has('draft/event-playback') && !isOutdated(one);
   const read = async (range: Range) =>

@@ -105,7 +105,7 @@ function post(
     const say = (sent: Command) =>
       connection.session.say(sent, (posted, { resends }) => connection.delivery.echo(posted, reply, resends));
     let outcome = await say(command);
-    // An IRC client cannot ask for a reply to stay in its thread, which an announcements room requires.
+    // An announcements room accepts only replies that stay in their thread. IRC clients cannot ask for that, so retry it for them.
     if (outcome.type === 'error' && outcome.code === 'announcements' && message.target)
       outcome = await say({ ...command, inRoom: false });
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);

@@ -70,7 +70,7 @@ async function devices(connection: Connection, { params }: Call): Promise<void> 
   if (params[0] === 'recent') return showQuery(connection, 'additions');
   if (action.type !== 'command') return showQuery(connection, 'devices', { removed: params.length > 0 });
   if (!['remove', 'unused'].includes(params[0] ?? ''))
-    return connection.notice('do that in the terminal or the web app');
+    return connection.notice('this DEVICES command is not available over IRC; use the terminal client or the web app');
   const outcome = await connection.session.post(action.command);
   connection.notice(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
 }
@@ -81,7 +81,7 @@ async function inbox(connection: Connection): Promise<void> {
   connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, ignored) : [answer.message]));
 }
 
-/** The resulting event confirms the command. A message that is acknowledged or resolved already gets no event, so its state is shown. */
+/** Acknowledges an urgent message; the room event confirms it. One that is already acknowledged or resolved gets a notice instead. */
 async function acknowledge(connection: Connection, { params: [target = '', number = ''] }: Call): Promise<void> {
   if (!/^[1-9]\d{0,14}$/.test(number)) return connection.notice('Usage: ACKNOWLEDGE #room|nick number');
   const [room, index] = [roomOrNickIn(target), Number(number)];

@@ -55,7 +55,7 @@ async function who(connection: Connection, { params: [mask = '*', requested = ''
   reply.numeric(RPL.ENDOFWHO, mask, 'End of WHO');
 }
 
-/** The display names of these people, by their numbers. @param room set if they are its members */
+/** Queries the display names of these people, keyed by user ID. @param room set if they are that room's members, to save queries */
 async function displayNames({ session }: Connection, people: readonly Pick<PersonRow, 'name'>[], room?: string) {
   const nicks = people.map(({ name }) => name);
   const queries: ArgsOf<'profiles'>[] = [];
@@ -124,7 +124,7 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
   const text = plain(styled);
   const [own] = (await connection.session.query('profile', { nick: connection.person })) ?? [];
   // IRC bouncers send AWAY automatically, so it must not replace a status with an expiry, such as a holiday.
-  if (own?.statusUntil) return reply.numeric(RPL.NOWAWAY, 'Your status stays until its end; change it in the app');
+  if (own?.statusUntil) return reply.numeric(RPL.NOWAWAY, 'Your status has an end time, so AWAY does not replace it; change it in the app');
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return refuse(reply, outcome);
   connection.cache.setAway(connection.person, text);

@@ -118,7 +118,7 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   const joined = deferred<string>();
   connection.joining.set(key, { reply, onJoined: () => joined.resolve(connection.rooms.get(key) ?? room) });
   const outcome = await connection.session.post({ type: 'join', room });
-  // A member's join by a former name succeeds, but no join event has that name.
+  // A member can join a renamed room by its old name, but no join event with that name follows. Look up the current name.
   const isAwaited = outcome.type !== 'error' && !connection.rooms.has(key);
   const name = (isAwaited && (await connection.session.query('rooms', { room }))?.[0]?.name) || room;
   if (outcome.type === 'error') refuse(reply, outcome, target);
