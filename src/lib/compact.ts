@@ -1,6 +1,6 @@
 /** Compact forms for values of which a server holds hundreds of thousands. */
 
-/** A UTF-16 unit holds one digit in this base. Its highest bit says that another digit follows. */
+/** The base of the variable-length encoding in `packCounts`. Each UTF-16 unit holds one digit; its top bit says that another follows. */
 const BASE = 0x8000;
 
 /** Packs up to a few thousand non-negative integers into a string, which has far less overhead than a typed array. */

@@ -9,7 +9,7 @@ export function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** The public key that is derived from a token's secret, in base64url. A browser answers later, and with undefined if it fails. */
+/** Derives the public key from a token's secret, in base64url. The browser version is asynchronous, and yields undefined on failure. */
 export function publicKeyOfToken(secret: string): string | undefined | Promise<string | undefined> {
   return keyOfToken(secret).split('.')[1];
 }

@@ -13,7 +13,7 @@ export const EXIT = {
    * that the servers disagree, when a file cannot be imported, and when text to post is not UTF-8.
    */
   data: 65,
-  /** An urgent message was posted, but calls nobody. */
+  /** An urgent message was posted, but pages nobody. */
   nobodyCalled: 67,
   /** `post --wait`: an urgent message stayed unanswered, or was deleted. */
   unanswered: 68,
@@ -31,7 +31,7 @@ export const EXIT = {
   disk: 74,
   /** A post was not confirmed in time. */
   unconfirmed: 75,
-  /** A majority of the servers lost their data. An operator must reset the cluster. */
+  /** A majority of the servers lost their data, so this server has halted. An operator must restore the cluster. */
   reset: 76,
   /** The balancer refused this server: it is of another cluster or version, or another running server has its id. */
   refused: 77,

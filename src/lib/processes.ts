@@ -92,7 +92,7 @@ function statOf(pid: number): readonly string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** How hints spell this program. Outside of a checkout or a project that has it, npx would fetch an unrelated package. */
+/** The command that runs this program, for use in hints. It is `npx synod` only where npx would not fetch an unrelated package. */
 export function ownName(): string {
   const program = process.argv[1] ?? '';
   if (process.env.npm_command) return 'npx synod';

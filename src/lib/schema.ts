@@ -37,7 +37,7 @@ export interface Schema<Value> {
   read(row: readonly unknown[], at: number, name: string): Value;
   /** Reads a value whose JSON form differs from its array form. `value` is undefined for an absent field. @throws SchemaError */
   readJson?(value: unknown, name: string): Value;
-  /** The row that stands for the value in the state's digest, if encoding it in each round would be too slow. */
+  /** A cheaper row to hash for the state digest in place of the value, if encoding the whole value in each round would be too slow. */
   digested?(value: Value): readonly unknown[];
 }
 
@@ -183,7 +183,7 @@ export function textLike(pattern: RegExp, what: string): Schema<string> {
   });
 }
 
-/** Refers to a room or person by its name, which may change, or by its permanent ID. JSON is public, and takes only the name. */
+/** Refers to a room or person by its name, which may change, or by its permanent ID. The public JSON form accepts only the name. */
 export const nameOrId: Schema<string | number> = leaf({ kind: 'text', orId: true }, (value, name) => {
   if (typeof value === 'string' || isCount(value)) return value;
   throw new SchemaError(`${name}: neither a name nor an ID`);

@@ -1,9 +1,10 @@
 /**
- * Measures work without a clock, so that pure code can charge for it. A step is about one lookup in a map. Tables and history blocks
- * count their own steps. Only a loop that reads neither has to call `countSteps`.
+ * Measures the cost of work in "steps" instead of time, so that deterministic code can charge it to a rate limit. A step is about one
+ * lookup in a map. Tables and history blocks count their own steps, so only a loop that reads neither has to call `countSteps`.
  *
- * Clients can observe their rate limit, and a hidden person takes more lookups than one who does not exist. So the first lookups
- * are free, and each item of a scan pays in advance for the lookups that decide whether it is shown.
+ * The cost must not leak secrets. Clients can observe their rate limit, and looking up a hidden person takes more lookups than looking up
+ * one who does not exist. So the first lookups are free, and each item of a scan is charged a flat price that covers the lookups which
+ * decide whether it is visible.
  */
 
 const FREE_LOOKUPS = 32;

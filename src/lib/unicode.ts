@@ -1,4 +1,4 @@
-/** A text in NFC, in linear time. Normalization sorts each run of marks, so long runs are split first, as in UAX #15, section 13. */
+/** Normalizes a text to NFC in linear time. Runs of combining marks get sorted, so long ones are split first (UAX #15, section 13). */
 export function composed(text: string): string {
   return text.replace(/\p{M}{30}/gu, '$&\u034f').normalize('NFC');
 }

@@ -33,7 +33,7 @@ export const REQUEST_BYTES = 16 * 1024;
 const TOTAL_BYTES = 80 * 1024 * 1024;
 /** A budget owner's requests must leave this many times their own size free, so one owner gets at most a quarter of the memory. */
 const RESERVE_FACTOR = 3;
-/** The most memory that one token can get under the limits above: about 1,000 small requests. All unauthenticated requests share as much. */
+/** The most memory that the limits above allow one token: about 1,000 small requests. Also the limit for all unauthenticated ones. */
 const TOKEN_BYTES = 16 * 1024 * 1024;
 /** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;

@@ -21,8 +21,8 @@ interface Shared {
 
 /** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
 export function isSameForAllClients(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
-  // These differ per client: a reply's quotation comes from the client's own cache, the notice after a message that notifies it has
-  // its nick, and the link to a file is personal.
+  // These parts differ per client: a reply's quotation comes from the client's own cache, the highlight notice after a notifying
+  // message contains the client's nick, and a file's link contains the reader's ticket.
   return !needsQuotation(message, capabilities) && !message.notifies && !message.file;
 }
 

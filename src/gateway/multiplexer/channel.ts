@@ -1,4 +1,7 @@
-/** One client of a gateway's multiplexer, with the limits that keep it from harming the others: its rate, and its unread bytes. */
+/**
+ * A channel is one client's share of the gateway's single connection to the cluster. It limits the client's request rate and its
+ * unread bytes, so that one client cannot harm the others.
+ */
 import type { OnFrames } from '../../client/session/balancers';
 import { memoizeLast } from '../../lib/memoize';
 import type { Message } from '../../protocol/wire/bundles';
@@ -14,7 +17,7 @@ const MIN_WAITING = 4;
 /** The memory that a waiting message takes besides its payload. */
 const MESSAGE_BYTES = 512;
 
-/** A queued view would keep the whole received batch, with other clients' messages, in memory. */
+/** Copies a payload for queueing. The original is a view that would keep the whole received batch, for all clients, in memory. */
 const copyOf = memoizeLast((payload: Uint8Array) => Buffer.from(payload));
 
 export class Channel {
@@ -22,9 +25,9 @@ export class Channel {
   number = 0;
   /** The sequence number of the last payload for the client. */
   sent = 0;
-  /** Whether the client has missed events. Its next payload skips a sequence number, which makes it read them. */
+  /** Whether the client has missed events. Its next payload then skips a sequence number, which makes the client fetch them. */
   hasGap = false;
-  /** Who has opened a session on the channel, for the log; undefined until somebody has. */
+  /** The nick of the user who opened a session on this channel, for log messages; undefined before that. */
   owner: string | undefined;
   /** Whether messages for the client were dropped since it last read. */
   isOverflowing = false;

@@ -1,25 +1,26 @@
 /**
- * Decides when a gateway returns to the balancer and the servers of its own host (ADR 77). Failover takes it away from them. It
- * returns after they have been healthy for a time that doubles with each return that does not last.
+ * Decides when a gateway returns "home", to the balancer and the servers of its own host (ADR 77), after a failover has moved it to
+ * another host. It returns once home has been healthy for a probation period. The period doubles whenever the gateway has to leave
+ * again soon, so that a flapping host does not keep interrupting the gateway's clients.
  */
 import type { Balancers } from '../../client/session/balancers';
 import type { ConnectionState, Dealer, Frames } from '../../protocol/transport/transport';
 import { decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
 
 const FIRST_PROBATION_MS = 3000;
-/** The longest probation. A return that has lasted this long has succeeded, and the next probation is the first again. */
+/** The longest probation period. If the gateway stays home for this long, the period is reset to `FIRST_PROBATION_MS`. */
 const MAX_PROBATION_MS = 600_000;
 
 /** What runs on a gateway's own host. */
 export interface Home {
   /** The balancer's address for clients. */
   readonly endpoint: string;
-  /** With none, any server will do. */
+  /** The IDs of the servers on this host. If it is empty, any server counts as home. */
   readonly servers: readonly number[];
 }
 
 export class Homing {
-  /** Connected to the home balancer, and only while the gateway is away. */
+  /** A second connection, to the home balancer, that polls its health. It exists only while the gateway is away from home. */
   private probe: Dealer | undefined;
   private isProbeUp = false;
   private leftMs = 0;
@@ -75,7 +76,7 @@ export class Homing {
     if (frame?.type === 'check')
       this.probe?.send([encodeClient({ type: 'ping', assignment: 0, token: frame.token }), NO_PAYLOAD]);
     if (frame?.type !== 'preferred' || !this.probe) return;
-    // A gateway also leaves for faults that heartbeats do not show, so the time before it left proves nothing.
+    // Count only the healthy time since the gateway left, because it may have left for a fault that heartbeats do not show.
     if (Math.min(frame.servingMs, this.nowMs - this.leftMs) < this.probationMs) return;
     this.returnedMs = this.nowMs;
     this.stopProbing();

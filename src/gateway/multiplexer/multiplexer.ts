@@ -1,6 +1,6 @@
 /**
- * Serves all clients of a gateway over its one connection to the cluster (ADR 41). To its clients it acts as a balancer, but their
- * assignments last when the gateway gets another server.
+ * Serves all clients of a gateway over its one connection to the cluster (ADR 41). To these clients the multiplexer looks like a
+ * balancer, except that their assignments stay valid when the gateway moves to another server.
  */
 import type { BalancerConnection, OnFrames, SharedConnection } from '../../client/session/balancers';
 import type { BalancerLimits } from '../../config/balancer-limits';
@@ -15,10 +15,10 @@ import type { ToGateway } from '../../protocol/wire/relay';
 import { Channel } from './channel';
 import { Upstream, type UpstreamOptions } from './upstream';
 
-/** The rate at which clients are told of an outage or a move. Each may then renew its subscriptions, and read what was not replayed. */
+/** Clients are told of an outage or a move in batches of this size, because each may then resubscribe and fetch missed events. */
 const NOTICES_AT_ONCE = 50;
 const NOTICE_INTERVAL_MS = 25;
-/** Clients whose requests may have been lost are told first, up to this many at once. */
+/** After a move, clients whose requests may have been lost are notified first, up to this many at once. */
 const URGENT_NOTICES = 1000;
 /** A request that was sent this long before an outage may still have been unanswered. */
 const IN_FLIGHT_MS = 500;
@@ -89,7 +89,7 @@ export class Multiplexer implements SharedConnection {
     this.assign(channel, payload);
   }
 
-  /** For too large a payload, the balancer would close the connection that all channels share. */
+  /** Forwards a client's request. Refuses an oversized one here, because the balancer would close the connection that all clients share. */
   private relay(channel: Channel, payload: Uint8Array): void {
     const { codec } = this.upstream;
     const refusal = refuseSize(payload);
@@ -100,7 +100,8 @@ export class Multiplexer implements SharedConnection {
         codec.encodeMessage({ type: 'error', id: 'id' in request ? request.id : 0, seq: 0, ...refusal }),
       );
     }
-    // The responses would delay all other channels, only to be dropped here. The client repeats its queries once it reads again.
+    // Drop the queries of a client that is not reading. Their responses would delay all other clients, only to be dropped here.
+    // The client repeats them once it reads again.
     if (channel.isOverflowing && isQuery(codec.decodeRequest(payload))) return;
     this.upstream.send({ type: 'data', channel: channel.number, payload });
   }
@@ -141,7 +142,7 @@ export class Multiplexer implements SharedConnection {
     channel.hasGap = false;
   }
 
-  /** Without a server nothing is kept, because the next one lists the channels that it has. */
+  /** Tells the server that a channel is closed. Skipped without a server, as `onAttached` closes stale channels at the next one. */
   private reportGone(channel: number): void {
     if (this.upstream.server === 0 || this.closing.has(channel)) return;
     this.closing.add(channel);
@@ -189,7 +190,7 @@ export class Multiplexer implements SharedConnection {
   private notify(count: number): void {
     const { server, lastOutage, hasMajority, codec } = this.upstream;
     const waiting = server === 0 ? this.awaitingOutageNotice : this.awaitingMoveNotice;
-    // A client takes `moved` to mean that the cluster works again.
+    // Hold back `moved` while the new server has no majority, because clients take it to mean that the cluster works again.
     let left = server === 0 || hasMajority ? count : 0;
     for (const channel of waiting) {
       if (left === 0) return this.noticeAlarm.within(NOTICE_INTERVAL_MS);
@@ -198,7 +199,7 @@ export class Multiplexer implements SharedConnection {
       if (this.outageNotice) channel.deliver(this.outageNotice);
       else if (channel.number === 0) channel.send({ type: 'unknown' });
       else {
-        // Only the sequence number of a payload can reveal the gap to the client.
+        // Send an empty payload, because the client notices missed events only by a gap in the sequence numbers of payloads.
         if (channel.hasGap) channel.deliver(codec.encodeMessage({ type: 'alive' }));
         channel.send({ type: 'moved', server, ...lastOutage });
       }

@@ -1,6 +1,7 @@
 /**
- * The gateway as one client of the balancer. It opens its own session with the gateways' key, attaches to its server, and tracks one
- * cursor for all its clients. A lost message is handled like a lost server: the gateway attaches again, from its cursor.
+ * The gateway's own connection to the cluster, as one client of the balancer. The gateway opens a session with the gateway key, and then
+ * "attaches" to its server, which asks that server to serve the channels of all the gateway's clients. One cursor records how far events
+ * were relayed to them. A lost message is handled like a lost server: the gateway attaches again, and the server replays from the cursor.
  */
 import {
   type BalancerConnection,
@@ -31,7 +32,7 @@ import {
 } from '../../protocol/wire/relay';
 import { type Home, Homing } from './homing';
 
-/** How a gateway opens a session for itself. */
+/** The session options with which a gateway logs in as itself, and not for a user. */
 export const AS_GATEWAY = { nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
 
 /** The size of a batch of requests. It is below the balancer's maximum frame size. */
@@ -39,12 +40,12 @@ const BATCH_BYTES = 64 * 1024;
 /** Clients are told of an outage only if it lasts longer than an election and a move take. */
 const OUTAGE_NOTICE_MS = 2000;
 const UNREACHABLE = 'this gateway cannot reach the cluster; your messages will be sent when it can';
-/** After this many unanswered `attach` requests the gateway gives up its cursor, because the replay itself may be the obstacle. */
+/** After this many unanswered `attach` requests the gateway attaches without a cursor, because the replay may be what keeps failing. */
 const MAX_ATTACHES = 4;
-/** A refused key is tried this often, because a new leader may be about to apply its configuration. */
+/** How often a refused gateway key is tried before giving up. A new leader may not have applied the configuration with that key yet. */
 const MAX_REFUSALS = 3;
 const WRONG_KEY_CODES: readonly string[] = ['not-invited', 'not-allowed'];
-/** The status request is larger than a packet, so that a link which drops large packets does not pass for a working one. */
+/** A status request padded beyond one network packet, so that a link which drops large packets is detected as broken. */
 const PADDED_INFO_REQUEST = [encodeClient({ type: 'info-request' }), new Uint8Array(PADDING.length)];
 
 export interface UpstreamOptions extends Balancers {
@@ -80,7 +81,7 @@ export class Upstream {
   /** The sequence number of the last payload under this assignment. */
   private received = 0;
   private cursor: Cursor | undefined;
-  /** The latest position that any client may have seen. It can be ahead of the cursor, and is kept when the cursor is given up. */
+  /** The latest log position that any client may have seen. It can be ahead of the cursor, and is kept when the cursor is dropped. */
   private seen = { position: 0, epoch: '' };
   private readonly outgoing: FromGateway[] = [];
   private attaches = 0;
@@ -88,9 +89,9 @@ export class Upstream {
   /** The last status of the gateway's own session. */
   private status = { state: 'connecting', reason: '' };
   private lastItemMs = 0;
-  /** Until when `problem` reports that nothing is confirmed. */
+  /** After a stall, `problem` reports "nothing is confirmed" until this time. */
   private stalledUntilMs = 0;
-  /** Since when the server has owed a response, to a request or to the next heartbeat. */
+  /** Since when the gateway has been waiting for a response, to a request or to the next heartbeat. It gives the length of an outage. */
   private awaitedSinceMs = Number.POSITIVE_INFINITY;
   private isOutageReported = false;
   /** Set once the gateway is stopping. */
@@ -124,7 +125,7 @@ export class Upstream {
     return this.nowMs < this.stalledUntilMs ? 'nothing is confirmed' : '';
   }
 
-  /** Without a server, the item is dropped. Clients repeat their requests when they are told of the move. */
+  /** Sends an item with the next batch. Without a server it is dropped: clients repeat their requests when they are told of the move. */
   send(item: FromGateway): void {
     if (this.server === 0 || this.outgoing.push(item) > 1) return;
     this.options.machine.timers.soon(() => {
@@ -133,7 +134,7 @@ export class Upstream {
     });
   }
 
-  /** One client's stall may be its own fault, and must not move the others. So it counts only if nobody gets anything. */
+  /** Called when a client gets no responses. That may be its own fault, so the gateway fails over only if no client receives anything. */
   onStall(): void {
     const { pingMs, stallMs, resendMaxMs } = this.options.limits;
     if (this.server === 0 || this.nowMs - this.lastItemMs < stallMs - pingMs) return;
@@ -141,7 +142,7 @@ export class Upstream {
     this.dealer.onStall?.();
   }
 
-  /** Closes the gateway's session, which ends its anonymous users, and disconnects. If the cluster is away, it times out instead. */
+  /** Closes the gateway's session, which removes its anonymous users, and disconnects. If the cluster is down, the session expires. */
   async stop(): Promise<void> {
     const stopped = deferred();
     this.homing?.stopProbing();
@@ -168,13 +169,13 @@ export class Upstream {
     );
   }
 
-  /** A new connection starts at home. `unknown` makes the session ask for a server there, and report a move instead of a failure. */
+  /** Reconnects, starting at this host's balancer. A simulated `unknown` makes the session ask for a server, and report a move. */
   private returnHome(): void {
     this.options.log.info('returning to the balancer and the server of this host');
     this.dealer.close();
     this.dealer = this.connect();
     const { session, nowMs } = this;
-    // Without a server, the session may be waiting for the answer to a `hello` that the old connection took with it.
+    // Without a server, the session may be waiting for the answer to a `hello` that was lost with the old connection.
     if (session.server === 0) this.perform(session.onSocket('down', nowMs));
     else this.perform(session.onFrame({ type: 'unknown' }, undefined, nowMs));
   }
@@ -231,7 +232,7 @@ export class Upstream {
     const ahead = (frame.number - this.received) | 0;
     if (frame.assignment !== this.assignment || ahead <= 0) return;
     const message = this.codec.decodeMessage(payload);
-    // Something was lost. `unknown` makes the session ask for a new assignment.
+    // A payload was lost or is corrupt. A simulated `unknown` frame makes the session ask for a new assignment.
     if (ahead > 1 || 'bad' in message)
       return this.perform(this.session.onFrame({ type: 'unknown' }, undefined, this.nowMs));
     this.received = frame.number;
@@ -246,7 +247,7 @@ export class Upstream {
     if (items.length > 0) [this.lastItemMs, this.stalledUntilMs] = [this.nowMs, 0];
     for (const item of items) {
       if (item.type === 'attached') this.onAttached();
-      // Anonymous users must not learn that they have ended, or they would open new sessions.
+      // While stopping, pass nothing on: anonymous users' clients would learn that their sessions have ended, and open new ones.
       if (!this.onStopped) this.listener.onItem(item);
     }
     if (!more && this.server !== 0) this.cursor = cursor;
@@ -270,7 +271,7 @@ export class Upstream {
       if (effect.request?.type === 'greet') this.detach();
       this.sendFrame(effect.frame, effect.request);
     }
-    // Events come last, so that the session's `read` precedes `attach`, and its outage is measured before clients are told.
+    // Handle events after all sends, so that the session's `read` precedes `attach`, and an outage is measured before it is reported.
     for (const effect of effects) if (effect.type === 'event') this.onEvent(effect.event);
     if (!this.session.ended) this.alarm.within(this.session.tickMs);
   }

@@ -15,7 +15,7 @@ export interface ClientSocket {
   readonly protocol: Protocol;
   /** Set if the client must log in even in a chat that allows anonymous users. */
   readonly needsLogin?: boolean;
-  /** The parameter `first` of a WebSocket's URL (protocol/wire/greeting.ts). */
+  /** The `first` parameter of a WebSocket's URL, which names the frame that the client will send first (protocol/wire/greeting.ts). */
   readonly first?: string | undefined;
   /** @param lines without line endings @param onWritten called when the kernel has accepted them; never if the connection breaks first */
   send(lines: readonly string[], onWritten?: () => void): void;

@@ -20,7 +20,7 @@ export interface ListenAddress {
 /** Creates the handlers for a new client's socket. */
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
-/** The maximum number of connections that have not logged in. A new one is safe until 4,096 more have arrived. */
+/** The maximum number of connections that have not logged in. A new one is not evicted until at least 4,096 more have arrived. */
 export const MAX_UNAUTHENTICATED = 6144;
 /** This many of the oldest unauthenticated connections are not evicted before `LOGIN_GRACE_MS`. */
 const PROTECTED_OLDEST = 2048;

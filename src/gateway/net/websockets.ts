@@ -9,11 +9,11 @@ import { closeSoon, type Listener, type OnClient } from './listen';
 const WEB_APP = 'synod';
 const BINARY_IRC = 'binary.ircv3.net';
 const SUBPROTOCOLS = [WEB_APP, BINARY_IRC, 'text.ircv3.net'];
-/** A longer message closes a WebSocket. */
+/** The maximum size of a WebSocket message. A client that sends a larger one is disconnected. */
 const MAX_MESSAGE_BYTES = 96 * 1024;
 /** The interval of WebSocket pings. Proxies close a connection that is silent for a minute. */
 const PING_MS = 25_000;
-/** Pings get no pong while this much is unsent, or a client that never reads could fill the memory with pongs. */
+/** Pings are not answered while this much output is unsent. Otherwise a client that never reads could fill the memory with pongs. */
 const MAX_UNSENT_BYTES = 64 * 1024;
 const LOCAL_ORIGIN = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
@@ -36,7 +36,7 @@ export class WebRequest extends IncomingMessage {
 export type { WebSocket };
 
 /**
- * Offers a new WebSocket to a service with a protocol of its own.
+ * Offers a new WebSocket to a service that has its own protocol, such as Slack's Socket Mode.
  * @param admit marks the connection as authenticated @returns whether the service took the socket
  */
 export type OnWebSocket = (socket: WebSocket, path: string, address: string, admit: () => void) => boolean;

@@ -41,7 +41,7 @@ export async function deliver(
     url = new URL(endpoint);
     body = encrypt(p256dh, auth, payload, 'aes128gcm').cipherText;
   } catch {
-    return { result: 'gone', why: 'its subscription is not valid' };
+    return { result: 'gone', why: "the device's push subscription is not valid" };
   }
   if (body.length > MAX_BODY_BYTES) return { result: 'refused', why: `it has more than ${MAX_BODY_BYTES} bytes` };
   const subject = /^https:\/\/(?!localhost\b)/.test(origin) ? origin : FALLBACK_CONTACT;

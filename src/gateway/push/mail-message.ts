@@ -1,4 +1,4 @@
-/** Words the mails. They are plain text, and each link has its content in the fragment, which a request does not carry. */
+/** Composes the plain-text mails. Links keep their secrets and details in the URL fragment, which browsers do not send to a server. */
 
 import { eventsOf } from '../../chat/values/events';
 import { clipped } from '../../chat/values/text';
@@ -14,15 +14,15 @@ export interface MailMessage {
   readonly to: string;
   readonly subject: string;
   readonly text: string;
-  /** The same for each attempt, so that a mail program shows a duplicate once. */
+  /** The mail's Message-ID. It is the same for each attempt, so that a mail program shows a duplicate only once. */
   readonly id: string;
-  /** What the calls of one urgent message share, so that a mail program shows them as a thread. */
+  /** An ID shared by all pages for one urgent message, so that a mail program shows them as one thread. */
   readonly thread?: string;
 }
 
 /**
  * @param baseLink the web app's URL with the cluster's connection details
- * @param code a letter's secret
+ * @param code the secret code in a confirmation or invitation mail
  * @returns undefined if nothing is left to send
  */
 export function mailMessage(mail: DueMail, baseLink: string, code: string): MailMessage | undefined {

@@ -1,4 +1,4 @@
-/** The part of a gateway's `PushSender` that sends mail, and watches the mail server (ADR 82). */
+/** The part of a gateway's `PushSender` that sends mail, and periodically checks that the mail server works (ADR 82). */
 
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
@@ -15,11 +15,11 @@ import { type MailMessage, mailMessage } from './mail-message';
 type Sent = Pick<CommandOf<'mailed'>, 'result' | 'problem'>;
 
 export interface SendOutcome extends Sent {
-  /** Whether the server has refused this host or its sender address, so that another gateway may succeed. */
+  /** Whether the mail server has refused this host or the sender address, and not the recipient. Another gateway may then succeed. */
   readonly isGatewayRefused?: boolean;
 }
 
-/** Neither method rejects. */
+/** The connection to a mail server. Both methods report failures in their result, and never reject. */
 export interface MailServer {
   /** Connects and logs in. @returns why that fails, or '' */
   check(): Promise<string>;
@@ -30,17 +30,18 @@ export interface MailerOptions {
   readonly server: MailServer;
   /** The web app's URL with the cluster's connection details. */
   readonly baseLink: () => string;
-  /** Derives 32 secret bytes, the same in each gateway, so that a letter that is sent twice has one code. */
+  /** Derives 32 secret bytes that are the same at every gateway, so that a mail that is sent twice contains the same code. */
   readonly derive: (purpose: string) => Uint8Array;
 }
 
 const CHECK_MS = { working: 5 * MINUTE_MS, failing: MINUTE_MS };
 /**
- * How long a refused gateway counts as failing, unless a later mail is answered otherwise. A check ends before a refusal would show, and
- * a gateway that was replaced gets no mail. In this time four other gateways can each try an urgent mail.
+ * How long a gateway reports itself as failing after the mail server refused it, unless a later mail gets another answer. The state
+ * must expire by time: the periodic check only logs in, so it cannot see such a refusal, and a gateway that another one has replaced
+ * sends no further mail. The time is long enough for four other gateways to each try an urgent mail.
  */
 const REFUSED_MS = 2 * MINUTE_MS;
-/** No mailbox or letter has this ID. */
+/** An ID that no mail or mail address has, for a report that is about the gateway itself. */
 const NO_MAIL_ID = 0;
 
 export class Mailer {
@@ -52,7 +53,7 @@ export class Mailer {
   private readonly alarm: Alarm;
   private readonly warnings = new Throttle(MINUTE_MS);
 
-  /** @param pollSoon called when the next answer of the server may differ, or may need a report */
+  /** @param pollSoon asks the `PushSender` to poll the servers again, because a mail is finished or the mail server's state has changed */
   constructor(
     private readonly options: MailerOptions & { machine: Pick<Machine, 'clock' | 'timers'>; log: Logger },
     private readonly pollSoon: () => void,
@@ -66,7 +67,10 @@ export class Mailer {
     this.alarm.clear();
   }
 
-  /** Starts to send the answer's mails, and reports or takes over if that is due. A round that changes anything causes the next poll. */
+  /**
+   * Handles the answer to a poll: starts to send the mails that are due. It also posts `send-mail`, to report a change in the mail server's
+   * state or to take over from a gateway that cannot send mail. No poll is scheduled here, because any resulting change triggers one.
+   */
   onAnswer(session: ChatSession, { sender, hasMailer, problem: reported, mails }: MailsAnswer): void {
     const { problem } = this;
     for (const mail of mails) void this.mail(session, mail);
@@ -85,7 +89,7 @@ export class Mailer {
     if (this.isClosed) return;
     this.alarm.within(CHECK_MS[problem ? 'failing' : 'working']);
     if (problem === this.problem) return;
-    if (problem === '') this.options.log.info('mail can be tried again');
+    if (problem === '') this.options.log.info('the problem with the mail server has cleared, so mail can be tried again');
     else if (this.problem === '') this.options.log.warn(`no mail is sent: ${problem}`);
     this.problem = problem;
     this.pollSoon();
@@ -112,8 +116,8 @@ export class Mailer {
     const { isGatewayRefused, ...sent } = await server.send(message);
     this.refusal = { problem: isGatewayRefused ? sent.problem : '', untilMs: machine.clock.monotonicMs() + REFUSED_MS };
     this.setProblem(sent.result === 'unreachable' ? sent.problem : this.refusal.problem);
-    // Admins must see a refusal even after later checks pass, but the servers do not record why a mail was `unreachable`.
-    // So the refusal gets a report of its own. With the mail's ID, that would mark the recipient's address as failing.
+    // Admins must see a refusal even after later checks pass, but the servers do not record why a mail was `unreachable`. So report the
+    // refusal separately, and without the mail's ID, which would mark the recipient's address as failing.
     if (isGatewayRefused && sent.result === 'unreachable')
       void session.post({ type: 'mailed', id: NO_MAIL_ID, ended: [], result: 'refused', problem: sent.problem });
     if (sent.problem !== this.problem && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)

@@ -44,7 +44,7 @@ export interface SenderOptions {
 
 /** The minimum interval between polls, so that the events of a busy chat are handled in batches. */
 const MIN_POLL_INTERVAL_MS = 50;
-/** After this many events that notify nobody, the gateway saves its log position, so that a successor need not rescan them. */
+/** After this many events that notify nobody, the gateway saves its log position, so that the next sender need not rescan them. */
 const UNSAVED_EVENTS = 2000;
 const ERROR_RETRY_MS = 5000;
 const CLOSE_TIMEOUT_MS = 1000;

@@ -6,13 +6,13 @@ import { isLoopback } from '../net/client-addresses';
 import type { MailMessage } from './mail-message';
 import type { MailServer, SendOutcome } from './mailer';
 
-/** For the connection, and for each answer. */
+/** The timeout for connecting to the mail server, and for each of its replies. */
 const TIMEOUT_MS = 20_000;
-/** For a whole mail, because a server may answer byte by byte. */
+/** The deadline for sending a whole mail. The timeout above is not enough, because a server may reply one byte at a time. */
 const DEADLINE_MS = 60_000;
 /**
- * Answers that refuse this gateway, whoever the mail is for. Postfix and Exim give them only after `RCPT TO`, and only their
- * text tells them from a refused recipient.
+ * Match the SMTP replies that refuse this gateway, whoever the recipient is. Postfix and Exim send them only after `RCPT TO`, so only
+ * their text distinguishes them from a refused recipient.
  */
 const GATEWAY_REFUSALS = [
   /^530\b/,
@@ -20,8 +20,8 @@ const GATEWAY_REFUSALS = [
   /^550 Sender verify failed$/m,
 ];
 /**
- * How Postfix, Exim, Sendmail and Exchange say that this host may not send to the recipient's domain. That may be so for all hosts, so
- * it refuses the gateway only for an urgent mail: its address is verified, and it must not be dropped if another host could send it.
+ * Matches the replies with which Postfix, Exim, Sendmail and Exchange deny relaying to the recipient's domain. The cause may be this host
+ * or the address. Only an urgent mail blames the host: its address is verified, and it must not be dropped if another host could send it.
  */
 const RELAY_DENIED =
   /^\d{3} ([\d.]+ )?(<\S*>(:|\.{3}) |SMTP; )?(Relay access denied|relay not permitted|Relaying denied|Unable to relay)/;
@@ -56,7 +56,7 @@ export class Smtp implements MailServer {
       await (await this.transport()).sendMail({
         ...{ from, to: { name: '', address: to }, subject, text, messageId: idOf(id) },
         ...(thread && { inReplyTo: idOf(thread), references: idOf(thread), priority: 'high' }),
-        // These keep automatic replies away (RFC 3834, and Exchange).
+        // These headers suppress automatic replies, such as out-of-office messages (RFC 3834, and Exchange).
         headers: { 'Auto-Submitted': 'auto-generated', 'X-Auto-Response-Suppress': 'All' },
         signal: AbortSignal.timeout(DEADLINE_MS),
       });
@@ -79,14 +79,14 @@ export class Smtp implements MailServer {
     return (await import('nodemailer')).createTransport({
       ...{ host, port: Number(port) || (secure ? 465 : 587), secure, auth },
       requireTLS: auth !== undefined && !isLoopback(host),
-      // A mail server on this host rarely has a certificate for `localhost`, and nobody can get in between.
+      // Accept any certificate from a mail server on this host: it rarely has one for `localhost`, and loopback cannot be intercepted.
       tls: { rejectUnauthorized: !isLoopback(host) },
       ...{ dnsTimeout: TIMEOUT_MS, connectionTimeout: TIMEOUT_MS },
       ...{ greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS },
     });
   }
 
-  /** The text goes into the log and to users. So it has neither the recipient nor the answer to a login, which may quote the password. */
+  /** Describes an SMTP error for the log and for users. It omits the recipient, and the reply to a login, which may quote the password. */
   private describe({ code, command, message, response, responseCode }: NodemailerError, to = ''): string {
     const isOfLogin = code === 'EAUTH' || /\bAUTH\b/.test(`${command} ${response}`);
     const answer = code === 'ETLS' || !response ? `cannot be used: ${message}` : `answers ${response}`;

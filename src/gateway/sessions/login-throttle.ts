@@ -24,7 +24,7 @@ export class LoginThrottle {
     return tries.take(1, nowMs);
   }
 
-  /** Calls `retry` when a successful login makes room at this address. @returns a function that leaves the queue */
+  /** Queues a throttled login. `retry` is called when a successful login frees an attempt. @returns a function that leaves the queue */
   enqueue(address: string, retry: () => void): () => void {
     addTo(this.queues, address, retry);
     return () => removeFrom(this.queues, address, retry);

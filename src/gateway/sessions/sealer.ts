@@ -1,4 +1,4 @@
-/** Encrypts and authenticates JSON values (AES-256-GCM), so that gateways can leave their state with browsers and servers. */
+/** Encrypts and authenticates JSON values (AES-256-GCM), so that gateways can store secret state in browsers and on the servers. */
 
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
 import { attempt } from '../../lib/attempt';

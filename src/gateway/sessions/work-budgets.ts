@@ -1,6 +1,6 @@
 /**
- * Bounds the messages that a gateway converts and the patterns that it matches for one person and all their tokens and bots (ADR 48).
- * The servers' rate limits do not see this work. Its size is known, so it is charged in bytes before it is done.
+ * Limits the CPU time that a gateway spends on converting messages and matching patterns for one budget owner: a person with all their
+ * tokens and bots (ADR 48). The servers' rate limits do not cover this work. Its size is known, so it is charged in bytes in advance.
  */
 import { type Machine, pause } from '../../lib/machine';
 import { TokenBucket } from '../../lib/rate';
@@ -15,7 +15,7 @@ export class WorkBudgets {
 
   constructor(private readonly machine: Machine) {}
 
-  /** Resolves when the payer has been charged. */
+  /** Charges `bytes` of work to a budget owner. Resolves as soon as their budget covers it. */
   async wait(payer: number, bytes: number): Promise<void> {
     while (!this.bucketOf(payer).take(bytes, this.nowMs))
       await pause(this.machine, this.bucketOf(payer).waitMs(bytes, this.nowMs));

@@ -1,4 +1,7 @@
-/** Asks the identity provider about the people whose check is due. The servers schedule the checks and judge the results. */
+/**
+ * Periodically asks the identity provider whether people may still sign in, by using their refresh tokens. The servers decide whose check
+ * is due, lease a batch of checks to one gateway, and act on the results.
+ */
 import { CHECK_BATCH, CHECK_LEASE_MS, MAX_SEALED_TOKEN_UNITS } from '../../chat/values/limits';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Clock } from '../../lib/machine';
@@ -14,13 +17,13 @@ export interface CheckerOptions {
   warn(problem: string): void;
 }
 
-/** Claims one batch, and reports its results. @returns whether to go on with another batch at once */
+/** Claims one batch of due checks, runs them, and reports the results. @returns whether to continue with another batch at once */
 export async function checkBatch({ issuer, session, provider, sealer, clock, warn }: CheckerOptions): Promise<boolean> {
   const [batch, startMs] = [sealer.randomId(), clock.monotonicMs()];
   const claim = await session.post({ type: 'claim-checks', issuer, batch });
   if (claim.type === 'error') warn(`the servers refuse this gateway: ${claim.message}`);
   const rows = (claim.type === 'ack' && (await session.query('claimed-checks', { batch }))) || [];
-  // After the lease another gateway may use these tokens, and a provider may revoke a token that is used twice.
+  // Skip the checks if half of the lease is over. Another gateway may then use the same tokens, and providers may revoke a reused token.
   const isLate = clock.monotonicMs() - startMs > CHECK_LEASE_MS / 2;
   const checks = rows.map(async ({ id, token }) => {
     const stored = sealer.open<Grant>(id, token);
@@ -38,7 +41,7 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
   return (await Promise.all(checks)).includes(true) && rows.length === CHECK_BATCH;
 }
 
-/** @param id of the identity @returns '' if there is no token, or it is too long to store */
+/** Encrypts a refresh token for the log. @param id the ID of the person's identity @returns '' if there is none, or it is too long */
 export function sealGrant(sealer: Sealer, id: string, grant: Grant | undefined): string {
   const sealed = grant ? sealer.seal(id, grant) : '';
   return sealed.length > MAX_SEALED_TOKEN_UNITS ? '' : sealed;

@@ -6,7 +6,7 @@ import type { OidcConfig } from '../../config/schema';
 
 export type Claims = Readonly<Record<string, unknown>>;
 
-/** Further groups share bits, so that the set stays a positive 32-bit integer. */
+/** The size of the bit set of groups. Any further groups reuse these bits, so that the set stays a positive 32-bit integer. */
 const GROUP_BITS = 31;
 
 /** `groups` has one bit for each configured group that the person is in. */
@@ -20,10 +20,10 @@ export function isInRequiredGroups(config: OidcConfig, claims: Claims): boolean 
   return !config.groups || groupsIn(config, claims).groups !== 0;
 }
 
-/** What the claims lack for their address to count as the person's own; undefined if it does. */
+/** Checks that the provider has verified the person's e-mail address. @returns what is missing from the claims; undefined if nothing is */
 export function lackOfAddress({ trustEmail, domains }: OidcConfig, claims: Claims, preset: Preset): string | undefined {
   const { verifiedClaim = 'email_verified', manager } = preset;
-  // Only ASCII counts: in lower case, the Kelvin sign would become the k of somebody else's address.
+  // Accept only ASCII. Lower-casing would turn the Kelvin sign into `k`, and so could yield somebody else's address.
   if (typeof claims.email !== 'string' || !/^[!-~]{3,254}$/.test(claims.email)) return 'an address in the claim email';
   if (!trustEmail && String(claims[verifiedClaim]) !== 'true') return `the claim ${verifiedClaim} with the value true`;
   if (!manager || domains?.some((domain) => domain.toLowerCase() === claims[manager.claim])) return undefined;
@@ -31,7 +31,7 @@ export function lackOfAddress({ trustEmail, domains }: OidcConfig, claims: Claim
   return isManaged ? undefined : `the company's domain in the claim ${manager.claim}`;
 }
 
-/** The fields of the command `vouch` that follow from the claims. */
+/** Extracts the person's details from the claims, as fields of the `vouch` command with which the gateway signs them in. */
 export function personIn(config: OidcConfig, claims: Claims, preset: Preset = {}) {
   const textOf = (value: unknown) => (typeof value === 'string' ? value.toWellFormed() : '');
   const address = textOf(claims.email);

@@ -10,7 +10,7 @@ const TIMEOUT_SECONDS = 10;
 /** A token this close to its expiry may have expired by the provider's clock. */
 const EXPIRY_MARGIN_MS = 60_000;
 
-/** What is needed to ask the provider about a person later. */
+/** A person's refresh token, with which the gateway later checks that they may still sign in. */
 export interface Grant {
   readonly subject: string;
   readonly refreshToken: string;
@@ -18,7 +18,7 @@ export interface Grant {
   readonly expiresAt: number | undefined;
 }
 
-/** The values that tie the provider's answer to one sign-in. */
+/** The OAuth state, nonce and PKCE verifier, which tie the provider's response to one sign-in attempt. */
 export interface Binding {
   readonly state: string;
   readonly nonce: string;
@@ -67,7 +67,7 @@ export class Provider {
     return [...new Set(['openid', ...(scopes ?? ['email', 'profile', ...supported])])];
   }
 
-  /** Whether the browser first visits the provider without `offline_access`. The second visit shows no page. */
+  /** Whether sign-in takes two redirects to the provider: first without the scope `offline_access`, then silently with it. */
   get needsTwoVisits(): boolean {
     return this.preset.needsTwoVisits === true && this.scopes.includes('offline_access');
   }
@@ -91,7 +91,7 @@ export class Provider {
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
     const tokens = await client.authorizationCodeGrant(this.server, callback, checks);
     const subject = (tokens.claims() as client.IDToken).sub;
-    // Somebody who deletes the scope from Keycloak's URL still gets a token, but it ends with their session there.
+    // A user can delete `offline_access` from Keycloak's URL. The refresh token then expires with their Keycloak session, so discard it.
     const isShortLived = this.needsTwoVisits && tokens.scope?.includes('offline_access') === false;
     const grant = isShortLived ? undefined : this.grantOf(tokens, subject);
     return { subject, claims: await this.claimsOf(tokens, subject), grant };
@@ -108,7 +108,7 @@ export class Provider {
       if (status === 0 || (status >= 500 && status !== 503)) return { result: 'lost', problem: describeError(error) };
       if (status === 400 && expiresAt !== undefined && expiresAt - EXPIRY_MARGIN_MS < this.clock.wallMs())
         return { result: 'expired' };
-      // A token that is refused with a nonstandard error may never work again. As `failed`, it would leave its person unchecked.
+      // Treat a nonstandard refusal as `expired`, because the token may never work again. `failed` would leave the person unchecked.
       const isRefused = error instanceof client.ResponseBodyError && [400, 403].includes(status);
       if (!isRefusalOfGrant(error))
         return { result: isRefused && !isRefusalOfClient(error) ? 'expired' : 'failed', problem: describeError(error) };
@@ -136,7 +136,7 @@ export class Provider {
     const signed: Claims = tokens.claims() ?? {};
     if (!this.server.serverMetadata().userinfo_endpoint) return signed;
     const fetched: Claims = await client.fetchUserInfo(this.server, tokens.access_token, subject);
-    // `email_verified` is about the address beside it, so it must not be combined with a different one.
+    // `email_verified` applies only to the address in the same set of claims, so it must not carry over to a different address.
     const differs = fetched.email !== undefined && fetched.email !== signed.email;
     return { ...signed, ...(differs && { [this.preset.verifiedClaim ?? 'email_verified']: false }), ...fetched };
   }

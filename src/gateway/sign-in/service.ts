@@ -1,5 +1,6 @@
 /**
- * Single sign-on at a gateway (ADR 56). A pending sign-in is sealed into the OAuth `state`, so any gateway can take any step.
+ * Single sign-on at a gateway (ADR 56). A pending sign-in is stored, encrypted, in the OAuth `state` parameter, so any gateway can handle
+ * any of its steps. The last step posts the command `vouch`, with which the gateway tells the servers who owns the browser's key.
  *
  *   POST start ──▶ the provider ──▶ GET callback ──▶ the web app signs the answer ──▶ POST finish ──▶ `vouch`
  */
@@ -27,15 +28,15 @@ import { checkBatch, sealGrant } from './checker';
 import { isInRequiredGroups, lackOfAddress, personIn } from './claims';
 import { type Binding, describeError, Provider } from './provider';
 
-/** How long somebody may take at the provider. */
+/** How long a user may take to sign in at the identity provider. */
 const ATTEMPT_MS = 10 * 60_000;
-/** Bounds the queries that strangers can queue up while the servers do not answer. */
+/** The maximum number of pending queries. It limits what unauthenticated clients can queue up while the servers do not answer. */
 const MAX_UNANSWERED = 64;
-/** How often, in one interval between two checks of a person, a gateway looks for checks that are due. */
+/** How many times per check interval (`checkIntervalMs`) a gateway polls for account checks that are due. */
 const POLLS_PER_INTERVAL = 15;
 const MIN_POLL_MS = 100;
 const WARN_MS = 10 * 60_000;
-/** Marks the `state` of the first of two visits to the provider. Sealed texts have no dot. */
+/** A suffix for the `state` of the first of two redirects (`Provider.needsTwoVisits`). An encrypted state never contains a dot. */
 const FIRST_VISIT = '.1';
 const BAD_STATE = 'this sign-in has expired, or was not started here; sign in again';
 
@@ -168,13 +169,13 @@ export class SingleSignOn {
     this.refuse(person.mayJoin ? `an account that it may use (${outcome.code})` : lack, outcome.message, outcome.code);
   }
 
-  /** @param lack is kept by the servers for `synod doctor`, so unlike `message` it must hold nothing personal */
+  /** Refuses a sign-in. @param lack what was missing. The servers store it for `synod doctor`, so it must contain no personal data */
   private refuse(lack: string, message: string, code = 'not-allowed'): never {
     void this.options.gatewaySession.get().post({ type: 'report-refusal', lack: clipped(lack, MAX_LACK_UNITS) });
     fail(code, message);
   }
 
-  /** @throws HttpError if the servers would refuse this attempt, whoever signs in */
+  /** Asks the servers whether this attempt can still be used. @throws HttpError if they would refuse it, whoever signs in */
   private async requireUnused(key: string, attempt: string): Promise<RowOf<'may-vouch'>> {
     const { gatewaySession, rules } = this.options;
     if (this.unanswered >= MAX_UNANSWERED) throw tooMany('too many people are signing in');
@@ -194,13 +195,13 @@ export class SingleSignOn {
     return attempt;
   }
 
-  /** The state contains the device's key, so the provider's code and ID token are useless for any other key. */
+  /** Derives the nonce and PKCE verifier from the state. That contains the device's key, so the provider's code works for no other key. */
   private bindingOf(state: string): Binding {
     const derive = (name: string) => this.sealer.derive(`${name} ${state}`).toString('base64url');
     return { state, nonce: derive('nonce'), verifier: derive('verifier') };
   }
 
-  /** Concurrent callers share one request. Nothing is cached, so neither a browser nor a token is sent to a provider that is down. */
+  /** Fetches the provider's metadata; concurrent callers share one request. It is not cached, so it also shows that the provider is up. */
   private discover(): Promise<Provider> {
     const { oidc, readSecret, machine } = this.options;
     this.discovery ??= (async () => Provider.discover(oidc, readSecret(), machine.clock))()

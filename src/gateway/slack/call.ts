@@ -1,4 +1,4 @@
-/** One call of the Web API: its arguments, and the commands that it submits. Its methods throw HttpError. */
+/** One request to Slack's Web API: its arguments, and the commands that it submits. The methods throw HttpError. */
 
 import type { Command, PlainCommand } from '../../chat/api/commands';
 import { type Card, textOfCards } from '../../chat/values/cards';
@@ -23,14 +23,17 @@ import { Lookup, whichRoom } from './lookup';
 /** The maximum number of different users, groups and channels that one message names. Each costs a query. */
 const MAX_REFERENCES = 500;
 
-/** What a URL permits without a token: opening a WebSocket, or uploading the file with this secret and size. */
+/** What a short-lived URL permits without a token: opening a WebSocket, or uploading the file with this secret and size. */
 export interface Grants {
   readonly socket: object;
   readonly upload: { readonly secret: string; readonly bytes: number };
 }
 
 export class Call extends Lookup {
-  /** @param grant makes a short-lived URL that acts for the caller @param isFromMonitor makes its text plain (ADR 95) */
+  /**
+   * @param grant creates a short-lived URL that acts with the caller's rights
+   * @param isFromMonitor whether a monitoring system sent the request. Its text is then escaped, so that it mentions nobody (ADR 95)
+   */
   constructor(
     caller: Caller,
     url: string,
@@ -42,7 +45,7 @@ export class Call extends Lookup {
     super(caller, url);
   }
 
-  /** @param isChunk keeps half a surrogate pair @returns '' for a missing argument. A list is joined with commas, as in a form */
+  /** A text argument; '' if it is missing. A list is joined with commas. @param isChunk keeps half a surrogate pair, for streamed text */
   text(name: string, isChunk = false): string {
     const text = [this.args[name]].flat().map(stringOf).join();
     return isChunk ? text : text.toWellFormed();
@@ -59,7 +62,7 @@ export class Call extends Lookup {
       : fail(error, `${name} has to be a whole number`);
   }
 
-  /** An argument that a form has as a JSON string. */
+  /** A structured argument, such as `blocks`. A form sends it as a JSON string, which is parsed here. */
   json(name: string, error = `invalid_${name}`): unknown {
     const value = this.args[name] || undefined;
     if (typeof value !== 'string') return value;
@@ -67,12 +70,12 @@ export class Call extends Lookup {
     return parsed === undefined ? fail(error, `${name} is not valid JSON`) : parsed;
   }
 
-  /** Runs work whose cost depends on the arguments, at the expense of the bot's owner. */
+  /** Runs work whose cost depends on the arguments, and charges its CPU time to the bot's budget owner. */
   parse<Result>(work: () => Result): Promise<Result> {
     return this.caller.parse(this.request, work);
   }
 
-  /** Refuses arguments that would change what the call does, and have no equivalent here. */
+  /** Fails if one of these unsupported arguments is set. Ignoring them would silently change what the call does. */
   refuse(...names: readonly string[]): void {
     const given = names.find((name) => !/^(?:|0|false|\[\])$/i.test(this.text(name)));
     if (given) fail('invalid_arguments', `${given} is not supported by Synod`);
@@ -82,7 +85,7 @@ export class Call extends Lookup {
     return this.room(this.text('channel'));
   }
 
-  /** The message that `channel` and a timestamp name, and the fields by which a command names it. */
+  /** Finds the message given by `channel` and a timestamp argument. `at` has the fields with which a command refers to that message. */
   async target(argument: string) {
     this.refuse('file', 'file_comment');
     const room = await this.channel();
@@ -96,7 +99,7 @@ export class Call extends Lookup {
     return this.markdownOf(await this.parse(() => this.sent(argument)));
   }
 
-  /** The cards for `text`, `blocks` and `attachments`; undefined if they need none, or if the token is a person's. */
+  /** Converts `text`, `blocks` and `attachments` to cards; undefined if text is enough, or if the caller is not a bot. */
   async cards(): Promise<readonly Card[] | undefined> {
     const { value, workspace } = await this.resolved(await this.parse(() => this.sent('text')));
     const { textBytes } = this.caller.connection.limits;
@@ -135,7 +138,7 @@ export class Call extends Lookup {
     return { value: fieldsOf(value), workspace: { nameOf: (id: string) => names.get(id) } };
   }
 
-  /** Converts a message in Slack's format. It mentions only those whom it would mention at Slack. */
+  /** Converts a message in Slack's format to Markdown. The result mentions only the people whom the message would mention in Slack. */
   async markdownOf(sent: Fields): Promise<string> {
     const { value, workspace } = await this.resolved(sent);
     if (this.isFromMonitor) return this.parse(() => textOfCards(monitorCards(value, workspace)));
@@ -147,13 +150,13 @@ export class Call extends Lookup {
     return isKnown ? NO_MENTION + text : text;
   }
 
-  /** Submit only after all lookups: one that failed afterwards would make the client repeat the call. */
+  /** Submits a command. Do all lookups first: if one failed afterwards, the client would repeat a call that has already taken effect. */
   async submit(command: Command): Promise<void> {
     this.request.markSubmitted();
     orThrow(await this.caller.session.post(command));
   }
 
-  /** Like `submit`, unless another call has just submitted a command with this key, at any gateway. @returns whether this was the first */
+  /** Like `submit`, unless a recent call at any gateway has used the same key. @returns whether this call's command was applied */
   async submitFirst(key: string, command: PlainCommand): Promise<boolean> {
     const { caller } = this;
     const once = {

@@ -3,7 +3,7 @@
 import type { Problem } from '../http/error';
 import { respond, statusOf } from '../http/responses';
 
-/** Slack's names for our error codes. Any other code keeps its words. */
+/** Slack's names for our error codes. Any other code is passed on with underscores in place of its hyphens. */
 const ERRORS: Readonly<Record<string, string>> = {
   'bad-token': 'invalid_auth',
   'bad-request': 'invalid_arguments',

@@ -8,8 +8,8 @@ import { emojiName } from './mrkdwn';
 export type LoggedEvent = MessageEvent | RoomEvent;
 
 /**
- * Notices, and what bots do to messages, yield no events: Bolt answers other bots, so two would talk for ever.
- * Webhooks read nothing, so their messages are delivered.
+ * Converts a chat event to Slack events. Notices, and the messages, edits and reactions of bots, yield none: Slack's Bolt framework replies
+ * to other bots, so two bots would answer each other forever. Webhooks cannot reply, so their messages are delivered.
  * @returns at most two events @throws HttpError
  */
 export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: Lookup): Promise<readonly object[]> {
@@ -29,7 +29,7 @@ export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: L
     const isMention = channel_type !== 'im' && event.mentions?.some(({ person }) => person === lookup.self);
     return isMention ? [message, { ...message, type: 'app_mention', subtype: undefined }] : [message];
   }
-  // All events of a round have the same time.
+  // All events of a round have the same time, so the log position is appended to tell their timestamps apart.
   const event_ts = (event.time / 1000).toFixed(3) + String(event.position % 1000).padStart(3, '0');
   if (event.event === 'join' || event.event === 'leave') {
     const type = event.event === 'join' ? 'member_joined_channel' : 'member_left_channel';
@@ -47,14 +47,14 @@ export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: L
     return [{ type, user, reaction: emojiName(event.emoji), item, item_user: userId(target.author), event_ts }];
   }
   const message = await lookup.toSlackMessage(room, target);
-  // The servers erase the earlier text.
+  // The previous text is empty, because the servers erase it when a message is edited or deleted.
   const previous_message = { ...message, subtype: undefined, text: '' };
   const change = { type: 'message', hidden: true, channel, channel_type, ts: event_ts, event_ts, previous_message };
   if (event.event === 'delete') return [{ ...change, subtype: 'message_deleted', deleted_ts: message.ts }];
   return target.deleted || target.notice ? [] : [{ ...change, subtype: 'message_changed', message }];
 }
 
-/** Wraps an event for Socket Mode. @param id the same each time that the event is sent */
+/** Wraps an event for Socket Mode. @param id the envelope's ID, which is the same if the event is sent again */
 export function envelopeOf(id: number, event: object, timeMs: number, bot: number): object {
   const payload = {
     type: 'event_callback',

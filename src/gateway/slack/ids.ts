@@ -1,4 +1,4 @@
-/** Slack's identifiers. Each is computed from what it names, so all gateways agree without a table (ADR 59). Pure. */
+/** Converts between our IDs and Slack's. A Slack ID is computed from ours, so all gateways agree without a mapping table (ADR 59). Pure. */
 
 import type { ArgsOf, RowOf } from '../../chat/api/queries';
 import type { Attachment } from '../../chat/values/attachments';
@@ -9,10 +9,10 @@ export type RoomRow = RowOf<'own-rooms'>;
 export const TEAM_ID = 'T0000000001';
 /** The consumer that records which events a bot has received. */
 export const CONSUMER = 'slack';
-/** The fraction of a `ts` repeats after this many messages of a room. */
+/** The six decimals of a message's `ts` (Slack's timestamp and ID) count the room's messages, so they wrap around after this many. */
 export const TS_INDEXES = 1_000_000;
 
-/** The lengths leave a leading zero, which tells an ID from a name in capitals. */
+/** Encodes a number in base 36. The padding always leaves a leading zero, which distinguishes an ID from a name in capital letters. */
 const encoded = (number: number, length = 10) => number.toString(36).toUpperCase().padStart(length, '0');
 const decoded = (digits: string) => Number.parseInt(digits, 36);
 
@@ -33,7 +33,7 @@ export function groupOf(id: string): number {
   return /^S0[\dA-Z]{9}$/.test(id) ? decoded(id.slice(1)) : 0;
 }
 
-/** A conversation's ID lists the other people, because the servers know nothing of it before its first message. */
+/** The Slack ID of a room. That of a conversation lists its other members, because it has no room ID before its first message. */
 export function channelId({ id, people }: RoomRow): string {
   if (people.length === 0) return `C${encoded(id, 12)}`;
   return (people.length === 1 ? 'D' : 'G') + people.map((one) => encoded(one)).join('');
@@ -53,8 +53,8 @@ export function roomQueryOf(channel: string): ArgsOf<'own-rooms'> {
 }
 
 /**
- * Where the fractions of a room's `ts` begin. Some bots tell messages apart by `ts` alone, so the factor (a golden section) puts
- * rooms far apart. Only the lower half is used, so that no young room wraps around.
+ * The value at which the decimals of a room's `ts` start. Some bots identify messages by `ts` alone, so each room starts elsewhere; the
+ * factor, from the golden ratio, spreads the rooms evenly. Offsets stay in the lower half, so that a new room does not wrap around soon.
  */
 const tsOffset = (roomId = 0) => ((roomId % TS_INDEXES) * 309_017) % (TS_INDEXES / 2);
 
@@ -63,7 +63,7 @@ export function tsOf({ time, index, roomId }: Pick<MessageEvent, 'time' | 'index
   return `${Math.floor(time / 1000)}.${String((tsOffset(roomId) + index) % TS_INDEXES).padStart(6, '0')}`;
 }
 
-/** @returns undefined unless the text is a number of seconds. `lowestIndex` is the first index of the room with this fraction */
+/** Parses a `ts`; undefined if it is not a number. `lowestIndex` is the first message index in this room that has these decimals. */
 export function parseTs(ts: string, room: RoomRow) {
   const [, seconds, digits = ''] = /^(\d{1,12})(?:\.(\d*))?$/.exec(ts) ?? [];
   const fraction = Number(digits.slice(0, 6).padEnd(6, '0'));
@@ -73,14 +73,14 @@ export function parseTs(ts: string, room: RoomRow) {
 
 /** The event at a position of the log has at most this many Socket Mode envelopes. */
 const MAX_ENVELOPES = 3;
-/** @param following how many more envelopes the event has */
+/** The ID of an envelope for the event at a log position. @param following how many more envelopes of the same event follow */
 export const envelopeId = (position: number, following: number) => MAX_ENVELOPES * position - following;
-/** The position up to which a bot has all envelopes once it has this one. */
+/** The log position up to which a bot has received all events, once it has received the envelope with this ID. */
 export const positionOfEnvelope = (id: number) => Math.floor(id / MAX_ENVELOPES);
 
 type NamedFile = Pick<Attachment, 'id' | 'name'>;
 
-/** A file's ID includes its name, which the last call of an upload does not repeat. */
+/** The Slack ID of a file. It encodes the file's name too, because `files.completeUploadExternal` sends only the ID. */
 export function fileId({ id, name }: NamedFile): string {
   return `F${id}${Buffer.from(name).toString('hex')}`.toUpperCase();
 }

@@ -1,4 +1,4 @@
-/** Finds what Slack's identifiers name, with the rights of one bot. Its methods throw HttpError. */
+/** Looks up rooms, people, groups and messages by their Slack IDs, with the permissions of one bot. The methods throw HttpError. */
 
 import { type ArgsParameter, type QueryKind, queryOf, type RowOf, type RowsOf } from '../../chat/api/queries';
 import { rootOf } from '../../chat/values/replies';
@@ -14,7 +14,7 @@ import { messageObject } from './objects';
 /** Converting a character of a message to mrkdwn is charged as this many bytes of the owner's work budget. */
 const CONVERSION_COST = 8;
 
-/** How commands refer to a room. A conversation has no ID before its first message. */
+/** The value by which commands refer to a room: its ID, or its name for a conversation that has no ID yet because it has no messages. */
 export const whichRoom = ({ id, name }: RoomRow) => id || name;
 
 export class Lookup {
@@ -28,7 +28,7 @@ export class Lookup {
     return this.caller.session.person;
   }
 
-  /** @returns undefined if there is no such thing, which unlike `ChatSession.query` never stands for a failure */
+  /** Runs a query. @returns undefined only for `not-found`. Unlike `ChatSession.query`, this throws on any other failure */
   async rows<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<RowsOf<What> | undefined> {
     const answer = await this.caller.session.sendQuery(queryOf(what, args));
     const isMissing = answer.type === 'error' && answer.code === 'not-found';
@@ -62,9 +62,9 @@ export class Lookup {
     return index ? (await this.history(room, index + 1, 1)).messages.find((one) => one.index === index) : undefined;
   }
 
-  /** The message or tombstone with a `ts`. In a room with millions of messages, several indexes have to be tried. */
+  /** Finds the message or tombstone with a `ts`. The decimals of a `ts` wrap around, so in a huge room several indexes are tried. */
   async message(known: RoomRow, ts: string, error = 'message_not_found'): Promise<MessageEvent> {
-    // The bot may have the `ts` from a server that is ahead of ours, and knows more conversations and messages.
+    // Wait briefly if the room or index is unknown: the bot may have got the `ts` from a server that is ahead of ours.
     const room = known.id ? known : await this.pause().then(() => this.room(known.name));
     for (
       let index = parseTs(ts, room)?.lowestIndex ?? Infinity;
@@ -78,7 +78,7 @@ export class Lookup {
     return fail(error, 'the room has no message with this timestamp');
   }
 
-  /** Locates `oldest` or `latest` among the indexes of a room. The two bounds differ only if a message has exactly this `ts`. */
+  /** Converts the argument `oldest` or `latest` to message indexes. The two results differ only if a message has exactly this `ts`. */
   async boundsOf(room: RoomRow, ts: string, error: string): Promise<{ firstAtOrAfter: number; firstAfter: number }> {
     const { seconds, fraction, lowestIndex } =
       parseTs(ts, room) ?? fail(error, 'a timestamp is a number of seconds since 1970');

@@ -22,7 +22,7 @@ import { continueStream, streamText } from './streams';
 
 /** The largest page of channels, users or members. */
 const MAX_LISTED = 1000;
-/** One call reads at most this many pages of history to find messages among the replies in threads. */
+/** The maximum number of history pages that one call reads. It may need several, because replies in threads are filtered out. */
 const MAX_READS = 10;
 /** No further page is read once the texts of a response have this many UTF-16 units. */
 const MAX_PAGE_UNITS = 256 * 1024;
@@ -47,7 +47,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'team.info': async (call) => {
     const { cluster: name } = call.caller.connection;
     if ((call.text('team') || TEAM_ID) !== TEAM_ID || (call.text('domain') || name) !== name)
-      fail('team_not_found', 'a chat has only one team');
+      fail('team_not_found', 'a Synod chat has only one team; omit the arguments team and domain');
     return { team: { id: TEAM_ID, name, domain: name, url: `${call.url}slack/` } };
   },
   'apps.connections.open': async (call) => {
@@ -57,7 +57,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
 
   'chat.postMessage': (call) => postMessage(call, 'message', contentOf),
   'chat.meMessage': (call) => postMessage(call, 'action', async () => ({ text: await textOf(call) })),
-  // A room has no messages that only one member sees, so this is a direct message.
+  // Synod has no room messages that only one member sees, so an ephemeral message is sent as a direct message.
   'chat.postEphemeral': async (call) => {
     const [room, { person }] = [await call.channel(), await call.user(call.text('user'))];
     if (!(await membersOf(call, room)).includes(person)) fail('user_not_in_channel', 'that user is not in the room');
@@ -70,7 +70,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     if (message.author !== call.self) fail('cant_update_message', 'a bot can edit only its own messages');
     const { text, cards } = await contentOf(call);
     const edited = await call.toSlackMessage(room, { ...message, text, mentions: [], groups: [], edited: true });
-    // Only the servers find mentions, so the bot's own mrkdwn is more exact, if it sent any.
+    // Prefer the bot's own text in the response. The converted text lacks its mentions, because only the servers resolve those.
     edited.text = call.text('text') || edited.text;
     await call.submit(cards ? { type: 'edit-cards', ...at, cards } : { type: 'edit', ...at, text });
     return { channel: channelId(room), ts: edited.ts, text: edited.text, message: edited };
@@ -90,7 +90,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'chat.stopStream': (call) => continueStream(call, 'stop'),
   'assistant.threads.setStatus': async (call) =>
     call.caller.session.typing(whichRoom(await call.room(call.text('channel_id'))), call.text('status') !== ''),
-  // Threads have no titles or prompts, but a refusal would end the bot's listener before it answers.
+  // Synod's threads have no titles or prompts. These calls succeed anyway, because an error would abort the bot's handler.
   'assistant.threads.setTitle': async (call) => void (await call.room(call.text('channel_id'))),
   'assistant.threads.setSuggestedPrompts': async (call) => void (await call.room(call.text('channel_id'))),
 
@@ -102,7 +102,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   },
   'pins.add': async (call) => {
     const { message, at } = await call.target('timestamp');
-    return message.pinnedBy ? fail('already_pinned', 'the message is pinned') : call.submit({ type: 'pin', ...at });
+    return message.pinnedBy ? fail('already_pinned', 'the message is already pinned') : call.submit({ type: 'pin', ...at });
   },
   'pins.remove': async (call) => {
     const { message, at } = await call.target('timestamp');
@@ -154,10 +154,10 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
       ? listChannels(call)
       : fail('missing_scope', "listing another user's channels is not supported"),
   'users.lookupByEmail': async () =>
-    fail('missing_scope', 'this is not supported, as only admins see e-mail addresses'),
+    fail('missing_scope', 'looking up users by e-mail address is not supported, because only admins can see addresses'),
   'bots.info': async (call) => {
     const { person, nick, bot } = await call.user(call.text('bot'), 'bot_not_found');
-    if (!bot) fail('bot_not_found', 'this is the ID of a person');
+    if (!bot) fail('bot_not_found', 'this is the ID of a person, not of a bot');
     return { bot: { id: userId(person, 'B'), user_id: userId(person), app_id: userId(person, 'A'), name: nick } };
   },
 
@@ -168,8 +168,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'usergroups.users.update': async (call) => {
     const group = await call.group(call.text('usergroup'));
     // Slack's JavaScript client sends a list as JSON. As at Slack, this cannot leave a group empty.
-    const ids = call.text('users').match(/[^\s,"[\]]+/g) ?? fail('no_users_provided', 'users has to list IDs');
-    const nicks = [...new Set(ids.map((id) => personOf(id) || fail('invalid_users', 'users has to list IDs')))];
+    const ids = call.text('users').match(/[^\s,"[\]]+/g) ?? fail('no_users_provided', 'users has to list user IDs');
+    const nicks = [...new Set(ids.map((id) => personOf(id) || fail('invalid_users', 'users has to list user IDs')))];
     await call.submit({ type: 'set-group', group: group.name, nicks });
     return { usergroup: groupObject(group, nicks) };
   },
@@ -178,7 +178,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     const find = async () => (await call.rows('groups', { group }))?.[0];
     if (await find()) fail('handle_already_exists', 'there is a group with this name');
     await call.submit({ type: 'set-group', group, nicks: [] });
-    return { usergroup: groupObject((await find()) ?? fail('no_such_subteam', 'the group was removed again')) };
+    return { usergroup: groupObject((await find()) ?? fail('no_such_subteam', 'the group was removed right after it was created')) };
   },
 
   'files.getUploadURLExternal': async (call) => {
@@ -203,7 +203,7 @@ async function contentOf(call: Call): Promise<Content> {
   return { text: await textOf(call), cards: isLaidOut ? await call.cards() : undefined };
 }
 
-/** The first message of the thread that `thread_ts` names, if any; or the named reply, if the room no longer keeps that. */
+/** The first message of the thread that `thread_ts` refers to, if given. If that message has expired, the reply with this `ts`. */
 async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undefined> {
   if (call.text('thread_ts') === '') return undefined;
   const named = await call.message(room, call.text('thread_ts'), 'thread_not_found');
@@ -226,12 +226,12 @@ async function postMessage(call: Call, kind: 'message' | 'action', read: (call: 
 
 async function react(call: Call, on: boolean): Promise<void> {
   const name = call.text('name').replace(/^:|:$/g, '');
-  if (!/^[^\s:]{1,62}(?:::skin-tone-[2-6](?:-[2-6])?)?$/.test(name)) fail('invalid_name', 'name has to name an emoji');
+  if (!/^[^\s:]{1,62}(?:::skin-tone-[2-6](?:-[2-6])?)?$/.test(name)) fail('invalid_name', 'name has to be the name of an emoji, such as thumbsup');
   const [{ message, at }, emoji] = [await call.target('timestamp'), emojiOf(`:${name}:`)];
   const existing = message.reactions?.find((one) => emojiName(one.emoji) === emojiName(emoji));
   const isOn = existing?.by.some(({ author }) => author === call.self) ?? false;
   if (isOn === on)
-    fail(on ? 'already_reacted' : 'no_reaction', `the bot has ${on ? 'this' : 'no such'} reaction there`);
+    fail(on ? 'already_reacted' : 'no_reaction', `the bot has ${on ? 'already' : 'not'} added this reaction to the message`);
   await call.submit({ type: 'react', ...at, emoji: existing?.emoji ?? emoji, on });
 }
 
@@ -243,7 +243,7 @@ async function membersOf(call: Call, { name, people }: RoomRow): Promise<readonl
 async function listChannels(call: Call) {
   const types = (call.text('types') || LIST_TYPES.channel).split(/, */);
   if (!types.every((type) => Object.values(LIST_TYPES).includes(type)))
-    fail('invalid_types', 'types has an unknown type');
+    fail('invalid_types', 'types may list only public_channel, private_channel, im and mpim');
   const isWanted = (room: RoomRow) =>
     types.includes(LIST_TYPES[channelType(room)]) && !(call.flag('exclude_archived') && room.archived);
   return pageOf(call, 'channels', (await call.rows('own-rooms'))?.filter(isWanted).map(channelObject), ({ id }) => id);
@@ -252,12 +252,12 @@ async function listChannels(call: Call) {
 /** A page of a list. The cursor is an ID, so that a change of the list between two calls skips nothing. */
 function pageOf<Item>(call: Call, field: string, all: readonly Item[] = [], idOf: (item: Item) => string) {
   const [cursor, limit] = [call.text('cursor'), Math.min(call.count('limit') || MAX_LISTED, MAX_LISTED)];
-  if (!/^(?:[CDGU]0[\dA-Z]+)?$/.test(cursor)) fail('invalid_cursor', 'cursor has to be a next_cursor');
+  if (!/^(?:[CDGU]0[\dA-Z]+)?$/.test(cursor)) fail('invalid_cursor', 'cursor has to be the next_cursor of an earlier response');
   const rest = all.filter((one) => idOf(one) >= cursor).sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
   return { [field]: rest.slice(0, limit), response_metadata: { next_cursor: rest[limit] ? idOf(rest[limit]) : '' } };
 }
 
-/** The indexes that `oldest`, `latest` and `inclusive` select are above `after` and below `before`. */
+/** Converts the arguments `oldest`, `latest` and `inclusive` to the exclusive bounds `after` and `before` on message indexes. */
 async function rangeOf(call: Call, room: RoomRow) {
   const boundsOf = (name: string) =>
     Number(call.text(name)) === 0 ? undefined : call.boundsOf(room, call.text(name), `invalid_ts_${name}`);
@@ -297,7 +297,7 @@ async function historyFrom(call: Call, room: RoomRow, first: number, limit: numb
   let [next, size, units, reads] = [first, Math.min(limit + 1, MAX_PAGE_MESSAGES), 0, 0];
   while (reads < MAX_READS && units < MAX_PAGE_UNITS && next <= room.messages && found.length <= limit) {
     const { messages, more } = await call.history(room, next + size, size);
-    // A server drops the oldest messages of a page that has too many bytes.
+    // A server drops the oldest messages of a page that has too many bytes. Those are needed first here, so retry with a smaller page.
     if (more && size > 1 && (messages[0]?.index ?? 0) > next) {
       size = Math.min(messages.length, Math.floor(size / 2));
       continue;

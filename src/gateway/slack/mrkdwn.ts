@@ -10,10 +10,10 @@ import { groupId, userId } from './ids';
 const EMOJI =
   /\p{RI}{2}|(?:\p{Emoji}\ufe0f|\p{EPres}|\p{EBase})(?:[\u20e3\u{e0020}-\u{e007f}]|\ufe0f|\p{EMod}|\u200d\p{Emoji})*/gu;
 const SKIN_TONES = [...'🏻🏼🏽🏾🏿'];
-/** Stands for a mention while the text around it is converted. No message can contain these control characters. */
+/** Matches the placeholder for a mention while the text around it is converted. No message can contain these control characters. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
 const MENTION = /\u0003([^\u0004]*)\u0004/g;
-/** A mark before `(` or `//` keeps a monitor's text from becoming a link (ADR 95), so it stays until links are converted. */
+/** Matches `NO_MENTION`, except before `(` or `/`. There it disables a monitor's link (ADR 95), so it stays until links are converted. */
 const MARK_OUTSIDE_LINK = new RegExp(`${NO_MENTION}(?![(/])`, 'g');
 const LABELLED_LINK = /\[([^[\]<>\n]+)\]\(<([^<>|]+)>\)/g;
 /** Captures the mark and the text of `**bold**`, `*italics*` and `~~strikethrough~~`. The first alternative skips links. */
@@ -22,7 +22,7 @@ const MARKS: Readonly<Record<string, string>> = { '**': '*', '*': '_', '~~': '~'
 
 type Text = Pick<MessageEvent, 'text' | 'mentions' | 'groups'>;
 
-/** The text with each mention as `MENTION`. */
+/** Replaces each mention in a text with a `MENTION` placeholder that holds its Slack reference. */
 function withMentions({ text, mentions = [], groups = [] }: Text): string {
   const all = [...mentions, ...groups].sort((a, b) => a.from - b.from);
   const marked = all.reduceRight((rest, one) => {
@@ -35,13 +35,16 @@ function withMentions({ text, mentions = [], groups = [] }: Text): string {
   return marked.replace(MARK_OUTSIDE_LINK, '');
 }
 
-/** The `markdown_text` that yields a message. What only looks like a reference stays plain, unless more text can complete it. */
+/**
+ * Converts a streamed message back to the `markdown_text` that would produce it, so that more text can be appended. Plain text that looks
+ * like a reference (`<@…>`) is escaped, unless it is still unfinished and the next chunk may complete it.
+ */
 export function sourceOf(message: Text): string {
   const [settled, open] = splitAtOpenCode(withMentions(message));
   return (settled.replace(/<(?=[@#!])(?![^<>\n]*$)/g, `<${NO_MENTION}`) + open).replace(MENTION, '<$1>');
 }
 
-/** Splits off the end of a text that one more backtick would turn into inline code. */
+/** Splits a text before an unclosed backtick in its last line. The rest becomes inline code if a later chunk closes the backtick. */
 export function splitAtOpenCode(text: string): readonly [settled: string, open: string] {
   const lastProse = splitAtCode(text).at(-1) ?? '';
   const at = text.indexOf('`', Math.max(text.length - lastProse.length, text.lastIndexOf('\n')));
@@ -62,7 +65,7 @@ function proseOf(text: string): string {
     .replace(EMOJI, (emoji) => (emojiName(emoji) === emoji ? emoji : `:${emojiName(emoji)}:`));
 }
 
-/** Converts only the marks that our own clients draw as emphasis, so that a bot gets a pasted command unchanged. */
+/** Converts bold, italics and strikethrough to Slack's syntax, but only where our clients show them, so a pasted command stays intact. */
 function withSlackStyles(line: string): string {
   const isCommand = isLikeCommand(line);
   return line.replace(STYLED, (whole: string, _link, mark = '', inner: string, at: number) => {

@@ -27,11 +27,11 @@ import { REFUSAL_MS, SlackSocket } from './socket';
 
 /** How long the URL of a WebSocket or an upload is valid. */
 export const TICKET_MS = 300_000;
-/** Further calls of a bot wait, so that their lookups stay below the session's limit of queries. Bolt for Python does not retry a 429. */
+/** A bot's further calls wait, to stay below its session's query limit. They are not refused, since Bolt for Python never retries a 429. */
 export const MAX_RUNNING_CALLS = 64;
 const TOKEN_FIELD = /(?:^|&)token=[^&]*/;
 
-/** A ticket is encrypted with a key that all gateways have, so any of them can use it and a proxy's log shows no token. */
+/** The content of a short-lived URL. It is encrypted with a key that all gateways share, so any can serve it, and logs show no token. */
 type Ticket<Use extends keyof Grants> = Grants[Use] & {
   readonly id: string;
   readonly token: string;
@@ -131,12 +131,12 @@ export class SlackService {
     });
   }
 
-  /** The gateway's address for a bot that has called `direct`. A bot that uses a host's own name stays with that host. */
+  /** The base URL for the links sent to a bot that called the URL `direct`. A bot that uses one host's name stays with that host. */
   private urlFor(direct: URL, isProxied: boolean): string {
     const configured = [baseUrlOf(this.options.url), ...this.options.view.addresses().gateways].map(
       (one) => new URL(one),
     );
-    // Only a configured address has a proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
+    // Prefer a configured URL, since only that has the proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
     return (configured.find(({ host }) => host === direct.host) ?? (isProxied ? (configured[0] as URL) : direct)).href;
   }
 

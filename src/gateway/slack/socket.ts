@@ -1,6 +1,9 @@
 /**
- * One Socket Mode connection (ADR 59). It sends the events after the bot's consumer, and advances the consumer past those that the
- * bot has received. Of several connections only one sends: the one that last added a marker to the bot's list of consumers.
+ * One connection of Slack's Socket Mode (ADR 59). A bot's progress is stored in a consumer, a named cursor in the event log. The connection
+ * sends the events after that cursor, and advances it as the bot acknowledges them.
+ *
+ * A bot may have several connections, at different gateways, but only one sends events. A connection takes that role by adding a "marker",
+ * a second consumer with a unique name, to the bot's list of consumers. The connection with the latest marker sends, and the others wait.
  */
 
 import { MAX_CONSUMERS } from '../../chat/state/people';
@@ -20,7 +23,7 @@ import { userObject } from './objects';
 export const PING_MS = 3000;
 /** A connection is closed after this many pings without a pong or an acknowledgement. */
 export const SILENT_PINGS = 20;
-/** A waiting connection takes over when the consumer stays behind an event for this many pings. */
+/** A waiting connection takes over if an event is pending and the consumer does not advance for this many pings. */
 export const STALLED_PINGS = 5;
 /** Reading from the cluster pauses while this many events wait to be sent. */
 const MAX_QUEUED = 64;
@@ -32,10 +35,10 @@ const RETRY_MS = 50;
 /** While a bot has this many calls in progress, each event is delayed. An asynchronous bot would start on its whole backlog at once. */
 const BUSY_CALLS = 32;
 export const BUSY_PAUSE_MS = 500;
-/** A connection remembers this many people, and introduces others again. */
+/** How many people a connection remembers having announced to the bot (`translate`). Others are announced again. */
 const MAX_INTRODUCED = 1000;
 const MARKER = `${CONSUMER}-socket.`;
-/** Captures the ID in an acknowledgement. Parsing it as JSON would let a bot spend the gateway's time without a budget. */
+/** Captures the ID in an acknowledgement. It is not parsed as JSON, because a bot could then use CPU time that no budget covers. */
 const ENVELOPE_ID = /"envelope_id"\s*:\s*"?(\d+)/;
 /** A connection that cannot be served stays open for this long, because some clients reconnect without a pause. */
 export const REFUSAL_MS = 900;
@@ -50,11 +53,11 @@ export async function checkConsumers(lookup: Lookup): Promise<void> {
 export class SlackSocket {
   private readonly marker: string;
   private readonly queue: LoggedEvent[] = [];
-  /** The usernames of the people whom this connection has sent to the bot. */
+  /** The people whom this connection has announced to the bot: their nicks, by user ID. */
   private readonly introduced = new Map<number, string>();
   private arrived = deferred();
   private drained = deferred();
-  /** The position up to which events were sent, now and at the last ping. */
+  /** The log position up to which events have been sent, now and at the time of the last ping. */
   private sent = 0;
   private positionAtLastPing = 0;
   /** The position up to which the bot has received events, and the last known position of the consumer. */
@@ -103,7 +106,7 @@ export class SlackSocket {
       stopPings();
       this.drained.resolve();
       void reader.close();
-      // The first attempt conflicts with a save that is still in flight.
+      // Save twice, because the first attempt fails if an earlier save is still in flight.
       await this.save().then(() => this.save());
       await caller.session.post({ type: 'remove-consumer', name: this.marker });
     }
@@ -115,7 +118,7 @@ export class SlackSocket {
 
   private onEvent(event: ClientEvent): void {
     if (event.type === 'ended' || (event.type === 'error' && isOtherLog(event.code))) {
-      // Positions may have lost their meaning, so none is saved any more.
+      // The log may have been replaced, which makes the positions meaningless, so never save one again.
       this.saved = Infinity;
       if (event.type === 'ended') void this.lookup.pause(REFUSAL_MS).then(() => this.socket.close());
       else this.socket.close();
@@ -133,7 +136,7 @@ export class SlackSocket {
       this.drained = deferred();
     }
     const last = events.at(-1) as LoggedEvent;
-    // Lookups use the session of the bot's calls. Once its server knows the last event, it also knows any earlier marker.
+    // Lookups use another session, whose server may lag. Wait until it has the last event: it then also has any marker added before.
     await this.roomOf(last);
     const position = await this.waitForTurn(last.position);
     const rooms = new Map<number | undefined, RoomRow | undefined>();
@@ -149,7 +152,10 @@ export class SlackSocket {
     }
   }
 
-  /** Some bots list the users only once, so a person precedes their first event. It is no `team_join`, which bots answer with a greeting. */
+  /**
+   * Converts an event. A person's first event is preceded by a `user_change` with their details, because some bots list the users only
+   * at startup. `team_join` is not used for this, because bots answer it with a greeting.
+   */
   private async translate(event: LoggedEvent, room: RoomRow): Promise<readonly object[]> {
     const all = await slackEventsOf(event, room, this.lookup);
     const { author: person = 0, nick } = event;
@@ -177,7 +183,7 @@ export class SlackSocket {
     }
   }
 
-  /** Resolves when more may be sent. A backlog goes in portions, because Bolt for Python reads until a pause before it acts. */
+  /** Sends messages, and resolves when more may be sent. A backlog is sent in portions: Bolt for Python acts only when its input pauses. */
   private async send(...messages: readonly object[]): Promise<void> {
     const texts = messages.map((one) => JSON.stringify(one));
     await Promise.all(texts.map((text) => new Promise((resolve) => this.socket.send(text, resolve))));
@@ -186,7 +192,7 @@ export class SlackSocket {
     [this.unreadChars, this.wasRead] = [0, deferred()];
     this.socket.ping(WINDOW_PING);
     await this.wasRead.promise;
-    // The calls that this portion causes have to arrive before they can delay the next one.
+    // Give the API calls that this portion causes time to arrive, so that `BUSY_CALLS` can slow down the next portion.
     if (this.queue.length > 0) await this.lookup.pause(BUSY_PAUSE_MS);
   }
 
@@ -218,15 +224,15 @@ export class SlackSocket {
 
   // ---- Acknowledgements ---------------------------------------------------------------------------------------------
 
-  /** Bots start on events in order, so an acknowledgement also covers the earlier ones, which no listener may have wanted. */
+  /** Bots start on events in order, so an acknowledgement also covers all earlier events. Bots need not acknowledge those they ignore. */
   private onAck(id: number): void {
     this.lastHeardPing = this.lastAckPing = this.pings;
     void this.onReceived(positionOfEnvelope(id));
   }
 
   /**
-   * A ping carries the position that was sent one interval ago, and its pong confirms events that were never acknowledged. Bolt
-   * for Python answers pings ahead of its queue of events, so a ping confirms nothing while acknowledgements still arrive.
+   * Pings the bot. The ping carries the position that had been sent one interval ago, so its pong confirms events that the bot never
+   * acknowledged. Bolt for Python answers pings before its queued events, so the ping carries 0 while acknowledgements still arrive.
    */
   private ping(): void {
     this.caller.touch();
@@ -242,7 +248,7 @@ export class SlackSocket {
     else void this.onReceived(Number(data));
   }
 
-  /** Saves the position at once, and further ones a few times a second, because each counts against the bot's rate limit. */
+  /** Advances the consumer: at once the first time, then a few times a second, because each save counts against the bot's rate limit. */
   private async onReceived(position: number): Promise<void> {
     if (Number.isInteger(position) && position <= this.sent) this.received = Math.max(this.received, position);
     if (this.isSaving) return;
@@ -251,7 +257,7 @@ export class SlackSocket {
     this.isSaving = false;
   }
 
-  /** Queries the consumer only after a conflict, because a busy bot's calls can use up the session's limit of queries. */
+  /** Saves the received position. Reads the consumer only after a conflict, because a busy bot can exhaust its session's query limit. */
   private async save(): Promise<void> {
     const [{ session }, from, to] = [this.caller, this.saved, this.received];
     if (to <= from) return;

@@ -1,4 +1,7 @@
-/** A streamed answer is one message that each call edits. That message is the stream's only state, so any gateway can continue it (ADR 59). */
+/**
+ * Slack's `chat.startStream`, `chat.appendStream` and `chat.stopStream`, with which a bot sends an answer in chunks. A stream is one
+ * message that each call edits. That message is the stream's only state, so any gateway can continue it (ADR 59).
+ */
 import { OPEN_END } from '../../chat/values/mentions';
 import { type Fields, fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
 import { fail } from '../http/error';
@@ -13,7 +16,7 @@ export const APPEND_MS = 250;
 /** How often a call starts over because the message was changed through another gateway. */
 const MAX_CONFLICTS = 8;
 
-/** A chunk may end with the first half of a surrogate pair. It waits in the message as an invisible character from U+E0400 on. */
+/** A chunk may end in half a surrogate pair. Until the next chunk, that half is stored as an invisible character from U+E0400 on. */
 const [HALF_PAIR, WAITING_HALF, WAITING_OFFSET] = [/[\ud800-\udbff]$/, /[\u{e0400}-\u{e07ff}]$/u, 0xe0400 - 0xd800];
 const shiftedBy = (offset: number) => (one: string) => String.fromCodePoint((one.codePointAt(0) ?? 0) + offset);
 
@@ -22,7 +25,7 @@ function chunksOf(call: Call): Fields[] {
   return [first, ...listOf(call.json('chunks')), { blocks: call.json('blocks') }].map(fieldsOf);
 }
 
-/** The text of a stream with more chunks. Earlier text is converted again, because a chunk can end inside a mention or code. */
+/** Appends chunks to a stream's text. The earlier text is converted again, because a chunk can end inside a mention or inside code. */
 export async function streamText(call: Call, chunks = chunksOf(call), earlier = '', end = OPEN_END): Promise<string> {
   const blocks: unknown[] = [];
   let text = earlier.replace(WAITING_HALF, shiftedBy(-WAITING_OFFSET));
@@ -32,7 +35,7 @@ export async function streamText(call: Call, chunks = chunksOf(call), earlier = 
     blocks.push({ type: 'markdown', text }, chunk.blocks);
     text = '';
   }
-  // A notification cannot be taken back, so a reference waits while it may still become code.
+  // Disable mentions after an unclosed backtick. A later chunk may turn them into code, and a notification cannot be taken back.
   const withOpenCode = () => {
     const [settled, open] = splitAtOpenCode(text);
     return (settled + marked(open, 'keywords')).replace(HALF_PAIR, shiftedBy(WAITING_OFFSET));
@@ -41,13 +44,13 @@ export async function streamText(call: Call, chunks = chunksOf(call), earlier = 
   return call.markdownOf({ blocks: [...blocks, { type: 'markdown', text: text + end }] });
 }
 
-/** The latest edit in progress for each stream. While it waits for the one before, further appends can add to its `chunks`. */
+/** The latest edit in progress for each stream. While it waits for the previous edit, further appends are merged into its `chunks`. */
 const latestEdits = new Map<
   string,
   { readonly chunks: Fields[]; readonly result: Promise<unknown>; isOpen: boolean }
 >();
 
-/** Calls that a bot makes without waiting take effect in their order. */
+/** Appends to a stream or ends it. Calls take effect in their order of arrival, even if the bot does not wait for the responses. */
 export async function continueStream(call: Call, action: 'append' | 'stop'): Promise<unknown> {
   const key = call.caller.hashOf(call.url, call.text('channel'), call.text('ts'));
   const [before, chunks] = [latestEdits.get(key), chunksOf(call)];
@@ -69,13 +72,13 @@ async function edit(call: Call, chunks: Fields[], action: 'append' | 'stop') {
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     const { room, message, at } = await call.target('ts');
     if (message.author !== call.self) fail('message_not_owned_by_app', 'a bot can continue only its own streams');
-    if (!message.text.endsWith(OPEN_END)) fail('message_not_in_streaming_state', 'the message is no open stream');
+    if (!message.text.endsWith(OPEN_END)) fail('message_not_in_streaming_state', 'the message is not a stream, or its stream was stopped');
     const earlier = sourceOf({ ...message, text: message.text.slice(0, -OPEN_END.length) });
     const text = (await streamText(call, chunks, earlier, action === 'stop' ? '' : OPEN_END)) || '…';
     const edited = await call.toSlackMessage(room, { ...message, text, mentions: [], groups: [] });
     const response = { channel: channelId(room), ts: edited.ts, ...(action === 'stop' && { message: edited }) };
     if (text === message.text) return response;
-    // Each version is replaced only once, so a pause between reading and replacing it limits all gateways together.
+    // Only one edit can replace each version of the text (`submitFirst`), so this pause limits the edit rate across all gateways.
     if (action === 'append' || conflicts > 0) await call.pause(APPEND_MS);
     if (await call.submitFirst(`${message.position} ${message.text}`, { type: 'edit', ...at, text })) return response;
   }

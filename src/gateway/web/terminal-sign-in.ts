@@ -15,11 +15,11 @@ import type { ClusterConnection } from '../sessions/cluster-connection';
 import type { GatewaySession } from '../sessions/gateway-session';
 import { LoginThrottle } from '../sessions/login-throttle';
 
-/** The short code has 60 bits, so that somebody who sees it cannot find another secret with the same code in time. */
+/** The length of the code that the terminal shows. With 60 bits, an onlooker cannot find another secret with the same code in time. */
 const CODE_CHARS = 12;
-/** Bounds the queries that strangers can queue up while the servers do not answer. */
+/** The maximum number of pending polls. It limits what unauthenticated clients can queue up while the servers do not answer. */
 const MAX_UNANSWERED = 32;
-const REFUSED = 'the servers do not know the key of this gateway';
+const REFUSED = 'the servers do not know the key of this gateway; an admin must check people.gatewayKey';
 
 export function terminalRoutes(connection: ClusterConnection, requests: Requests, gateway: GatewaySession) {
   const throttle = new LoginThrottle();
@@ -33,7 +33,7 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
     if (!rows) fail('unavailable', REFUSED);
     const { stage, nick = '' } = rows[0] ?? {};
     if (stage === 'expected') await session.post({ type: 'announce-terminal', code, hash, device });
-    // The link contains the client key and the balancers' addresses, which strangers must not get.
+    // Send the link only after approval, because it contains the cluster's client key and the balancers' addresses.
     const link = stage === 'approved' ? linkOf(connection.baseLink?.() ?? '', { join: secret, nick }) : undefined;
     return { code: shown, entered: stage !== undefined, link };
   }

@@ -63,14 +63,14 @@ export class WebConnection implements Handler {
   private isOpening = false;
   /** How many repeats of the unanswered login have counted against the rate limit. Guesses at a code or passkey are not repeats. */
   private retries = 0;
-  /** After `bad-proof`, a client of 0.5.0 signs again without the URL. Once on each connection, that plain login is not counted. */
+  /** After `bad-proof`, a 0.5.0 client retries its login without signing the URL. One such retry per connection is not rate-limited. */
   private freeRetry: 'unused' | 'due' | 'used' = 'unused';
   /** The client's login request (`open`), if the login rate limit has delayed it. */
   private throttled: { readonly line: string; readonly dequeue: () => void } | undefined;
-  /** Whether the web app was last told that this gateway has no server, and for how many ticks it has had none. */
+  /** Whether the web app was last told that this gateway has no server. `problemTicks` counts the ticks for which it has had none. */
   private isWaiting = false;
   private problemTicks = 0;
-  /** Whether the client's next `hello` has been answered already, because its URL has announced it. */
+  /** Whether the client's next `hello` has been answered in advance, because the WebSocket's URL had `?first=hello`. */
   private isHelloAnswered = false;
   private silentTicks = 0;
   private lastActiveMs: number;
@@ -98,7 +98,7 @@ export class WebConnection implements Handler {
       cluster,
       balancerKey: balancerKeyOf(this.gateway),
       limits,
-      // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
+      // Prefer the URL in the gateway's own configuration. While the URL is being changed, the balancer may still report the old one.
       url: url && baseUrlOf(baseLink?.() ?? url),
       version: PROTOCOL_VERSION,
       bindsLogins: url !== undefined,
@@ -118,7 +118,7 @@ export class WebConnection implements Handler {
     if (line !== 'pong') this.toCluster(line);
   }
 
-  /** Answers as a balancer would, but with the state of this gateway, and without figures, as the client may be a stranger. */
+  /** Answers a status probe as a balancer would, but with this gateway's state. All counts are 0, as the client may be unauthenticated. */
   private onProbe(): void {
     const { view, cluster } = this.gateway;
     this.isWaiting = view.problem() !== '';
@@ -132,20 +132,20 @@ export class WebConnection implements Handler {
     const frame = route && decodeClient(route);
     if (!frame || frame.type === 'bye' || !payload) return this.onClose();
     if (frame.type === 'ping' || frame.type === 'info-request') return this.onProbe();
-    // The addresses follow the login, because those of the balancers are not for strangers.
+    // Ignore the request. The addresses are sent after login, because unauthenticated clients must not learn those of the balancers.
     if (frame.type === 'addresses-request') return;
     if (frame.type === 'hello') return this.onHello(frame, payload.length > 0);
     const passed = this.filterRequest(payload, line);
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
-  /** @param hasPrelogin the payload itself is never passed on, or any request could bypass the filter */
+  /** @param hasPrelogin whether `hello` had a payload. A fresh `prelogin` is sent in its place, so no request bypasses `filterRequest` */
   private onHello(hello: Extract<ClientFrame, { readonly type: 'hello' }>, hasPrelogin: boolean): void {
     const { cluster, codec, machine } = this.gateway;
     const isAnswered = this.isHelloAnswered;
     this.isHelloAnswered = false;
     if (isAnswered && !refuseHello(hello, cluster, 0, 1)) return;
-    // Each `hello` begins a new channel, which gets a new allowance of logins at the server.
+    // Rate-limit `hello`, because each one opens a new channel, for which the server allows further login attempts.
     if (!this.hellos.take(1, machine.clock.monotonicMs())) return this.onClose();
     this.takeThrottled();
     this.dealer.send([encodeClient(hello), hasPrelogin ? codec.encodeRequest({ type: 'prelogin' }) : EMPTY]);
@@ -156,13 +156,13 @@ export class WebConnection implements Handler {
     const sent = this.gateway.codec.decodeRequest(payload);
     if ('bad' in sent) return undefined;
     const request = sent.type === 'login' ? sent.open : sent;
-    // While its login is delayed, a second challenge would make the client log in twice.
+    // Drop `greet` while the client's login is throttled, because a second challenge would make it log in twice.
     if (request.type === 'greet') return this.throttled ? undefined : payload;
     if (request.type !== 'open') return this.isAdmitted ? payload : undefined;
     const { throttle, machine } = this.gateway;
     this.key ||= keyText(request.key);
     if (this.key !== keyText(request.key)) return undefined;
-    // Only a plain login is exempt for a known device. Otherwise a member could guess other people's codes without limit.
+    // A known device skips the rate limit only without a code or passkey. Otherwise a member could guess others' codes without limit.
     const exempt = !request.passkey && request.code === '' ? this.key : '';
     this.takeThrottled();
     if (exempt && this.freeRetry === 'due') this.freeRetry = 'used';
@@ -222,7 +222,7 @@ export class WebConnection implements Handler {
     this.retryThrottled();
     this.silentTicks += 1;
     this.problemTicks = this.gateway.view.problem() === '' ? 0 : this.problemTicks + 1;
-    // A web app that only listens sends no probes, and must still look for another gateway if a problem lasts.
+    // Report a lasting problem unasked. A web app that only listens sends no probes, but must still fail over to another gateway.
     if (this.problemTicks > 1 || this.isWaiting) this.onProbe();
     const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
     if (isSilent || this.gateway.machine.clock.monotonicMs() - this.lastActiveMs > IDLE_TIMEOUT_MS) this.onClose();

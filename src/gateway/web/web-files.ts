@@ -75,7 +75,7 @@ async function sendFile(context: Context, name: string): Promise<Response> {
     vary: 'accept-encoding',
     'content-type': type,
     ...(encoding && { 'content-encoding': encoding }),
-    // A service worker keeps the policy that it was installed with, and has to fetch files from hosts that are added later.
+    // Allow any host: a service worker keeps the policy that it was installed with, and must reach gateways that are added later.
     ...(name === 'service-worker.js' && {
       'content-security-policy': "default-src 'none'; connect-src *; img-src 'self'",
     }),

@@ -1,6 +1,7 @@
 /**
  * Converts the payload of Alertmanager, and Grafana's variant of it, to reports of alerts (ADR 84). Pure.
- * The payload's own `status` is not read: it says `resolved` while a silenced alert of the group still fires.
+ * Alerts with the same name share one card. The payload's own `status` is ignored, because it says `resolved` even while a silenced alert
+ * of the group still fires.
  */
 
 import {
@@ -23,18 +24,18 @@ import { outline } from './formats';
 import { inert } from './inert';
 import { literalUrl } from './literal';
 
-/** The servers post no more cards of one sender at a time. Alerts of further names go to the summary card. */
+/** The maximum number of alert names that get their own card, which is the servers' limit per sender. The rest go to the summary card. */
 const MAX_NAMES_WITH_CARDS = 50;
-/** What an alert takes in a command besides its key and label. */
+/** The approximate encoded size of an alert in a command, without its key and label. */
 const EVENT_BYTES = 32;
-/** A command has room for this many bytes of alerts even where messages must be shorter. */
+/** A command may always hold this many bytes of alerts, even if the configured message size is very small. */
 const MIN_LIST_BYTES = 1024;
-/** The labels that say where an alert is, the most exact first. */
+/** The labels that give an alert's location, the most specific first. */
 const PLACES = ['pod', 'instance', 'host', 'hostname', 'node', 'service', 'job'];
-/** These are read first, so that no other label or annotation can displace them. */
+/** The labels and annotations that are read first, so that they are kept when an oversized alert is truncated. */
 const FIRST_LABELS = ['alertname', ...PLACES, 'severity', 'priority'];
 const FIRST_ANNOTATIONS = ['summary', 'runbook_url', 'description'];
-/** A card reads this many different annotations of its alerts. That is more than it can show. */
+/** The maximum number of different annotation names that are collected for one card. It is more than a card can show. */
 const MAX_NOTES = 256;
 /** Match Grafana's default title and message, which only repeat the alerts. */
 const DEFAULT_TITLE = /^\[(?:FIRING:\d|RESOLVED).*/s;
@@ -44,7 +45,7 @@ type Texts = ReadonlyMap<string, string>;
 
 interface Alert {
   readonly links: Fields;
-  /** Whether some of its text was not read. */
+  /** Whether the alert's labels, annotations or values were truncated. */
   readonly isCut: boolean;
   readonly labels: Texts;
   readonly annotations: Texts;
@@ -89,7 +90,7 @@ export function* readAlerts(sent: Fields, textBytes: number): Steps<readonly Ale
   return [...reports, { alerts: others }].flatMap((one) => split({ ...one, urgent: false }, textBytes));
 }
 
-/** The event is read from all that was sent, so that no limit can change an alert's key, state, severity or times. */
+/** Parses one alert. Its key, state, severity and times come from the untruncated input, so that no size limit can change them. */
 function alertOf(sent: Fields): Alert {
   const label = (name: string) => stringOf(fieldsOf(sent.labels)[name]).trim();
   const allLabels = () =>
@@ -112,7 +113,7 @@ function alertOf(sent: Fields): Alert {
   return {
     event,
     links: { generatorURL, silenceURL, dashboardURL, panelURL, imageURL },
-    // A line break in a label could pose as a further label.
+    // Collapse white space, because a line break in a label's value could fake another label.
     labels: new Map(textsOf(labels.value).map(([name, value]) => [name, value.replace(/\s+/g, ' ')])),
     annotations: new Map([...textsOf(annotations.value), ...textsOf(values.value)]),
     isCut: labels.isCut || annotations.isCut || values.isCut,
@@ -124,7 +125,7 @@ function textsOf(value: unknown): readonly (readonly [name: string, text: string
   return entries.filter(([, text]) => text !== '');
 }
 
-/** undefined for `0001-01-01T00:00:00Z`, which stands for no time. */
+/** Parses a time. Returns undefined for `0001-01-01T00:00:00Z`, which Alertmanager sends for a time that is not set. */
 function timeOf(value: unknown): number | undefined {
   const time = toDate(stringOf(value)).getTime();
   return time > 0 ? time : undefined;
@@ -145,8 +146,9 @@ function placeOf(labels: Texts): string {
 }
 
 /**
- * Labels each alert with what tells it from the others. One that comes alone gets a label too, because others may join its card.
- * @param heading begins each label
+ * Gives each alert a one-line label with the details that distinguish it from the others on its card. A single alert gets a label too,
+ * because other alerts may join its card later.
+ * @param heading a prefix for each label
  */
 function* eventsOf(alerts: readonly Alert[], heading: string): Steps<readonly AlertEvent[]> {
   const isAlone = alerts.length === 1;
@@ -165,7 +167,7 @@ function* eventsOf(alerts: readonly Alert[], heading: string): Steps<readonly Al
   return events;
 }
 
-/** @param alerts those of one name. The links are those of the first, which is the most important */
+/** Builds the card for the alerts of one name. The card's links are those of the first alert, which is the most important. */
 function cardOf(name: string, alerts: readonly Alert[], payload: Fields, textBytes: number): Card {
   const [first] = alerts as readonly [Alert];
   const [labels, annotations] = [commonTo(alerts, 'labels'), commonTo(alerts, 'annotations')];
@@ -182,7 +184,7 @@ function cardOf(name: string, alerts: readonly Alert[], payload: Fields, textByt
   for (const alert of alerts)
     for (const [key, value] of alert.annotations)
       if (notes.size < MAX_NOTES || notes.has(key)) pushTo(notes, key, value);
-  // A button would put the operator's word on an address that was copied from a label. A field shows the address itself.
+  // A URL copied from a label is untrusted, so it gets no button, whose caption would hide it. It is shown in full as a field.
   const ofLabels = new Set(first.labels.values());
   const links = [...first.annotations].filter(([, value]) => literalUrl(value) && !ofLabels.has(value));
   const sent = fieldsOf(truncateJson(first.links, []).value);
@@ -220,7 +222,7 @@ function firstOf(values: readonly string[]): string {
   return lines(different.slice(0, MAX_LISTED_ALERTS), more > 0 ? `and ${more} more` : '');
 }
 
-/** Grafana sends a link for each alert. Alertmanager's own page takes the labels to be silenced. */
+/** Builds the link to Alertmanager's page for silencing these labels. Grafana needs none, because it sends a link with each alert. */
 function silenceOf(labels: Texts, { externalURL }: Fields): string {
   if (!literalUrl(externalURL)) return '';
   const matchers = Array.from(labels, ([name, value]) => `${name}=${JSON.stringify(value)}`).join(',');
@@ -230,8 +232,9 @@ function silenceOf(labels: Texts, { externalURL }: Fields): string {
 }
 
 /**
- * Stands for the alerts that `max_alerts` has cut off. It is an alert and not a line of the card, because a card does not change
- * for a report that only repeats its alerts. The servers ignore its end if it has not fired.
+ * A pseudo-alert that represents the alerts that Alertmanager's `max_alerts` has cut off. A line on the card would not do, because a
+ * report that only repeats its alerts does not update the card. If nothing is cut off, the pseudo-alert is reported as resolved, which
+ * the servers ignore unless it was firing.
  */
 function truncationOf(cardKey: string, alerts: readonly AlertEvent[], count: number): AlertEvent {
   const { state, severity } = alerts[0] as AlertEvent;
@@ -241,7 +244,7 @@ function truncationOf(cardKey: string, alerts: readonly AlertEvent[], count: num
   return { key, state: 'resolved', severity, label: 'the monitor leaves out no more alerts' };
 }
 
-/** Splits a report into commands. A text of the maximum size fits in a request and in a round, and so does half of that with a card. */
+/** Splits a report into commands with at most half a message's size of alerts each, so that each fits a request, even with its card. */
 function split(report: AlertReport, textBytes: number): readonly AlertReport[] {
   const parts: AlertEvent[][] = [];
   let freeBytes = 0;

@@ -1,4 +1,4 @@
-/** What the converters of Alertmanager's and PagerDuty's formats share: they make valid reports of alerts (ADR 84). Pure. */
+/** Helpers for building valid alert reports, shared by the converters for Alertmanager and PagerDuty (ADR 84). Pure. */
 
 import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, type Severity } from '../../chat/values/alerts';
 import {
@@ -26,12 +26,12 @@ const SEVERITY_NAMES: readonly (readonly [Severity, RegExp])[] = [
   ['info', /^(?:info(?:rmation(?:al)?)?|notice|low|none|debug|(?:p|sev-?)[45])$/i],
 ];
 
-/** `high`, `major`, `P2` and every unknown word are `error`. */
+/** Maps a sender's severity to ours. Anything not listed above, such as `high`, `major` or `P2`, becomes `error`. */
 export function severityOf(name: unknown): Severity {
   return SEVERITY_NAMES.find(([, pattern]) => pattern.test(stringOf(name)))?.[0] ?? 'error';
 }
 
-/** Unlike `Caller.hashOf` it has no secret, so a webhook's alerts keep their keys when its URL is renewed. */
+/** Hashes a value for use as a key. Unlike `Caller.hashOf` it uses no secret, so alerts keep their keys when a webhook's URL is renewed. */
 export function hashOf(value: unknown): string {
   return sha256(new TextEncoder().encode(JSON.stringify(value))).slice(0, 32);
 }
@@ -47,12 +47,13 @@ export function lineOf(value: unknown): string {
 }
 
 /**
- * Makes a card valid and inert. What is too long is shortened, then fields are dropped, then buttons, and then the title's end.
- * @param sent its title is a `lineOf` @param isCut whether some of the report was not read
+ * Escapes a card's text (`inert`), and fits the card into the size limit. If it is too large, long texts are shortened first, then fields
+ * are dropped, then buttons, and at last the title is cut.
+ * @param sent its title must have passed `lineOf` @param isCut whether the report was already truncated, which the footer then says
  */
 export function alertCard(sent: Card, textBytes: number, isCut: boolean): Card {
   const maxBytes = Math.floor(CARD_SHARE * maxCardBytes({ textBytes }));
-  // Marks are added after cutting, because a cut could undo them.
+  // Escape only after cutting, because a cut could break the escaping.
   const finished = (card: Card) => withoutLeadingName([mapCard(card, inert)])[0] as Card;
   const isShort = (card: Card) => !isLongerThan(textOfCards([card]), maxBytes);
   const fits = (card: Card) => isShort(card) && isShort(finished(card));

@@ -1,4 +1,4 @@
-/** Makes valid cards (ADR 83) of what the converters of the senders' formats produce. Pure. */
+/** Turns the raw cards that the webhook format converters produce into valid cards (ADR 83). Pure. */
 
 import {
   CARD_COLORS,
@@ -82,13 +82,13 @@ export function tidied(cards: readonly Card[]): readonly Card[] {
   });
 }
 
-/** The address of a link as a card can have it; '' if it is no web link, or has no label of its own. */
+/** A link's URL, escaped for use in a card; '' if it is not a web link, or has no label other than the URL itself. */
 function targetOf(label: string, url: string): string {
   const target = literalUrl(url.replaceAll(NO_MENTION, '').replaceAll(NO_KEYWORDS, '').trim());
   return CARD_URL.test(target) && link(label, url) !== url ? target : '';
 }
 
-/** Keeps a `name:` at the very start from being a mention. */
+/** Escapes a `name:` at the start of the first card, which would otherwise mention that person. */
 export function withoutLeadingName(cards: readonly Card[]): readonly Card[] {
   let mark = leadingName(textOfCards(cards)) ? NO_MENTION : '';
   const markFirst = (text: string) => {
@@ -100,8 +100,8 @@ export function withoutLeadingName(cards: readonly Card[]): readonly Card[] {
 }
 
 /**
- * Removes the needless marks of plain text from tidied cards.
- * @returns undefined if the message is to be posted as their text: they have only text, or exceed a limit of cards
+ * Finishes cards that have passed `tidied`: removes the invisible escape marks that are not needed (plain-text.ts), and checks the limits.
+ * @returns undefined if the message must be posted as text, because the cards have only text or exceed a limit
  */
 export function finished(marked: readonly Card[], textBytes: number, trim = trimMarks): readonly Card[] | undefined {
   const isTooFull = ({ fields = [], buttons = [] }: Card) =>
@@ -112,8 +112,8 @@ export function finished(marked: readonly Card[], textBytes: number, trim = trim
 }
 
 /**
- * Whether joining the parts of the cards moves code or a quotation, as a stray backtick can. Then a text without marks could become
- * prose, or a mark become code, and plain text would notify.
+ * Whether joining the cards' parts into one text changes what counts as code or quotation, as a stray backtick can. Escape marks were
+ * removed part by part, so text that was harmless as code could then become prose and notify somebody.
  */
 function movesCode(cards: readonly Card[]): boolean {
   const together = proseOf(textOfCards(cards));

@@ -96,7 +96,7 @@ function fromGitHub({ host, name }: CodeHostEvent, body: Fields): Card | undefin
   );
 }
 
-/** Other CI services report with check suites or statuses. Those of the host's own Actions would repeat `workflow_run`. */
+/** The card for a failed build. Check suites and statuses count only for other CI services: for Actions they repeat `workflow_run`. */
 function gitHubBuild(name: string, body: Fields): Card | undefined {
   const run = fieldsOf(body[name]);
   const [app, target] = [fieldsOf(run.app), stringOf(body.target_url)];
@@ -172,7 +172,7 @@ function summary(headline: string, title: unknown, url: unknown, details = '', c
   return { color, title: named(headline, literal(title)), url: literalUrl(url), text: details };
 }
 
-/** Quotes the beginning of a comment as plain text, without what it quotes itself and without the HTML comments of bots. */
+/** Quotes the beginning of a comment as plain text. Leaves out the lines that the comment quotes, and the HTML comments that bots add. */
 function excerpt(comment: unknown): string {
   const own = stringOf(comment)
     .slice(0, READ_UNITS)

@@ -48,18 +48,18 @@ const SUMMARY_FIELDS = [
 ];
 const MAX_KEY_UNITS = 40;
 
-/** Whether a payload has fields that only Slack knows. Senders of a mere `text` expect `@ann` to be a mention, as at Mattermost. */
+/** Whether a payload has Slack-only fields, so Slack's mention rules apply. With only `text`, `@name` is a mention, as in Mattermost. */
 export function isForSlack(fields: Fields): boolean {
   const hasBlocks = [fields, ...listOf(fields.attachments)].some((one) => listOf(fieldsOf(one).blocks).length > 0);
   return hasBlocks || PARSING_FIELDS.some((key) => key in fields);
 }
 
-/** Whether a payload asks for an urgent message. In JSON without a text, `urgent` is a field of some other program. */
+/** Whether a payload asks for an urgent message. Without a known text field, `urgent` is assumed to be the sender's own data. */
 export function isUrgent(fields: Fields): boolean {
   return /^(?:1|true)$/i.test(stringOf(fields.urgent)) && TEXT_FIELDS.some((key) => key in fields);
 }
 
-/** One body may match several formats, which are then all shown. The cards have the marks of plain text, and are not tidied yet. */
+/** Converts a JSON body to raw cards, with escape marks and not yet `tidied`. If the body matches several formats, all are shown. */
 export function jsonCards(json: unknown): readonly Card[] {
   const fields = fieldsOf(json);
   const likeText = (text: string) => (isForSlack(fields) ? marked(text, levelOf(fields)) : text);
@@ -97,7 +97,7 @@ function isSetting(key: string, value: unknown): boolean {
   );
 }
 
-/** Our own structure. Google Chat has `cards` too, with other keys, and those are left to `unknownText`. */
+/** Reads `cards` in Synod's own format. Google Chat also sends `cards`, with other keys; those are left to `unknownText`. */
 function ownCards(value: unknown): readonly Card[] {
   const cards = listOf(value);
   const isOurs = (one: unknown) =>
@@ -126,7 +126,7 @@ function buttonOf(button: unknown) {
   return { label: stringOf(label), url: stringOf(url) };
 }
 
-/** Discord's colour is a number, and 0 is none. */
+/** Converts a Discord embed to a card. Discord sends the colour as a number, where 0 means none. */
 function embedCard({ color, author, title, url, description, fields, image, footer }: Fields): Card {
   const { url: picture } = fieldsOf(image);
   const rgb = Number(stringOf(color));
@@ -140,22 +140,22 @@ function embedCard({ color, author, title, url, description, fields, image, foot
   };
 }
 
-/** Discord's rows of components, if all of those are links. Others are left to `unknownText`. */
+/** Converts Discord's `components` to buttons, if all of them are links. Otherwise they are left to `unknownText`. */
 function linkButtonsOf(rows: unknown) {
   const ofRow = (row: unknown) => listOf(fieldsOf(row).components ?? row);
   const buttons = listOf(rows).flatMap(ofRow).map(buttonOf);
   return buttons.every(({ url }) => url !== '') ? buttons : [];
 }
 
-/** Discord's embeds and buttons mention nobody. */
+/** Converts the times in a card from Discord, and disables its mentions, because Discord's embeds and buttons mention nobody. */
 function fromDiscord(card: Card): Card {
   const convert = (text: string) => marked(withDiscordTimes(text), 'keywords');
   return mapCard(card, convert, convert);
 }
 
 /**
- * Formats JSON of an unknown sender. Clients and notifications show only the start of a long message, so that begins with the most
- * telling fields. All fields follow as code.
+ * Formats JSON from an unknown sender. Clients and notifications show only the start of a long message, so the most informative fields
+ * come first. All fields follow in a code block.
  */
 function unknownText(json: unknown): string {
   const all = outline(json);
@@ -165,7 +165,7 @@ function unknownText(json: unknown): string {
   const first = [...new Set([...summary, ...leaves])].slice(0, SUMMARY_FIELDS.length);
   return lines(
     first.map(({ path, value }) => `- ${literal(path.join('.'))}: ${literalUrl(value) || literal(value)}`),
-    // The search for mentions would take three backticks in a value for the end of the block.
+    // Replace triple backticks in values. They would end the code block, and the text after them could mention somebody.
     ['```', sanitizeWithTabs(all).replaceAll('```', "'''"), '```'],
   );
 }

@@ -23,12 +23,12 @@ const SIGN = /(?<!(?:^|[\n -~])[a-z\d])@|＠/;
 const MARKS = /(?:\*\*|~~|(?<![a-z\d])(?:\*|(?<!_)_(?!_))(?![\s.,)"]|$))[*_~]*/;
 const ACTIVE = new RegExp(`${ADDRESS.source}|(${SIGN.source})|(${MARKS.source})`, 'gi');
 
-/** Our Markdown has no general escape (ADR 38), so marks become code, and the text's own backticks become apostrophes. */
+/** Escapes a text. Our Markdown has no backslash escape (ADR 38), so `*`, `_` and `~` become inline code, and backticks apostrophes. */
 export function inert(sanitized: string): string {
   const broken = sanitized.replaceAll('`', "'").replace(BREAK, NO_MENTION);
   return broken.replace(ACTIVE, (whole, sign, marks, at: number) => {
     if (!marks) return sign ? NO_MENTION + sign : whole;
-    // Clients do not start inline code at a backtick that directly follows =, " or \, as in a pasted shell command. A mark separates them.
+    // Clients do not start inline code at a backtick right after =, " or \, as in a shell command. Put an invisible character between.
     const isShell = /[="\\]/.test(broken.charAt(at - 1));
     return `${isShell ? NO_MENTION : ''}\`${marks}\``;
   });

@@ -1,4 +1,4 @@
-/** Puts text that strangers wrote, such as the title of an issue, into a message without giving it any effect there. */
+/** Escapes untrusted text, such as the title of an issue, so that it cannot mention anybody, link or be formatted in a message. */
 import { clipped } from '../../chat/values/text';
 import { sanitize, sanitizeWithTabs } from '../../client/text/sanitize';
 import { stringOf } from '../../client/text/slack/json';
@@ -26,7 +26,7 @@ export function literal(value: unknown): string {
   );
 }
 
-/** An HTTP URL in a form that clients show as exactly one link; '' if the value is none. A URL may contain the name of a branch. */
+/** Escapes an HTTP URL, which may contain untrusted text such as a branch name, so that it shows as one link; '' if it is not a URL. */
 export function literalUrl(value: unknown): string {
   const url = stringOf(value).toWellFormed();
   if (!/^https?:\/\/\S+$/.test(url) || url.length > READ_UNITS) return '';

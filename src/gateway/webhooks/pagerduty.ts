@@ -25,7 +25,7 @@ export function readEvent(event: Fields, newKey: string, textBytes: number): { r
   if (state === 'firing' && summary === '') fail('bad-request', "'payload.summary' is missing or blank");
   const key =
     stringOf(event.dedup_key) || (state === 'firing' ? newKey : fail('bad-request', "'dedup_key' is missing"));
-  // The event's `timestamp` is no `startsAt`: senders give each repetition a new one, which would count as a new outage.
+  // Do not use the event's `timestamp` as `startsAt`. Senders set a new one on each repetition, which would count as a new outage.
   const alert = { key: alertKeyOf(key), state, severity: severityOf(payload.severity), label: '' };
   const card = summary ? cardOf(summary, event, textBytes) : undefined;
   return { report: { alerts: [alert], card, urgent: false }, dedupKey: key };

@@ -21,7 +21,7 @@ import { inert } from './inert';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 import { slackCards } from './slack-cards';
 
-/** Matches a truncated line, and captures what precedes its inline code. Code without its end would no longer disable a mention. */
+/** Matches a truncated line with inline code, and captures the text before it. Code that lost its closing backtick could mention people. */
 const CODE_IN_CUT_LINE = /(?<![^\n])([^`\n]*)`[^\n]*(?=\n\[.*\]$)/;
 /** Matches a body that starts like JSON, but not text such as `[ERROR] x` or `{web1} is up`. */
 const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
@@ -44,11 +44,11 @@ const MISDIRECTED_EVENT = "This is an event of PagerDuty's Events API. Send it t
 const BAD_TYPE = 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.';
 
 export interface WebhookMessage {
-  /** '' if the request has alerts, or no content. Beside cards it says the same, for a message with files. */
+  /** '' if the request has alerts, or no content. If there are `cards`, it is their text form, which is posted if there are files too. */
   readonly text: string;
   readonly kind: 'message' | 'urgent';
   readonly cards?: readonly Card[] | undefined;
-  /** A storm has thousands of alerts, so the caller converts them in steps. */
+  /** The alert reports. A request may have thousands of alerts, so the caller runs their conversion in steps. */
   readonly reports?: Steps<readonly AlertReport[]>;
 }
 
@@ -56,7 +56,7 @@ export interface WebhookMessage {
 interface Sender {
   /** Set if it is a code host. */
   readonly event?: CodeHostEvent | undefined;
-  /** Whether it is a monitor that fills its messages with the labels of alerts, whatever their format. */
+  /** Whether the sender is Alertmanager or Grafana. Their messages contain untrusted alert labels in any format, and are escaped. */
   readonly isMonitor?: boolean;
 }
 
@@ -153,17 +153,17 @@ function unescaped(value: string, contentType: string): string {
   return decodeText(Buffer.from(latin1, 'latin1'), contentType);
 }
 
-/** Cards that exceed a limit of theirs are posted as their text, which may be much longer. */
+/** Converts parsed content to a message. Cards that exceed the limits for cards are posted as text, for which the limit is much higher. */
 function messageOf(content: unknown, format: 'text' | 'json' | 'monitor', maxBytes: number): WebhookMessage {
   const fields = fieldsOf(content);
   const kind = isUrgent(fields) ? 'urgent' : 'message';
-  // Posted as text, such an event would show its secret to the room.
+  // Refuse a PagerDuty event that was sent to a webhook's URL. Posted as text, it would show its secret `routing_key` to the room.
   if ('routing_key' in fields && 'event_action' in fields) fail('bad-request', MISDIRECTED_EVENT);
   if (hasAlerts(fields)) return { text: '', kind: 'message', reports: readAlerts(fields, maxBytes) };
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
   const cardsOf = format === 'monitor' ? monitorCards : jsonCards;
   const sent = tidied(format === 'text' ? [{ text: value as string }] : cardsOf(value));
-  // A monitor's text needs all of its marks, also those that hide no mention.
+  // Keep all escape marks in a monitor's text, because they also disable links and formatting.
   const trim = format === 'monitor' ? (text: string) => text : trimMarks;
   const addressed = mayAddressByName(fields) ? sent : withoutLeadingName(sent);
   const cards = addressed.map((card) => mapCard(card, (text) => markDisallowed(text, fields)));
@@ -174,7 +174,7 @@ function messageOf(content: unknown, format: 'text' | 'json' | 'monitor', maxByt
   return { text: text.trim() && text, kind, cards: isCut ? undefined : finished(cards, maxBytes, trim) };
 }
 
-/** The cards for a monitor's message in Slack's or Discord's format. Only `pretext` is left to the operator's own mentions (ADR 95). */
+/** Converts a monitor's message in Slack's or Discord's format to escaped cards. Only `pretext` can mention people (ADR 95). */
 export function monitorCards(json: unknown, workspace?: Workspace): readonly Card[] {
   const fields = fieldsOf(json);
   const attachments = listOf(fields.attachments).map(fieldsOf);
@@ -182,20 +182,20 @@ export function monitorCards(json: unknown, workspace?: Workspace): readonly Car
   const pretexts = slackCards({ link_names: fields.link_names, attachments: onlyPretexts }, workspace);
   const rest =
     attachments.length > 0 ? { ...fields, attachments: attachments.map((one) => ({ ...one, pretext: '' })) } : json;
-  // Most templates have bold words, whose marks `inert` would show. Removing them can leave blank lines, so tidy again.
+  // Remove the `**` of bold words, which most templates have and `inert` would show. That can leave blank lines, so tidy again.
   const unbolded = tidied(jsonCards(rest)).map((card) => mapCard(card, (text) => trimMarks(text).replaceAll('**', '')));
   const templated = tidied(unbolded).map((card) => mapCard(card, inert));
   return withoutLeadingName([...tidied(pretexts).map((card) => mapCard(card, trimMarks)), ...templated]);
 }
 
-/** Whether a leading `ann:` is a mention, as on IRC. It is none at Slack or Discord, nor in a title or a link's label. */
+/** Whether a leading `name:` is a mention, as on IRC. It is not in messages for Slack or Discord, nor in a title or a link's label. */
 function mayAddressByName(fields: Fields): boolean {
   const { text, content, attachments, embeds, allowed_mentions } = fields;
   const isTitleOrLabel = text || content ? stringOf(text).trimStart().startsWith('<') : attachments || embeds;
   return !isForSlack(fields) && !allowed_mentions && !isTitleOrLabel;
 }
 
-/** A sender for Discord may list the kinds of mentions that it allows. With none, its text is plain. */
+/** Applies Discord's `allowed_mentions`: disables the kinds of mentions that it does not list. If it lists none, nobody is notified. */
 function markDisallowed(text: string, { allowed_mentions: allowed }: Fields): string {
   const kinds = listOf(fieldsOf(allowed).parse);
   if (!allowed) return text;
@@ -205,7 +205,7 @@ function markDisallowed(text: string, { allowed_mentions: allowed }: Fields): st
   return text.replace(/[@＠]/g, (sign, at) => (isAllowed(at) ? sign : NO_MENTION + sign));
 }
 
-/** Appends a note to a finished text, and truncates it. Neither the note nor code that loses its end mentions anybody. */
+/** Appends a note to a finished text, and truncates it. Any `@` in the note or in code is escaped, as truncation may break the code. */
 export function withNote(text: string, note: string, maxBytes: number): string {
   const prose = proseOf(text);
   const whole = `${text}\n${note}`.replace(/[@＠]/g, (sign, at) => (prose[at] === sign ? sign : NO_MENTION + sign));

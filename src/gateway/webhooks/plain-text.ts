@@ -1,13 +1,15 @@
 /**
- * Keeps text that is plain at Slack from notifying anybody here (ADR 59), and from losing characters to emphasis. Pure.
- * `markPlain` marks each `@` and line of such text before a message is converted. `trimMarks` removes the needless marks
- * afterwards, as only the finished text shows what is code or a URL.
+ * Text that Slack treats as plain must not notify anybody here (ADR 59), or lose characters to emphasis. It is escaped with "marks":
+ * invisible characters that disable a mention (`NO_MENTION`) or the keyword notifications of a line (`NO_KEYWORDS`).
+ *
+ * `markPlain` marks each `@` and each line of such text before a message is converted. `trimMarks` removes the needless marks
+ * afterwards, because only the finished text shows what is code or a URL. Pure.
  */
 import { mapProse, NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/values/mentions';
 import { type Fields, stringOf } from '../../client/text/slack/json';
 import { BROADCAST } from '../../client/text/slack/slack-message';
 
-/** What notifies somebody in a text. Each level adds to the one before: keywords, references such as `<!here>`, a bare `@here`. */
+/** What may notify people in a text. Each level adds to the one before: keywords, references such as `<!here>`, a bare `@here`. */
 type Level = 'nothing' | 'keywords' | 'references' | 'all';
 
 /** The fields of a message that say how Slack parses its text. */
@@ -16,7 +18,7 @@ export const PARSING_FIELDS = ['link_names', 'parse', 'mrkdwn'];
 const ANY_SIGN = /[@＠]|(?<=<)[!#]/g;
 /** Captures the kind, target and label of a reference or a link. The other alternative is a bare `@`. */
 const REFERENCE_OR_SIGN = /<(!date|[@#!]|[a-z][a-z\d+.-]*:)([^<>|]+)(?:\|[@#]?([^<>]*))?>|[@＠]/gi;
-/** Matches between `<@U1>` or `<!subteam^S1>` and a word or mention that touches it. Without a space there, it would name nobody or somebody else. */
+/** Matches where `<@U1>` or `<!subteam^S1>` touches a word or mention. A space goes there, or the converted `@name` would run into it. */
 const BESIDE_USER =
   /(?<=[\p{Cased}\d])(?=<@U|<!subteam)|(?<=<(?:@U|!subteam)[^<>]{1,99}>)(?=[\p{Cased}\d]|<@U|<!subteam)/gu;
 /** Matches the `@` of a mention of the whole room. */
@@ -24,20 +26,20 @@ export const BROADCAST_SIGN = /[@＠](?=(?:channel|all|everyone|room|here)(?![-.
 const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#<])`);
 /** Matches the two characters before the `@` of an e-mail address. */
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
-/** Matches the code, list marks and emphasis at the start of a line of prose, which no mark may precede. */
+/** Matches the code, list bullets and emphasis at the start of a line. An escape mark must go after them, or it would break them. */
 const LEADING_MARKUP = /^(?:[\s\0*_~+-]|\d+[.)] )*/;
-/** Matches a mark that can open emphasis, and occurs again. A star before U+FE0F is an emoji. */
+/** Matches a `*`, `_` or `~` that can open emphasis and occurs again later. A star before U+FE0F is an emoji. */
 const OPENING_MARK = /(?<![a-zA-Z\d/\\.])([*_~])(?<![\p{L}_]_)(?!\ufe0f)(?=\S.*?\1)/su;
-/** Matches a word without backticks that has such a mark, other than in a URL. */
+/** Matches a word without backticks that contains an `OPENING_MARK` outside a URL. */
 const OPENING_WORD = new RegExp(`(?<!\\S)(?!\\S*\`)(?:(?!://|www\\.)\\S)*?${OPENING_MARK.source}\\S+`, 'gsu');
 
-/** The level of a message's `text`. */
+/** What may notify people in a message's `text`, according to its `PARSING_FIELDS`. */
 export function levelOf({ link_names, parse, mrkdwn }: Fields): Level {
   if (/^(?:0|false)$/i.test(stringOf(mrkdwn))) return 'nothing';
   return /^(?:1|true)$/i.test(stringOf(link_names)) || parse === 'full' ? 'all' : 'references';
 }
 
-/** The content of a message in Slack's format, marked as its `PARSING_FIELDS` and types of text require. */
+/** Adds escape marks to each part of a message in Slack's format, as its `PARSING_FIELDS` and the part's text type require. */
 export function markPlain({ text, blocks, attachments, ...parsing }: Fields): Fields {
   const usual = levelOf({ ...parsing, mrkdwn: true });
   const levelAt = ({ type, verbatim }: Fields, key: string): Level => {
@@ -71,7 +73,7 @@ export function marked(text: string, level: Level): string {
   if (level === 'keywords') return text.replace(ANY_SIGN, `${NO_MENTION}$&`);
   return text.replace(BESIDE_USER, ' ').replace(REFERENCE_OR_SIGN, (whole, kind, to, label = '') => {
     if (!kind) return level === 'all' ? whole : NO_MENTION + whole;
-    // A user or a user group may be called `all`. Each is shown as `@name`.
+    // Disable a reference to a user or group with a name such as `all`. It is converted to `@name`, which would notify the whole room.
     const id = kind === '@' ? to : kind === '!' && /^subteam\^(\w+)$/.exec(to)?.[1];
     if (id && (/\s/.test(id) || `@${id} @${label}`.match(BROADCAST_SIGN))) return marked(whole, 'keywords');
     const isUnknown = kind === '!' && !id && !BROADCAST.test(to);

@@ -19,7 +19,7 @@ export function cardsOfSlack(sent: Fields, textBytes: number, workspace?: Worksp
   return finished(withoutLeadingName(tidied(slackCards(sent, workspace))), textBytes);
 }
 
-/** The cards have the marks of plain text, and are not tidied yet. */
+/** Converts a message in Slack's format to raw cards, with escape marks (plain-text.ts) and not yet `tidied`. */
 export function slackCards(sent: Fields, workspace: Workspace = {}): readonly Card[] {
   const { text, blocks, attachments } = markPlain(sent);
   const reader = new MessageReader(workspace);
@@ -86,7 +86,7 @@ function attachmentOf(reader: MessageReader, one: Fields, context: string): read
   return [pretext, ...joined([head, ...body, { text, fields, buttons, footer }]).map((card) => ({ ...card, color }))];
 }
 
-/** Joins parts to as few cards as keep their order: a title begins a card, and so does a text or a field after a card's end. */
+/** Merges parts into as few cards as possible without reordering them. A title, or a part that would be out of order, starts a new card. */
 function joined(parts: readonly Card[]): readonly Card[] {
   const cards: Card[] = [];
   for (const part of parts.filter((one) => one.text || hasFrame(one))) {

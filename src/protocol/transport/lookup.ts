@@ -58,7 +58,7 @@ export const lookUp: LookUp = (name) => {
   }
 };
 
-/** Starts the helper before it is needed. Its start takes as long as two round trips across an ocean. */
+/** Starts the helper process before the first lookup needs it, because its startup would noticeably delay the first connection. */
 export function prepareLookups(): void {
   helper ??= attempt(() => new Helper());
 }

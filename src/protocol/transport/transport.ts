@@ -50,9 +50,9 @@ export interface Requester extends Closable {
 export interface Dealer extends Closable {
   /** Queues a message, or drops it if the queue is full. Callers must retry important messages until they are answered. */
   send(frames: Frames): void;
-  /** Set while the other end is a gateway whose URL a login must sign (ADR 69). */
+  /** Present if the other end is a gateway. A login through it must sign the gateway's URL (ADR 69). */
   gateway?(): DialledGateway | undefined;
-  /** Whether the other end is a gateway of the previous release, which drops the queries that it cannot decode, without an answer. */
+  /** Whether the other end is a gateway of the previous release. Such a gateway silently drops the queries that it cannot decode. */
   isOldGateway?(): boolean;
 }
 

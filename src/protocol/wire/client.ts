@@ -14,7 +14,8 @@
  *     │◀───────────────────────────── deliver│ committed events of the person's rooms, including the session's own
  *     │                                      │ messages, which this acknowledges
  *
- * `prelogin`, `login-challenge` and `login` do the same as the steps up to the first `submit` in two round trips (ADR 76).
+ * `prelogin`, `login-challenge` and `login` are a faster alternative: they cover everything up to the first `submit` in two round trips
+ * (ADR 76).
  */
 
 import { Visit } from '../../chat/api/commands';
@@ -117,21 +118,21 @@ const OpenRequest = typed('open', {
   logId: LogId,
   resume: flag,
   visit: optional(Visit),
-  /** Set for a new device for which a passkey vouches. */
+  /** Set if a new device signs in with a passkey. */
   passkey: optional(PasskeyProof),
-  /** The display name of somebody who comes by a join link. */
+  /** The display name of a new person who signs up with a join link. */
   fullName: optional(Name),
-  /** Set by a gateway that relays the request: the device has not shown the client key, which an open cluster requires of strangers. */
+  /** Set by a gateway that relays the request. The device has then not proved that it has the client key, so it needs an invitation. */
   isRelayed: optional(flag),
 });
 export type OpenRequest = Of<typeof OpenRequest>;
 
-/** An `open`, and the requests that the server handles for the client once it has sent the `welcome`. */
+/** Combines `open` with the `read` and `submit` requests that would follow it. The server handles those after sending `welcome`. */
 const LoginRequest = typed('login', {
   open: OpenRequest,
-  /** As in `read`. By default, and at most, the position of the `welcome`. */
+  /** The position after which to replay events, as in `read`. The position of the `welcome` is both its default and its maximum. */
   after: optional(count),
-  /** Each as in `submit`. */
+  /** Encoded groups of commands, each handled like a `submit`. */
   groups: checked(
     listOf(bytes, MAX_LOGIN_GROUPS),
     (groups) => groups.reduce((sum, { length }) => sum + length, 0) <= MAX_LOGIN_BYTES,
@@ -165,7 +166,7 @@ export const ClientRequest = union(
   /** Requests a `challenge`, the first step of opening a session. */
   typed('greet', {}),
   OpenRequest,
-  /** Submits commands. `group` is an encoded list of this session's commands (batch.ts), and is logged with what the server looks up for it. */
+  /** Submits commands. `group` is an encoded list of this session's commands (batch.ts). The server may add details before logging it. */
   typed('submit', { group: bytes }),
   /** Requests the person's events after a position. Also subscribes to the presence of the `watched` nicks. */
   typed('read', { after: count, watched: optional(listOf(Name, MAX_WATCHED)) }),
@@ -231,7 +232,7 @@ export const ServerSummary = record({
 export type ServerSummary = Of<typeof ServerSummary>;
 export type SummaryState = ServerSummary['state'];
 
-/** `isUp`: whether the balancer answers the heartbeats of the answering server. `isOwn`: whether the query came through it. */
+/** `isUp`: whether the balancer replies to the heartbeats of the server that was asked. `isOwn`: whether this query came through it. */
 export const BalancerSummary = record({ name: text, isUp: flag, isOwn: flag });
 export type BalancerSummary = Of<typeof BalancerSummary>;
 
@@ -247,7 +248,7 @@ export type RoomState = Of<typeof RoomState>;
 
 /**
  * A person's online state and away text ('' if not away). `before` is their nick before this update. `person` is their number, or
- * 0 if the chat has forgotten them. An update with a `profile` reports only that this has changed.
+ * 0 if the chat has forgotten them. An update with a `profile` reports only a change of that profile.
  */
 const Presence = record({
   before: text,
@@ -349,7 +350,7 @@ export const ServerMessage = union(
   /**
    * People who went online or offline, or changed their away text or nick. Sent to themselves, to those who share a room or
    * conversation with them, and to their watchers. Updates with the same `edition` (batch number) may repeat a person.
-   * `outside` marks those for conversations and watchers, which come last.
+   * `outside` marks the updates for conversation partners and watchers, which are sent after those for rooms.
    */
   typed('presence', { position: count, edition: count, people: listOf(Presence), outside: optional(flag) }),
   /** An empty message. The sequence number in its routing frame lets the client detect that earlier messages were lost. */
@@ -368,7 +369,7 @@ export const ServerMessage = union(
    * whether there are earlier and later replies.
    */
   typed('thread', { id: count, root: count, runs: WireRuns, more: flag, moreAfter: flag }),
-  /** Precedes the acknowledgement of a member's `join` by a former name of the room. */
+  /** Tells a member who joined a room by its old name what it is called now. It precedes the acknowledgement of the `join`. */
   typed('renamed', { former: text, name: text }),
   SidebarAnswer,
   SidebarChanged,

@@ -35,11 +35,11 @@ import { MAX_FAN_OUT } from './limits';
 
 /** The newest protocol version that this program supports. Servers switch to it once all of them have been upgraded. */
 export const PROTOCOL_VERSION = 21;
-/** The protocol version of the previous release. A `hello` and a server's heartbeat carry this number, so that release accepts them. */
+/** The protocol version of the previous release. `hello` and a server's heartbeat carry it, so that the previous release accepts them. */
 export const OLDEST_VERSION = 20;
 /**
- * The lowest number that a message may carry. The previous release stamps its messages with its own `OLDEST_VERSION`.
- * Payloads for and from clients carry this number too, so that every client whose `hello` is accepted can decode them.
+ * The lowest version that a message may carry. The previous release sends its own `OLDEST_VERSION`, which is one below ours.
+ * Payloads to and from clients carry this version too, so that every client whose `hello` is accepted can decode them.
  */
 export const LOWEST_WIRE_VERSION = OLDEST_VERSION - 1;
 
@@ -66,8 +66,8 @@ const Instance = textLike(/^[0-9a-f]{16}$/, 'an instance');
 const version = countTo(255);
 
 /**
- * Makes a message larger than one Ethernet packet. A link that drops large packets then stalls at once, and is handled like one that
- * is cut, instead of passing heartbeats and no posts (ADR 62).
+ * Pads a message beyond one Ethernet packet. A link that drops large packets would otherwise pass heartbeats but no posts. With padding
+ * its heartbeats fail too, so it is handled like a broken link (ADR 62).
  */
 export const PADDING = ' '.repeat(1500);
 export const Padding = optional(textTo(PADDING.length));
@@ -96,7 +96,7 @@ export const FromClient = union(
   typed('info-request', {}),
   /** Requests the cluster's addresses. Needs no prior `hello`. */
   typed('addresses-request', {}),
-  /** Before `hello`: the servers that this connection wants while they can serve; none for any (ADR 77). */
+  /** Sent before `hello`: the servers that this client prefers, as long as they can serve. An empty list means any server (ADR 77). */
   typed('prefer', { servers: listOf(ServerId, MAX_SERVERS) }),
 );
 
@@ -106,7 +106,7 @@ export type ClientFrame =
   /** Carries a payload, which the balancer forwards to the server that the client is assigned to. */
   | { readonly type: 'data'; readonly assignment: Assignment };
 
-/** Why a balancer or a gateway that has this many other clients refuses one; undefined if it does not. */
+/** Checks a client's `hello`. @param clients how many other clients are connected @returns why it is refused; undefined if it is not */
 export function refuseHello(
   hello: Extract<ClientFrame, { readonly type: 'hello' }>,
   cluster: string,
@@ -190,7 +190,7 @@ export const ToClient = union(
   typed('refused', { reason: textTo(255) }),
   typed('info', { info: BalancerInfo }),
   typed('addresses', { addresses: Addresses }),
-  /** From a gateway that was without a server for `afterMs`. The session is still open, but its requests may be lost. */
+  /** Sent by a gateway that had no server for `afterMs` and now has one. The session is still open, but its requests may have been lost. */
   typed('moved', { server: ServerId, reason: OutageReason, afterMs: count }),
   /** Answers `prefer`: the longest time for which one of those servers has been able to serve without a break. */
   typed('preferred', { servingMs: count }),
@@ -229,7 +229,7 @@ export const FromServer = union(
   typed('leaving', { differs: flag }),
   /** Exempts `bytes` of accepted file chunks from this client's rate limit, because the server paces uploads itself. */
   typed('refund', { assignment: Assignment, bytes: count }),
-  /** This client has the gateways' key, and hosts `clients` clients, which count towards the server's occupancy. */
+  /** This client is a gateway, and serves `clients` clients of its own, which count towards the server's load. */
   typed('gateway', { assignment: Assignment, clients: count }),
 );
 
@@ -245,7 +245,7 @@ export type RefuseReason = Of<typeof RefuseReason>;
 /** The text shown for each refusal: what is wrong, and what to do. */
 export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
   'unknown-server':
-    'the balancer has no server of this id in its configuration; give balancer and servers the same one',
+    'the balancer has no server of this id in its configuration; give the balancer and the servers the same configuration',
   'duplicate-server':
     'a server with this id is running already; stop that one first, or start this one with another id',
   'other-cluster': 'it belongs to another cluster; give balancer and servers the same configuration',
@@ -278,7 +278,7 @@ const KINDS = { client: 1, toClient: 2, server: 3, toServer: 4 } as const;
 const DATA = 16;
 /** The maximum size of a JSON frame. A longer one is refused unparsed, so that parsing cannot tie up the balancer. */
 const MAX_JSON_BYTES = 2048;
-/** The same for a frame to a client, which may list the addresses of all hosts. */
+/** The maximum size of a JSON frame to a client. It is larger, because such a frame may list the addresses of all hosts. */
 const MAX_JSON_BYTES_TO_CLIENT = 16 * 1024;
 
 const encoder = new TextEncoder();

@@ -7,12 +7,12 @@ export interface GatewayGreeting<Limits> {
   readonly url?: string | undefined;
   /** The gateway's protocol version. Gateways of 0.5.0 leave it out. */
   readonly version?: number;
-  /** Only for clients of 0.5.0, which otherwise sign no URL and send no binary messages. */
+  /** These two fields exist only for 0.5.0 clients. Without them, those would neither sign the URL nor send binary messages. */
   readonly bindsLogins: boolean;
   readonly takesBinary: true;
 }
 
-/** Joins a client's two frames into a binary WebSocket message. Its first byte is 0, with which no text begins. */
+/** Joins a client's two frames into a binary WebSocket message. Its first byte is 0, which distinguishes it from a text line. */
 export function toBinaryMessage(route: Uint8Array, payload: Uint8Array): Uint8Array<ArrayBuffer> {
   const message = new Uint8Array(2 + route.length + payload.length);
   message.set([0, route.length, ...route]);
@@ -20,7 +20,7 @@ export function toBinaryMessage(route: Uint8Array, payload: Uint8Array): Uint8Ar
   return message;
 }
 
-/** The frames that a WebSocket's URL may name as `?first=`. The gateway then answers that frame with its greeting (ADR 76). */
+/** A client may announce its first frame as `?first=` in the WebSocket's URL. The gateway then answers it with the greeting (ADR 76). */
 export type FirstFrame = 'hello' | 'info-request';
 
 /** The web app's content security policy. It may load only its own files, and open WebSockets to these gateways too. */

@@ -12,7 +12,7 @@ export const MAX_REQUEST_BYTES = 128 * 1024;
  * encryption it fits in `clientIntake.frameBytes`, above which a balancer closes the connection.
  */
 export const MAX_SENT_BYTES = 71 * 1024;
-/** The maximum size and number of the groups in a `login`, which a server holds for a client that is still a stranger. */
+/** The maximum total size and number of command groups in a `login`. They are small, as the server holds them before authentication. */
 export const MAX_LOGIN_BYTES = 4096;
 export const MAX_LOGIN_GROUPS = 8;
 /** How deep arrays may nest. */

@@ -45,7 +45,7 @@ const signed = converted(
 /** Printable ASCII without spaces, so it is safe to write to a terminal. */
 const word = textLike(/^[!-~]{0,300}$/, 'a word');
 
-/** A server's latest request to a gateway. `isLocal`: it went to the server's own host, instead of the address that DNS gives. */
+/** The result of a server's latest health check of a gateway. `isLocal`: it was sent to the server's own host, bypassing DNS. */
 const Probe = record({
   url: text,
   isLocal: flag,
@@ -101,8 +101,8 @@ const StatusRequest = typed('StatusRequest', { backedUp: optional(count) });
 const StatusReply = typed('StatusReply', { status: ServerStatus });
 
 /**
- * Asks for the incidents that no admin has acknowledged, and for the state of the backups. The server proposes to record `report`.
- * Only a server that speaks version 20 can decode it.
+ * Asks for the disk events (data loss, revert, repair) that no admin has acknowledged, and for the state of the backups. If `report` is
+ * set, the server proposes to record that backup result in the log. Requires protocol version 20.
  */
 const HealthRequest = typed('HealthRequest', { report: optional(BackupReport) });
 
@@ -168,11 +168,11 @@ const CheckupRequest = typed('CheckupRequest', { begin: flag });
 
 const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
 
-/** The shortest of several round trips from the sender to another server. */
+/** The round-trip time from the sender to another server: the shortest of several measurements. */
 const RoundTrip = record({ server: ServerId, ms: count });
 export type RoundTrip = Of<typeof RoundTrip>;
 
-/** Asks for the round trips that the last checkup has measured. Only a server that speaks version 20 can decode it. */
+/** Asks for the round-trip times that the last `CheckupRequest` measured. Requires protocol version 20. */
 const RoundTripsRequest = typed('RoundTripsRequest', {});
 
 const RoundTripsReply = typed('RoundTripsReply', { roundTrips: listOf(RoundTrip, MAX_SERVERS) });
@@ -270,7 +270,7 @@ export const MAX_TYPING = 32;
 const Typing = typed('Typing', { people: listOf(record({ person: text, room: text, on: flag }), MAX_TYPING) });
 export type Typing = Of<typeof Typing>;
 
-/** Asks all servers to test their links for large packets now (ADR 78). Only a server that speaks version 20 can decode it. */
+/** Asks all servers to test now whether their links pass large packets (ADR 78). Requires protocol version 20. */
 const ProbeLinks = typed('ProbeLinks', {});
 export type ProbeLinks = Of<typeof ProbeLinks>;
 
@@ -322,8 +322,8 @@ export const PeerEnvelope = record({
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 
 /**
- * Pads the messages that test a link for large packets: during a test, each server's digest and an idle follower's probe of its
- * leader; and always pre-votes, so that a server behind such a link wins no election.
+ * The padding for a message that tests whether a link passes large packets. During a test, state digests and an idle follower's probes
+ * of its leader are padded. Pre-votes are always padded, so that a server whose link drops large packets cannot win an election.
  */
 export function paddingOf(message: PeerEnvelope['message'], isTesting: boolean): string | undefined {
   const isProbe = message.type === 'StateDigest' || (message.type === 'Forward' && message.commands.length === 0);

@@ -27,8 +27,8 @@ export function sessionOf(key: Uint8Array, salt: Uint8Array): SessionId {
 }
 
 /**
- * The length of each kind of secret, at 5 bits a character. The lengths differ, so that none is taken for another kind. People type
- * the first three. A device code expires in ten minutes, and guesses are rate-limited.
+ * The length of each kind of secret, at 5 bits a character. The lengths differ, so the length identifies the kind. The first three are
+ * short because people type them. A device code is safe despite that: it expires in ten minutes, and guesses are rate-limited.
  */
 export const SECRET_CHARS = {
   deviceCode: 8,
@@ -39,7 +39,7 @@ export const SECRET_CHARS = {
   password: 28,
 } as const;
 
-/** What a passkey signs to let the device with this key in. Any server can check it, without a table of pending sign-ins. */
+/** The challenge that a passkey signs to sign in the device with this key. Any server can check it without storing pending sign-ins. */
 export function passkeyChallenge(key: Uint8Array, time: number): Uint8Array {
   return ENCODER.encode(`synod sign-in ${sha256(key)} ${time}`);
 }

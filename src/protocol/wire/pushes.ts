@@ -85,23 +85,23 @@ export const MailsRequest = typed('mails', {
 export type MailsRequest = Of<typeof MailsRequest>;
 
 const DueMail = record({
-  /** The number of the mailbox or the letter. */
+  /** The ID of the recipient's contact method or, for a confirmation or an invitation, of that transactional mail. */
   id: count,
   kind: oneOf(['call', 'unread', 'test', 'confirmation', 'invitation']),
   to: text,
-  /** The owner of the mailbox, or who has asked for the letter. */
+  /** The recipient's nick or, for a confirmation or an invitation, the nick of the person who requested it. */
   nick: text,
-  /** For a call: the time of its step. */
+  /** For a page (kind `call`): the time of the escalation step that it belongs to. */
   time: count,
   messages: WireRuns,
-  /** The positions of the notifications that end with this mail. */
+  /** The log positions of the pending notifications that are finished once this mail is sent. */
   ended: listOf(count, MAX_NOTIFICATIONS),
-  /** For an invitation: what its link names. */
+  /** For an invitation: the invited person's nick and first room, which go into the link. */
   invitee: text,
   room: text,
 });
 export type DueMail = Of<typeof DueMail>;
 
-/** `hasMailer`: whether the sender has a mail server. `problem`: what it has last reported about that. */
+/** `hasMailer`: whether the sending gateway has a mail server. `problem`: the last problem that it reported with that server, or ''. */
 export const MailsAnswer = typed('mails', { ...ANSWER, hasMailer: flag, problem: text, mails: listOf(DueMail) });
 export type MailsAnswer = Of<typeof MailsAnswer>;

@@ -11,8 +11,8 @@ const Cursor = record({ position: count, presenceRound: count });
 export type Cursor = Of<typeof Cursor>;
 
 /**
- * Asks the server to serve the gateway's channels, to resume its sessions, and to replay what follows the cursor. `position`
- * and `epoch` are the latest that the gateway has seen, and reveal a rollback of the log.
+ * Asks the server to serve the gateway's channels, to resume their sessions, and to replay the events after the cursor. `position` and
+ * `epoch` are the latest that the gateway has seen. The server uses them to detect a rollback of the log.
  */
 export const AttachRequest = typed('attach', { cursor: optional(Cursor), position: count, epoch: Name });
 export type AttachRequest = Of<typeof AttachRequest>;
@@ -32,12 +32,12 @@ const ToGateway = union(
   typed('unassign', { channel: count }),
   /** These bytes were part of an upload, and do not count against the channel's rate limit. */
   typed('refund', { channel: count, bytes: count }),
-  /** Ends the response to `attach`: only these channels continue. Unless `isReplayed`, each must read what it has missed. */
+  /** Ends the response to `attach`. Only the listed channels stay open. Unless `isReplayed`, their clients must fetch missed events. */
   typed('attached', { channels: listOf(count), isReplayed: flag }),
 );
 export type ToGateway = Of<typeof ToGateway>;
 
-/** `epoch` is that of the cursor's position. `more`: further items up to this cursor follow, so it is not reached yet. */
+/** `epoch` is the epoch at the cursor's position. `more`: further items precede this cursor, so the gateway must not save it yet. */
 export const RelayMessage = typed('relay', { items: listOf(ToGateway), cursor: Cursor, epoch: Name, more: flag });
 export type RelayMessage = Of<typeof RelayMessage>;
 

@@ -1,7 +1,7 @@
 /**
- * The first login of a token that the log knows only by the hash of its secret (ADR 97). The client encrypts the secret with that
- * hash, which the real chat has and a stranger at a former address does not. The server can then check the secret, as the hash alone
- * must not be enough to log in.
+ * Protects a token's secret at its first login (ADR 97). The log has only the hash of the secret, and knowing that hash must not be enough
+ * to log in, so the client has to send the secret itself. It encrypts ("seals") the secret with the hash as the key. The real cluster can
+ * decrypt and check it, but an impostor that has taken over one of the cluster's former addresses cannot.
  */
 
 import { createCipheriv } from 'node:crypto';
@@ -11,15 +11,15 @@ import { keyText } from '../../lib/signer';
 
 const SEALED = /^sealed:([0-9a-f]{32}):([0-9a-f]+)$/;
 
-/** The `code` of a login with this token. */
+/** Encrypts a token's secret, for the `code` field of a login. */
 export function sealToken(secret: string): string {
   const hash = hashOfCode(secret);
   return `sealed:${lookupIdOf(hash)}:${crypt(hash, Buffer.from(secret)).toString('hex')}`;
 }
 
 /**
- * @param key the key that logs in. Anybody can repeat a sealed secret, so it counts only with the key that is derived from it
- * @param hashWithId finds the hash of an unused token
+ * @param key the public key of the login. A sealed secret can be replayed, so it is accepted only with the key derived from that secret
+ * @param hashWithId finds the hash of an unused token by its lookup ID
  * @returns the secret; undefined if `code` is not the sealed secret of this key
  */
 export function unsealToken(code: string, key: Uint8Array, hashWithId: (id: string) => string | undefined) {

@@ -4,7 +4,7 @@ import { QueryCall, QueryResult } from '../../chat/api/queries';
 import { count, flag, listOf, type Of, record, text, typed } from '../../lib/schema';
 import { MAX_SUBSCRIBED } from './limits';
 
-/** Replaces all subscriptions of the session. The response has the rows of those whose digest differs. */
+/** Replaces all subscriptions of the session. The response has rows only for those whose `digest` shows that the client's are stale. */
 export const SyncRequest = typed('sync', {
   id: count,
   subscriptions: listOf(record({ call: QueryCall, digest: count }), MAX_SUBSCRIBED),

@@ -5,14 +5,14 @@
  */
 import { keyText, type Signer } from '../../lib/signer';
 
-/** The person's number (0 in a ticket for all files), the device's key or its start, and the signature. */
+/** Matches a ticket: the person's number (0 in a ticket for all files), the device's public key or a prefix of it, and the signature. */
 export const TICKET = /^(\d{1,16})\.([\w-]{6}|[\w-]{43})([\w-]{86})$/;
 /** The start of the cookie's name. The web app's port follows, because browsers share cookies among the ports of a host. */
 export const TICKET_COOKIE = 'synod-files-';
 
 /**
- * What a device signs. A terminal has one key for all clusters, so the balancer's key keeps one cluster from obtaining links to the
- * files of another. Without arguments: all files.
+ * The bytes that a device signs for a ticket; without arguments, for all files. A terminal uses one key for all clusters, so the balancer's
+ * key is included, to keep one cluster from obtaining valid tickets for the files of another.
  */
 export function ticketBytes(file = '', balancerKey = ''): Uint8Array {
   return new TextEncoder().encode(`synod download 1\0${file} ${balancerKey}`);
