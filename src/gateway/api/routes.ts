@@ -18,8 +18,14 @@ import { keyOf, OPERATIONS, type Operation } from './operations';
 import { upload, uploadPicture } from './upload';
 import { postWebhook, webhookError } from './webhooks';
 
-const NO_TOKEN: Problem = { code: 'bad-token', message: 'the request has no token; send it as Authorization: Bearer TOKEN' };
-const NO_ROUTE: Problem = { code: 'not-found', message: 'there is no such operation; /api/openapi.json lists all of them' };
+const NO_TOKEN: Problem = {
+  code: 'bad-token',
+  message: 'the request has no token; send it as Authorization: Bearer TOKEN',
+};
+const NO_ROUTE: Problem = {
+  code: 'not-found',
+  message: 'there is no such operation; /api/openapi.json lists all of them',
+};
 
 interface Route {
   readonly method: string;

@@ -54,7 +54,10 @@ const BAD_TOKEN: Problem = {
   message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
 };
 const TOO_MUCH = 'too many requests with this token, or of its owner, are still in progress';
-const DELAYED: Problem = { code: 'unavailable', message: 'the gateway is still parsing earlier requests with this token' };
+const DELAYED: Problem = {
+  code: 'unavailable',
+  message: 'the gateway is still parsing earlier requests with this token',
+};
 
 /** The memory and CPU budgets that all callers share. Unauthenticated requests are accounted per client address. */
 interface Budgets {

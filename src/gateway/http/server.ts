@@ -1,6 +1,6 @@
-/** The web port: it accepts WebSockets, passes all other requests to one handler, and bounds what a connection can hold. */
-
 /** The gateway's HTTP server. It accepts WebSockets, passes all other requests to one handler, and limits each connection's memory. */
+
+import { createServer as createHttpServer, type IncomingMessage, maxHeaderSize, type ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

@@ -89,7 +89,8 @@ export class Mailer {
     if (this.isClosed) return;
     this.alarm.within(CHECK_MS[problem ? 'failing' : 'working']);
     if (problem === this.problem) return;
-    if (problem === '') this.options.log.info('the problem with the mail server has cleared, so mail can be tried again');
+    if (problem === '')
+      this.options.log.info('the problem with the mail server has cleared, so mail can be tried again');
     else if (this.problem === '') this.options.log.warn(`no mail is sent: ${problem}`);
     this.problem = problem;
     this.pollSoon();

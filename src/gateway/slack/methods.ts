@@ -102,7 +102,9 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   },
   'pins.add': async (call) => {
     const { message, at } = await call.target('timestamp');
-    return message.pinnedBy ? fail('already_pinned', 'the message is already pinned') : call.submit({ type: 'pin', ...at });
+    return message.pinnedBy
+      ? fail('already_pinned', 'the message is already pinned')
+      : call.submit({ type: 'pin', ...at });
   },
   'pins.remove': async (call) => {
     const { message, at } = await call.target('timestamp');
@@ -178,7 +180,11 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     const find = async () => (await call.rows('groups', { group }))?.[0];
     if (await find()) fail('handle_already_exists', 'there is a group with this name');
     await call.submit({ type: 'set-group', group, nicks: [] });
-    return { usergroup: groupObject((await find()) ?? fail('no_such_subteam', 'the group was removed right after it was created')) };
+    return {
+      usergroup: groupObject(
+        (await find()) ?? fail('no_such_subteam', 'the group was removed right after it was created'),
+      ),
+    };
   },
 
   'files.getUploadURLExternal': async (call) => {
@@ -226,12 +232,16 @@ async function postMessage(call: Call, kind: 'message' | 'action', read: (call: 
 
 async function react(call: Call, on: boolean): Promise<void> {
   const name = call.text('name').replace(/^:|:$/g, '');
-  if (!/^[^\s:]{1,62}(?:::skin-tone-[2-6](?:-[2-6])?)?$/.test(name)) fail('invalid_name', 'name has to be the name of an emoji, such as thumbsup');
+  if (!/^[^\s:]{1,62}(?:::skin-tone-[2-6](?:-[2-6])?)?$/.test(name))
+    fail('invalid_name', 'name has to be the name of an emoji, such as thumbsup');
   const [{ message, at }, emoji] = [await call.target('timestamp'), emojiOf(`:${name}:`)];
   const existing = message.reactions?.find((one) => emojiName(one.emoji) === emojiName(emoji));
   const isOn = existing?.by.some(({ author }) => author === call.self) ?? false;
   if (isOn === on)
-    fail(on ? 'already_reacted' : 'no_reaction', `the bot has ${on ? 'already' : 'not'} added this reaction to the message`);
+    fail(
+      on ? 'already_reacted' : 'no_reaction',
+      `the bot has ${on ? 'already' : 'not'} added this reaction to the message`,
+    );
   await call.submit({ type: 'react', ...at, emoji: existing?.emoji ?? emoji, on });
 }
 
@@ -252,7 +262,8 @@ async function listChannels(call: Call) {
 /** A page of a list. The cursor is an ID, so that a change of the list between two calls skips nothing. */
 function pageOf<Item>(call: Call, field: string, all: readonly Item[] = [], idOf: (item: Item) => string) {
   const [cursor, limit] = [call.text('cursor'), Math.min(call.count('limit') || MAX_LISTED, MAX_LISTED)];
-  if (!/^(?:[CDGU]0[\dA-Z]+)?$/.test(cursor)) fail('invalid_cursor', 'cursor has to be the next_cursor of an earlier response');
+  if (!/^(?:[CDGU]0[\dA-Z]+)?$/.test(cursor))
+    fail('invalid_cursor', 'cursor has to be the next_cursor of an earlier response');
   const rest = all.filter((one) => idOf(one) >= cursor).sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
   return { [field]: rest.slice(0, limit), response_metadata: { next_cursor: rest[limit] ? idOf(rest[limit]) : '' } };
 }

@@ -72,7 +72,8 @@ async function edit(call: Call, chunks: Fields[], action: 'append' | 'stop') {
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     const { room, message, at } = await call.target('ts');
     if (message.author !== call.self) fail('message_not_owned_by_app', 'a bot can continue only its own streams');
-    if (!message.text.endsWith(OPEN_END)) fail('message_not_in_streaming_state', 'the message is not a stream, or its stream was stopped');
+    if (!message.text.endsWith(OPEN_END))
+      fail('message_not_in_streaming_state', 'the message is not a stream, or its stream was stopped');
     const earlier = sourceOf({ ...message, text: message.text.slice(0, -OPEN_END.length) });
     const text = (await streamText(call, chunks, earlier, action === 'stop' ? '' : OPEN_END)) || '…';
     const edited = await call.toSlackMessage(room, { ...message, text, mentions: [], groups: [] });

@@ -152,7 +152,7 @@ describe('with real sockets', () => {
     await once(send(request, request), 'close');
     expect(warned).toEqual([
       expect.stringContaining('is not trusted'),
-      expect.stringContaining('does not pass WebSockets on'),
+      expect.stringContaining('does not forward WebSockets'),
     ]);
   });
 

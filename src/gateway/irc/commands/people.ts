@@ -124,7 +124,8 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
   const text = plain(styled);
   const [own] = (await connection.session.query('profile', { nick: connection.person })) ?? [];
   // IRC bouncers send AWAY automatically, so it must not replace a status with an expiry, such as a holiday.
-  if (own?.statusUntil) return reply.numeric(RPL.NOWAWAY, 'Your status has an end time, so AWAY does not replace it; change it in the app');
+  if (own?.statusUntil)
+    return reply.numeric(RPL.NOWAWAY, 'Your status has an end time, so AWAY does not replace it; change it in the app');
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return refuse(reply, outcome);
   connection.cache.setAway(connection.person, text);
