@@ -477,7 +477,10 @@ describe('a webhook', () => {
       await until('it waits', () => run.mock.calls.length > 0);
       run.mockRestore();
       await gateway.fire(HOLD_MS);
-      expect(await (await late).json()).toMatchObject({ status: 503, detail: expect.stringContaining('converted') });
+      expect(await (await late).json()).toMatchObject({
+        status: 503,
+        detail: expect.stringContaining('still parsing'),
+      });
       const next = webhook('next');
       gateway.skip(2800);
       await gateway.fire(2800);
