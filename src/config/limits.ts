@@ -50,10 +50,7 @@ export const LIMIT_SETTINGS = {
   roomsPerPerson: [1, 4096, 256],
   /** The maximum number of sessions per person. */
   sessionsPerPerson: [1, 200_000, FIRST_LIMITS.sessionsPerPerson],
-  /**
-   * How many people or guests each member may invite. With 0, a member can invite only if an admin grants them
-   * invitations.
-   */
+  /** How many people or guests each member may invite. With 0, a member can invite only if an admin grants them invitations. */
   invitationsPerMember: [0, MAX_INVITATIONS, FIRST_LIMITS.invitationsPerMember],
   /** How many bots and webhooks one member may have. With 0, only admins create them. */
   botsPerMember: [0, 200_000, FIRST_LIMITS.botsPerMember],
