@@ -1,4 +1,7 @@
-/** Damages chosen blocks, mostly on several servers at once, but leaves one copy of each block. So nothing may be lost (ADR 72). */
+/**
+ * Faults that damage chosen disk blocks, mostly on several servers at once. They always leave one intact copy of each block, so the cluster
+ * must repair itself without losing anything (ADR 72).
+ */
 import { crc32 } from 'node:zlib';
 import type { AcceptedValue } from '../../../src/paxos/messages';
 import { Segment } from '../../../src/store/history/segment';
@@ -18,7 +21,7 @@ const POLL_MS = 200;
 export class AimedDamage {
   constructor(private readonly context: FaultContext) {}
 
-  /** Damages one segment on all servers, running or stopped, and on each in another chunk than on the next. */
+  /** Damages the same history segment on all servers, running or stopped. Neighbouring servers are hit in different chunks. */
   damageSegment(fault: Fault): string | undefined {
     const { cluster } = this.context;
     const path = this.isHealthy ? pick(commonSegments(cluster), fault.who) : undefined;
@@ -37,7 +40,7 @@ export class AimedDamage {
     return done.join(', ');
   }
 
-  /** Stops all servers. Some lose journal writes with rounds below a certain one, and the others with later, committed rounds. */
+  /** Stops all servers and damages their journals: some below a chosen round, and the others in the committed rounds from there on. */
   damageJournals(fault: Fault): string | undefined {
     const { servers } = this.context.cluster;
     if (!this.isHealthy || !servers.every(({ disk }) => disk.mayDamageJournal)) return undefined;
@@ -54,7 +57,7 @@ export class AimedDamage {
     const path = hits.length === servers.length ? 'a journal repaired while all others were damaged too' : undefined;
     const done = hits.map(({ slot, file, ...extent }) => {
       this.awaitMending(slot, path);
-      // A few bytes at the beginning of a file are its key.
+      // The first bytes of a journal file are its seed, which is needed to read any frame. Sometimes the damage hits exactly those.
       const within = extent.from === 0 && fault.aim < 0.3 ? { from: 0, to: SEED_BYTES } : extent;
       return `${slot.host.name}: ${slot.disk.damage(file, varied(fault.how, slot), within)}`;
     });
@@ -81,7 +84,10 @@ export class AimedDamage {
     return done.join(', ');
   }
 
-  /** Damages a write whose loss is easy to miss: it has replaced a value, or has a vote for a round that is not committed. */
+  /**
+   * Damages a journal write whose loss is easy to overlook: one that replaced an earlier value, or one that holds a vote for a round that
+   * is not committed yet.
+   */
   damageVote(fault: Fault): string | undefined {
     const { cluster } = this.context;
     const hits = cluster.servers.flatMap((slot) => {
@@ -103,7 +109,7 @@ export class AimedDamage {
     return `${slot.host.name}: ${slot.disk.damage(frame.file, fault.how, { from: frame.at, to: frame.end })}`;
   }
 
-  /** Whether there are several servers, and all run, vote and have their data. */
+  /** Whether the cluster has at least three servers, and all of them are running, voting and undamaged. */
   private get isHealthy(): boolean {
     const { servers, running, config, change, isMending, checks } = this.context.cluster;
     if (config.storage !== 'disk' || change || isMending || servers.length < 3) return false;
@@ -117,10 +123,10 @@ export class AimedDamage {
     );
   }
 
-  /** For each journal file, its consecutive frames that can have no other rounds than these. The last frame is never among them. */
+  /** For each journal file, a run of frames that can hold only rounds in this range. The journal's last frame is never included. */
   private spareFrames(slot: ServerSlot, rounds: Extent): readonly (Extent & { readonly file: string })[] {
     const frames = this.framesOf(slot);
-    // A rewritten journal has values of committed rounds in frames whose neighbours would rule them out.
+    // Neighbouring frames are not enough to go by: a rewritten journal holds committed rounds in frames that they would rule out.
     const isWithin = ({ round }: AcceptedValue) => rounds.from <= round && round < rounds.to;
     const spare = frames.filter((frame, at) => {
       const [before, after] = [frames[at - 1], frames[at + 1]];
@@ -175,7 +181,7 @@ export class AimedDamage {
   }
 }
 
-/** The segments that all servers use, and have undamaged. */
+/** The history segments that every server uses and has an undamaged copy of. */
 export function commonSegments({ servers }: VirtualCluster): readonly string[] {
   const [first = [], ...others] = servers.map(({ watched, disk }) =>
     (watched ? segmentsOf(watched.core) : []).filter((path) => disk.hasWhole(path)),
@@ -191,7 +197,7 @@ export function chunksIn(file: VirtualFile): readonly Extent[] {
   return [...offsets, at - CHUNK_EXTRA_BYTES].map((from, index, all) => ({ from, to: all[index + 1] ?? file.size }));
 }
 
-/** Makes another number in [0, 1) for each server from one of a fault's. */
+/** Derives a different number in [0, 1) for each server from one of a fault's random numbers. */
 function varied(share: number, { id }: ServerSlot): number {
   return (share + id * 0.37) % 1;
 }

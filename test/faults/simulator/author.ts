@@ -1,7 +1,9 @@
 /**
- * An author who replies, edits, deletes and sends files during the faults, and a reader in the same room. Both draw the room with the real
- * model. In the end their screens and a fresh page are equal, a search finds the messages that are left, their files are whole, and no disk has a
- * byte of what was deleted or replaced.
+ * Checks editing and erasure under faults. An author replies, edits, deletes and sends files, while a reader watches the same room. Both
+ * use the real client model. Every message carries a mark: a unique string that can be searched for on the disks.
+ *
+ * At the end, both screens must match a freshly loaded page of history, a search must find the remaining messages, and their files must be
+ * intact. No disk may still hold a byte of a deleted or replaced text.
  */
 
 import type { Command } from '../../../src/chat/api/commands';
@@ -23,15 +25,17 @@ import { Violation } from './trace';
 const ROOM = 'study';
 const [AUTHOR, READER] = [9200, 9201];
 const ACT_MS = 200;
-/** Each version of a message has the message's mark. */
-/** A file repeats its mark, and only the first in a chunk counts. The last may be cut, and look like another with the next byte on disk. */
+/**
+ * Matches the marks of messages. All versions of an edited message have the same mark. A file repeats its mark, and only the first one in a
+ * chunk is matched: the last may be cut off, and look like another mark together with the next byte on disk.
+ */
 const MARKS = /(?<!erasable-\d+!\xff\d+ )erasable-\d+!/g;
 const EDITS = /erasable-\d+! at [\d.]+;/g;
 const FORGED = 'forged';
 /** How many messages are searched for at the end, and how many files are read. */
 const [FOUND, FILES] = [15, 3];
 const LAST_PAGE = 'last page';
-/** The message was deleted just before, or is somebody else's; or the author has cancelled an upload. */
+/** Errors that are normal here: the message was just deleted or belongs to somebody else, or the author cancelled an upload. */
 const EXPECTED_ERRORS = ['no-such-message', 'not-author', 'cancelled'];
 
 /** Binary content with the mark in each chunk. Larger files have more chunks than a client sends at once. */
@@ -44,14 +48,14 @@ class Participant {
   readonly process: VirtualProcess;
   readonly client: Client;
   model: ChatModel;
-  /** The marks of the messages whose deletion it has seen. */
+  /** The marks of the messages that this participant has seen being deleted. */
   readonly deleted = new Set<string>();
-  /** The texts of the edits that it has seen. */
+  /** The texts of the edits that this participant has seen. */
   readonly edits = new Set<string>();
   private readonly marks = new Map<number, string>();
   lastPage: readonly MessageEvent[] | undefined;
   found: FoundEvent | undefined;
-  /** The last report on an erasure: its position, and whether all servers have done it. */
+  /** The latest erasure report: its log position, and whether all servers have finished erasing. */
   report = { position: 0, isOnAll: false };
   lastDeletion = 0;
 
@@ -85,7 +89,7 @@ class Participant {
   private onEvent(event: ClientEvent): void {
     const messages = 'messages' in event ? event.messages : 'text' in event ? [event] : [];
     for (const mark of messages.flatMap(({ text }) => text.match(MARKS) ?? [])) {
-      // An answer may have been on its way.
+      // A history response may have been in flight during the deletion, so of those only the final page is checked.
       if (this.deleted.has(mark) && (event.type !== 'history' || event.id === LAST_PAGE))
         throw new Violation('erased', `${this.nick} got ${mark} after it was deleted`);
     }
@@ -113,7 +117,7 @@ export class Author {
   private readonly random: Random;
   private made = 0;
   private isFinishing = false;
-  /** What the reader has got of the last files, by their marks; undefined until all have come. */
+  /** The last files as the reader downloaded them, by mark; undefined until all downloads have finished. */
   private downloads: ReadonlyMap<string, Buffer | Error> | undefined;
 
   constructor(
@@ -126,7 +130,7 @@ export class Author {
     this.author.process.timers.every(ACT_MS, () => this.act());
   }
 
-  /** Deletes one more message. @returns whether all is erased, on all servers, and the author was told */
+  /** Deletes one more message. @returns a condition that holds once all servers have erased everything and the author was told */
   finish(): () => boolean {
     const { author, reader, cluster } = this;
     let step: 'post' | 'delete' | 'erase' | 'read' = 'post';
@@ -167,7 +171,7 @@ export class Author {
     };
   }
 
-  /** @throws Violation */
+  /** Compares the screens, search results, files and disks at the end of a run. @throws Violation */
   verify(): void {
     const { author, reader, cluster } = this;
     const drawn = (messages: readonly MessageEvent[]) =>

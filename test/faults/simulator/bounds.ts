@@ -18,7 +18,7 @@ export function checkBounds({ id, core, shell }: Watched): number {
   const files = context.files as unknown as { readonly readings: number; readonly queue: readonly unknown[] };
   const bounds: readonly Bound[] = [
     { what: 'bytes of commands that wait', value: pending.bytesOfAll, max: pendingBytesOfAll },
-    // A server whose disk was found stuck is about to exit, so its backlog is ignored.
+    // A server that has detected a stuck disk is about to exit, so its backlog is ignored.
     {
       what: 'bytes that wait for the disk',
       value: shell.commit.failed ? 0 : shell.commit.bytes,
@@ -27,7 +27,7 @@ export function checkBounds({ id, core, shell }: Watched): number {
     { what: 'readings', value: files.readings + files.queue.length, max: readings },
   ];
   for (const { what, value, max } of bounds) {
-    // Catches a rename of the private fields that are read above.
+    // This fails if one of the private fields that are read above has been renamed.
     invariant(Number.isFinite(value), `there are no ${what} to look at`);
     if (value > max) throw new Violation('bounded', `server ${id} has ${value} ${what}, at most ${max}`);
   }

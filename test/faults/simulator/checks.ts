@@ -79,7 +79,7 @@ export interface CheckedHost {
 interface Seen {
   /** Whether this process is or was a voter. */
   hasVoted: boolean;
-  /** How many rounds its disk had as committed when it started. */
+  /** How many committed rounds were on the server's disk when the process started. */
   stored: number;
   committed: number;
   applied: number;
@@ -88,15 +88,15 @@ interface Seen {
 
 /** The expensive checks run once per this many events of a server. */
 const FULL_CHECK_EVERY = 16;
-/** The largest allowed error of the log's time. Most clocks are at most an hour off; only one is off by days. */
+/** The largest allowed error of the log's clock. Simulated clocks are at most an hour off, except for one that may be off by days. */
 const CLOCKS_DIFFER_MS = 2 * 3_600_000;
-/** The log's time must not go back by less than this: small differences between leaders' clocks are hidden. */
+/** The log's clock may go back only by at least this much, because servers must hide smaller differences between leaders' clocks. */
 const LEADERS_DIFFER_MS = 1000;
 /** How many of the latest rounds are checked for still being stored on a quorum. */
 const REMEMBERED_ROUNDS = 32;
-/** The most work of one command within the limits of config.ts, bytes. */
+/** The most work that one command can cause under the limits of config.ts, in bytes. */
 const ONE_COMMAND_WORK = 20_000;
-/** The work that an `advance` may cause for each of its answers, in bytes. */
+/** The work that a consumer's `advance` command may cause for each reply that it carries, in bytes. */
 const ONE_ANSWER_WORK = 2500;
 
 export class Checks {
@@ -110,14 +110,14 @@ export class Checks {
   private readonly messages = new Map<number, string>();
   /** Identifies each post by its text, or by its command for greedy accounts, which repeat their texts. */
   private readonly posts: string[] = [];
-  /** The numbers of the greedy member and of all accounts that it has made. */
+  /** The account numbers of the greedy member (greedy.ts) and of all accounts that it has created. */
   private readonly greedy = new Set<number>();
   private readonly rooms = new Map<string, KeptMessage[]>();
   private readonly files: KeptFiles;
   private readonly seen = new Map<ServerCore, Seen>();
   /** The highest ballot that each incarnation of each server has promised to a peer. */
   private readonly promised = new Map<string, Ballot>();
-  /** The round after the last one that each incarnation has voted in. */
+  /** For each incarnation of a server, the round after the last one in which it voted. */
   private readonly acceptedEnd = new Map<string, number>();
   /** The vote count that each incarnation has announced. */
   private readonly votes = new Map<string, number>();
@@ -132,18 +132,18 @@ export class Checks {
   private highestLed: Ballot = NO_BALLOT;
   private readonly pages = new Pages();
   private readonly repeats = new Repeats();
-  /** The number of members' admin actions in the audit room. */
+  /** How many admin actions of the simulated members the audit room has recorded. */
   private audited = 0;
   /** The last round with a `checkpoint` entry, or -1. */
   private checkpointRequestedIn = -1;
-  /** Cached until the next round is chosen. */
+  /** An image of the reference state, cached until the next round is chosen. */
   private referenceImage: ChatImage | undefined;
-  /** The members of each generation. */
+  /** The IDs of the member servers in each generation. Every membership change starts a new generation. */
   private readonly generations: (readonly number[])[];
   count = 0;
   /** The health notices to admins, by position. */
   readonly notices = new Map<number, { readonly text: string; readonly person: string }>();
-  /** The texts of the losses that were reported; undefined while a copy of each block is left. */
+  /** The texts of the data loss reports; undefined as long as every block has an intact copy, so that no loss may be reported. */
   losses: string[] | undefined;
   /** Gets the events of each round as soon as it is chosen. */
   onRound: ((events: readonly ChatEvent[]) => void) | undefined;
@@ -165,12 +165,12 @@ export class Checks {
     this.generations = [founders];
   }
 
-  /** The last change of members that was chosen. */
+  /** The last membership change that was chosen. */
   get change(): Change | undefined {
     return this.reference.cluster.change;
   }
 
-  /** The version that the log has switched on. */
+  /** The protocol version that the log has activated. */
   get version(): number {
     return Math.max(OLDEST_VERSION, this.reference.cluster.version);
   }
@@ -207,12 +207,12 @@ export class Checks {
     return this.reference.nicks.holderOf(nick) !== undefined;
   }
 
-  /** How many messages were said in a room. */
+  /** How many messages were posted in a room. */
   messagesOf(room: string): number {
     return this.reference.roomsByKey.get(room)?.messages ?? 0;
   }
 
-  /** How many of these events are messages; undefined if one of them may expire, or its room is gone. */
+  /** Counts the messages among these events. Returns undefined if one of them may expire, or if its room was deleted. */
   lastingMessages(events: readonly Pick<ChatEvent, 'room' | 'position'>[]): number | undefined {
     const messages = events.filter(({ room, position }) =>
       this.rooms.get(room)?.some((one) => one.position === position),
@@ -244,7 +244,7 @@ export class Checks {
     const state = disk?.durable.state;
     this.seenOf(core).stored = state?.committed ?? 0;
     if (memory.hasGaps) this.paths.take('a start without some committed rounds');
-    // A snapshot of a peer may have brought it into a later generation just now.
+    // The server may just have installed a peer's snapshot from a later generation. Its stored state is then out of date.
     if (!state || memory.generation > (state.members?.generation ?? 0)) return;
     this.count += 1;
     const isHeard = state.voteSummary.every(({ ballot, votes }, position) => {
@@ -303,7 +303,7 @@ export class Checks {
       this.count += 1;
       this.mayVote(server);
       this.checkPageComplete(server, message);
-      // The answer may be from earlier, if the disk was slow (peer-requests.ts). It says what was promised then.
+      // On a slow disk, the reply may have been built a while ago (peer-requests.ts), so compare it with the promise of that time.
       if (compareBallots(message.ballot, message.promised) < 0) {
         const [low, high] = [showBallot(message.ballot), showBallot(message.promised)];
         throw new Violation('promises', `server ${server.id} promises ${low}, it has promised ${high}`);
@@ -320,7 +320,7 @@ export class Checks {
     }
   }
 
-  /** Whether the message waited for the disk while its sender entered the next generation. */
+  /** Whether the sender entered the next generation while the message was waiting for a disk write. */
   private hasMovedOn({ core }: Watched, message: PaxosMessage): boolean {
     return senderGeneration(message) !== (core as unknown as CoreInternals).replica.context.memory.generation;
   }
@@ -342,7 +342,7 @@ export class Checks {
   private mayVote(server: Watched): void {
     const { id, core } = server;
     const seen = this.seenOf(core);
-    // It may have become a voter just now, without another event.
+    // The server may have become a voter during this very event, before the checks have seen that.
     seen.hasVoted ||= this.isVoter(server);
     if (seen.hasVoted) return;
     throw new Violation('only voters vote', `server ${id} votes or promises, and may have forgotten what it said`);
@@ -444,7 +444,7 @@ export class Checks {
     }
   }
 
-  /** No server is writing segments or snapshots. */
+  /** Whether all servers have finished writing their segments and snapshots. */
   filesAreWritten(servers: readonly Watched[]): boolean {
     return servers.every((server) => this.files.isDone(server));
   }
@@ -456,7 +456,7 @@ export class Checks {
   }
 
   /**
-   * Reads all that is kept of every room on a server, as a client does.
+   * Reads the retained messages of every room from a server, as a client would, and compares them with the reference.
    * @param onRead called with the violation, or with nothing if all messages were read correctly
    */
   readAll({ id, core }: Watched, onRead: (wrong?: Violation) => void): void {
@@ -467,7 +467,7 @@ export class Checks {
       if (room === undefined) return onRead();
       const floor = this.reference.floorOf(room);
       let kept: readonly KeptMessage[] = [];
-      // Health notices are still added at the end of a run, so the read must have those that this server had when it began.
+      // Health notices may still be added at the end of a run, so expect only the messages that the server had when the read began.
       const begin = () => {
         kept = this.messagesIn(room).filter(({ position }) => position > floor && position <= context.chat.position);
         return readRoom(context, room, floor);
@@ -612,7 +612,7 @@ export class Checks {
         else if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
         if (kind === 'message') this.messages.set(position, text);
         if (ALL_MESSAGE_KINDS.has(kind)) this.messagesIn(room).push({ position, index, text });
-        // Greedy accounts rename and delete their rooms.
+        // Greedy accounts rename and delete their rooms, which the check of history pages cannot follow.
         if (!this.greedy.has(author)) this.pages.onEvent({ kind, room, position });
         if (kind === 'delete') this.paths.take('a message deleted');
         if (kind === 'delete' || kind === 'edit') {
@@ -633,7 +633,7 @@ export class Checks {
     if (admin) this.notices.set(position, { text, person: firstNick(this.reference.nickOf(admin)) });
   }
 
-  /** Checks that no loss or revert is reported that has not happened. */
+  /** Checks that every reported data loss or disk revert has really happened. */
   private onIncident({ id, kind, text }: Incident): void {
     this.count += 1;
     this.paths.take(`a ${kind} reported`);
@@ -665,7 +665,7 @@ export class Checks {
     this.count += 1;
     this.paths.take('a version switched on');
     const old = this.hosts.filter(({ newestVersion }) => newestVersion < version).map(({ id }) => id);
-    // It may have been proposed just before the members changed.
+    // The version may have been proposed just before a membership change, so the previous members count too.
     if (this.generations.slice(-2).some((members) => !members.some((id) => old.includes(id)))) return;
     throw new Violation('versions', `version ${version} is switched on, which server ${old.join(', ')} never spoke`);
   }
@@ -693,7 +693,7 @@ export class Checks {
         `server ${id} applied ${applied}, it has ${replica.context.memory.committed}`,
       );
     }
-    // Both versions have one data format here, so an old one may start from a snapshot that a real one would refuse.
+    // In the simulator both versions share one data format, so an old server may start from a snapshot that it would really refuse.
     if (seen.applied > 0 && applied > seen.applied && context.chat.cluster.version > core.members.maxVersion) {
       throw new Violation('versions', `server ${id} applies rounds of a version that it does not speak`);
     }
@@ -739,7 +739,7 @@ export class Checks {
     throw new Violation('promises', `server ${id} leads in ${name} with ${count}`);
   }
 
-  /** Whether these are a majority of the members that this ballot belongs to. */
+  /** Whether these hosts are a majority of the members in the ballot's generation. */
   private isQuorum(hosts: readonly CheckedHost[], { counter }: Ballot): boolean {
     const members = this.generations[generationOf(counter)] ?? [];
     return 2 * hosts.filter(({ id }) => members.includes(id)).length > members.length;
@@ -801,7 +801,7 @@ function knows({ disk, watched }: CheckedHost, ballot: Ballot): boolean {
   return promised !== undefined && compareBallots(promised, ballot) >= 0;
 }
 
-/** How many answers each `advance` of a round carries, by its session and sequence number. */
+/** How many replies each `advance` command in a round carries, by session and sequence number. */
 function advancesIn({ entries }: Batch): ReadonlyMap<string, number> {
   const advances = new Map<string, number>();
   for (const entry of entries) {
@@ -816,7 +816,7 @@ function advancesIn({ entries }: Batch): ReadonlyMap<string, number> {
   return advances;
 }
 
-/** @returns what names each post of a round by its command. Only an `advance` makes several posts, and those are numbered */
+/** @returns a function that names a post after its command. Only an `advance` makes several posts, which are then numbered */
 function postNames(advances: ReadonlyMap<string, number>): (session: string, seq: number) => string {
   const count = new Map<string, number>();
   return (session, seq) => {
@@ -827,7 +827,7 @@ function postNames(advances: ReadonlyMap<string, number>): (session: string, seq
   };
 }
 
-/** The numbers of a person, of all whom they invited, and of the bots of all these. */
+/** The account numbers of a person, of everybody they invited, and of the bots of all these people. */
 function accountsFrom(state: ChatMachine, key: PersonKey): readonly number[] {
   const keys = [key, ...state.inviteesOf(key)].flatMap((one) => [one, ...state.botsOf(one)]);
   return keys.flatMap((one) => state.people.get(one)?.number ?? []);

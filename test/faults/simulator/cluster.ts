@@ -1,6 +1,6 @@
 /**
- * A cluster on virtual hosts: the real servers, balancers and clients, each in a process of its own, started again after
- * it ended as their supervisor would.
+ * A cluster on virtual hosts. The real servers, balancers and clients each run in a virtual process, which is restarted when it exits, as a
+ * supervisor would do.
  */
 
 import { type RunningBalancer, runBalancer } from '../../../src/balancer/process';
@@ -41,7 +41,7 @@ import { checkIndex } from './search-index';
 import { type Trace, Violation } from './trace';
 import { VirtualTransport } from './virtual-transport';
 
-/** How long each task of an index takes, milliseconds. */
+/** How long each task of a search index takes, in milliseconds. */
 const INDEX_MS = 2;
 
 /** A server's host, and its process while there is one. */
@@ -55,7 +55,10 @@ export interface ServerSlot {
   hasLostData: boolean;
   /** The server's disk was rolled back, and it is not a voter again yet. No other fault is injected meanwhile. */
   isOutdated: boolean;
-  /** Set from damage that only peers can repair until the server has its committed rounds again. No data are destroyed meanwhile. */
+  /**
+   * Set while the server has damage that only its peers can repair, and called once it has its committed rounds again. No fault destroys
+   * data in the meantime.
+   */
   whenMended: (() => void) | undefined;
   /** The protocol version of the server's next process, and the newest that it has ever run. */
   version: number;
@@ -64,7 +67,7 @@ export interface ServerSlot {
 
 /** Small, so that journal files roll over during a run. */
 const JOURNAL_FILE_BYTES = 16_384;
-/** The share of clients that are another device of somebody who is or was here. */
+/** The share of new clients that are a further device of a current or former user. */
 const RETURNING = 0.4;
 /** The share of clients that connect through a gateway, if there is one. */
 const HOSTED = 0.75;
@@ -89,7 +92,10 @@ export class VirtualCluster {
   /** The configured servers. `slots` also has the removed ones. */
   servers: readonly ServerSlot[];
   readonly slots: ServerSlot[] = [];
-  /** The membership change in progress. A server in `forgot` may recover twice, so it counts as lost until the end. */
+  /**
+   * The membership change in progress. `forgot` holds the servers that have lost data. They may have to recover twice, so they count as
+   * failed until the change is complete.
+   */
   change: { readonly leavers: readonly ServerSlot[]; readonly f: number; readonly forgot: Set<ServerSlot> } | undefined;
   private generation = 0;
   readonly members: Member[] = [];
@@ -108,7 +114,7 @@ export class VirtualCluster {
   violation: Violation | undefined;
   /** Whether all servers have been voters at the same time. Only then may faults destroy data. */
   isEstablished = false;
-  /** False once there are several logs (restores.ts). */
+  /** False once a restore has started another log (restores.ts), because the per-round checks can follow only one log. */
   checksRounds = true;
   readonly balancers: BalancerSlot[] = [];
   readonly gateways: VirtualGateway[] = [];
@@ -198,7 +204,7 @@ export class VirtualCluster {
     for (const slot of this.balancers) slot.process?.guard(() => slot.running?.setServers(slots.map(({ id }) => id)))();
   }
 
-  /** After a membership change is chosen, a server that has lost the disk named in its ticket must recover. */
+  /** After a membership change is chosen, a server must recover if it has lost the disk that its ticket for the change names. */
   private onGeneration(): void {
     const { generation = 0, tickets = [] } = this.checks.change ?? {};
     if (generation === this.generation) return;
@@ -216,7 +222,7 @@ export class VirtualCluster {
       if (what.startsWith('cannot read')) this.checks.paths.take('an unreadable sector');
       this.note(host.name, what);
     });
-    // A newcomer gets the newest version that is in use.
+    // A new server runs the newest protocol version that is in use.
     const version = Math.max(PROTOCOL_VERSION, ...this.slots.map(({ newestVersion }) => newestVersion));
     const slot = {
       id,
@@ -302,7 +308,7 @@ export class VirtualCluster {
     return this.servers.some(({ whenMended }) => whenMended);
   }
 
-  /** The immutable files that this server may lose, because another server has them. */
+  /** The immutable files that a fault may destroy on this server, because another server has a copy. */
   spareFiles(slot: ServerSlot): readonly string[] {
     const { disk } = slot;
     if (this.isMending) return [];
@@ -317,7 +323,7 @@ export class VirtualCluster {
       .map((path) => [path, ...partsIn(disk, path)])
       .filter((files) => files.every((path) => disk.hasWhole(path)));
     const isSpare = (path: string) => snapshots.some((files) => !files.includes(path));
-    // Only a few parts are offered, or nearly all damage would hit parts.
+    // Only the first and last snapshot part are candidates, because otherwise nearly all damage would hit parts.
     const parts = disk.files
       .paths('parts')
       .filter(isSpare)
@@ -407,7 +413,7 @@ export class VirtualCluster {
     return this.openOn(disk.open(process), slot, process);
   }
 
-  /** The folder of a server that does not run, for a tool. Calls take no time, and do not fail. */
+  /** Opens the data folder of a stopped server, as a command line tool would. Disk calls take no time and never fail. */
   openStopped(slot: ServerSlot): Promise<Storage> {
     return this.openOn(diskOf(slot.disk.files), slot, this.process(slot.host));
   }
@@ -470,7 +476,7 @@ export class VirtualCluster {
     if (this.plan.storage === 'memory') slot.hasLostData = true;
   }
 
-  /** Like `repair` in src/cli/run/server.ts. */
+  /** Sets damaged data aside so that the server can recover from its peers, like `repair` in src/cli/run/server.ts. */
   private async repair(slot: ServerSlot, damage: unknown): Promise<void> {
     const voting = this.running.filter((one) => one.id !== slot.id && this.checks.isVoter(one)).length;
     if (!mayRepair(voting, this.checks.members.length)) return;
@@ -514,7 +520,7 @@ export class VirtualCluster {
     this.memberCount += 1;
     const name = `c${this.memberCount}`;
     const process = this.process(new Host(name));
-    // Some are another device of somebody who is here, or who was here before.
+    // Some new clients are a further device of a current or former user.
     const known = [...this.members, ...this.gone].map((one) => one.person);
     const random = streamOf(this.plan.seed, 1000 + this.memberCount);
     const nick =

@@ -9,17 +9,17 @@ import type { Plan } from './plan';
 
 /** The first admin (first-admin.ts), its private room, and the members whom it makes admins. */
 export const FIRST_ADMIN = { nick: 'warden', number: 9100 };
-/** The number of the gateways' key. */
+/** The number from which the gateways' test key is derived. */
 export const GATEWAY = 8900;
 export const PRIVATE_ROOM = 'vault';
 export const ADMINS = ['c1', 'c2'];
 /**
- * A room that keeps messages only briefly, so that files with older ones are written again, and that people leave. What clients
- * see of it is not judged.
+ * A room with very short retention, so that servers have to rewrite history files without its expired messages. People also leave and
+ * rejoin it. What clients see of this room is not checked.
  */
 export const SHORT_LIVED = { room: 'corridor', ageMs: 1000 };
 
-/** The scrubber's cycle. Several fit into a run. */
+/** How long the scrubber takes to check all files once. A run is long enough for several cycles. */
 export const SCRUB_MS = 3600;
 
 export function serverConfigOf(id: number): ServerConfig {
@@ -62,7 +62,7 @@ function limits({
   const { paxos, chat, server, client, balancer, ...others } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   return {
     ...others,
-    // A greedy member reaches its shares, and rounds their budget.
+    // Low enough that a greedy member reaches its quotas, and that rounds reach their work budget.
     chat: {
       ...chat,
       textBytes: 1024,
@@ -70,11 +70,11 @@ function limits({
       roomsPerPerson: 12,
       foundedPerPerson: 24,
       rooms: 200,
-      // With the smaller budget, an account's recovery uses up the admin's share, so that no secret follows in its round.
+      // With the smaller budget, an account recovery uses up the admin's share of a round, so the next secret lands in a later one.
       roundWork: hasGreedy || seed % 2 === 1 ? 4096 : 65_536,
       fileChunkBytes: 300,
     },
-    // Small pages, so that paged replies need several.
+    // Pages are small, so that Paxos replies need several of them.
     paxos: {
       ...paxos,
       ...{ windowRounds, pipelineRounds, pageRounds, capacityBytes },
@@ -104,7 +104,7 @@ function limits({
       readings: 6,
       readingsAtOnce: 2,
       queriesOfClient: 3,
-      // A person's devices share this, and may all have to catch up in tiny pages.
+      // A person's devices share this budget, and may all have to catch up in tiny pages at once.
       answerBytesPerSec: 20_000_000,
       answerBytesAtOnce: 200_000,
       answerBytesPerTick: 100_000,
@@ -116,5 +116,5 @@ function limits({
   };
 }
 
-/** What servers speak after an upgrade. */
+/** The protocol version of a server after a simulated upgrade. */
 export const NEXT_VERSION = PROTOCOL_VERSION + 1;

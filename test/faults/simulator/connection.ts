@@ -46,7 +46,7 @@ interface Unread {
   readonly onRead: () => void;
 }
 
-/** One connecting socket, and whatever connection it has now. */
+/** A connecting socket and its current connection, if it has one. */
 export class Connection implements Closable {
   private established: EstablishedConnection | undefined;
   private unsent: Frames[] = [];
@@ -58,7 +58,7 @@ export class Connection implements Closable {
   /** The arrival time of the last message in each direction, which later messages must not precede. */
   private lastOutMs = 0;
   private lastBackMs = 0;
-  /** The processes whose direction of the present connection is stalled behind a dropped packet. */
+  /** The processes whose outgoing direction of the current connection is stalled behind a dropped packet. */
   private readonly stalled = new Set<VirtualProcess>();
 
   constructor(
@@ -148,7 +148,7 @@ export class Connection implements Closable {
     network.scheduler.after(this.noticedMs(), down);
   }
 
-  /** The connection is cut: both ends notice. */
+  /** Resets the connection, so that both ends notice that it is closed. */
   reset(): void {
     const { established, network } = this;
     if (!established) return;

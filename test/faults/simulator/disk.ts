@@ -1,6 +1,6 @@
 /**
- * The disk of a virtual host: calls to it take a moment, may fail, and are broken off when their process is killed.
- * What is on it is in files.ts.
+ * The disk of a virtual host. Calls take virtual time, may fail, and are interrupted when their process is killed. The files themselves are
+ * modelled in test/support/virtual-files.ts.
  */
 import { createHash } from 'node:crypto';
 import { type Random, randomInt } from '../../../src/lib/prng';
@@ -40,7 +40,7 @@ export interface Copy {
   readonly files: FolderCopy;
   readonly durable: Durable;
   readonly damaged: readonly string[];
-  /** How often the disk had been rolled back to a copy. */
+  /** How often the disk had been rolled back when this copy was made. */
   readonly rollbacks: number;
 }
 
@@ -49,15 +49,15 @@ export class VirtualDisk {
   /** The writes that were acknowledged to the server, for the checks. */
   durable = new Durable();
   private readonly inFlight = new Set<DiskCall<unknown>>();
-  /** The duration of a sync until `untilMs`. */
+  /** How long a sync takes while the disk is slow, which is until `untilMs`. */
   private slow: CallTime & { readonly untilMs: number } = { ...SYNC_MS, untilMs: 0 };
-  /** The next write or sync fails with this. */
+  /** If set, the next write or sync fails with this error code. */
   failure: 'ENOSPC' | 'EIO' | undefined;
   /** Kills the process just before or after the last of `calls` further modifying calls. */
   kill:
     | { calls: number; readonly when: 'before' | 'after'; readonly counts?: (call: DiskCall<unknown>) => boolean }
     | undefined;
-  /** Called once, when a server has next read the journal. */
+  /** Called once, the next time that a server has read the journal. */
   whenRead: (() => void) | undefined;
 
   /** Whether all snapshots were damaged, and the server has had no complete one since. */
@@ -65,20 +65,20 @@ export class VirtualDisk {
   /** Files that were damaged or removed, and not yet replaced. */
   private readonly damaged = new Map<string, VirtualFile>();
   /**
-   * What happened to the journal since it was last read. A loss of power may take the last number from `last-write`, and
-   * that number is needed to detect damage at the journal's end. So the two faults are never combined.
+   * What has happened to the journal since it was last read. A power loss may drop the latest number from the `last-write` marker, which is
+   * needed to detect damage at the journal's end. So damage and power loss are never combined.
    */
   private journalIs: 'whole' | 'damaged' | 'without power' = 'whole';
   private rollbacks = 0;
   /** Whether all or a part of the disk was ever replaced by an older copy. */
   wasReverted = false;
-  /** Whether each segment that was looked at has the content that its name says. */
+  /** Caches, for each segment that was checked, whether its content matches the hash in its name. */
   private readonly hashed = new WeakMap<VirtualFile, boolean>();
 
   constructor(
     private readonly scheduler: Scheduler,
     private readonly random: Random,
-    /** Told of every sync, and of every failure. */
+    /** Records every sync and every failure in the trace. */
     private readonly note: (what: string) => void,
   ) {}
 
@@ -149,7 +149,7 @@ export class VirtualDisk {
     for (const path of damaged) this.damaged.set(path, this.files.has(path) ? this.files.get(path) : new VirtualFile());
   }
 
-  /** As src/store/journal/set-aside.ts does it, where nobody needs the damaged journal any more. */
+  /** Moves the data aside with the real code (src/store/journal/set-aside.ts), and then discards what was moved. */
   async setAside(place: string, history: boolean): Promise<void> {
     this.files.rollBack(EMPTY_FOLDER, await setAside(diskOf(this.files), place, history));
     this.durable = new Durable();
@@ -208,7 +208,7 @@ export class VirtualDisk {
     return `${hit} has another bit at ${at}`;
   }
 
-  /** Counts a file that has not arrived as a removed one, which the server must repair. */
+  /** Treats a file that was never fetched as a deleted one, which the server must repair. */
   noteMissing(path: string): void {
     if (!this.files.has(path)) this.damaged.set(path, new VirtualFile());
   }
@@ -218,7 +218,7 @@ export class VirtualDisk {
     return this.files.has(path) && !this.isDamaged(path);
   }
 
-  /** This file if the disk has it, and the other versions of a segment. A partial download does not count. */
+  /** The paths on this disk of this file and, for a segment, of its other versions. Partial downloads are left out. */
   versionsOf(path: string): readonly string[] {
     return this.files.paths().filter((one) => one === path || (areVersions(one, path) && !one.endsWith('.part')));
   }
@@ -233,7 +233,7 @@ export class VirtualDisk {
     return !this.hashed.get(file);
   };
 
-  /** Whether the file has another content than its name says, although it was not damaged on this disk. */
+  /** Whether the file does not match the hash in its name although no fault on this disk touched it: it was damaged in transit. */
   arrivedDamaged(path: string): boolean {
     const file = this.files.has(path) && this.files.get(path);
     return file && this.damaged.get(path) !== file && !hasItsHash(path, file);
@@ -302,7 +302,7 @@ export function hasItsHash(path: string, file: VirtualFile): boolean {
   return path.endsWith(createHash('sha256').update(file.read(0, file.size)).digest('hex').slice(0, 32));
 }
 
-/** A segment that is written again, without deleted messages or with more of them, keeps the position in its name. */
+/** Whether two paths are versions of one segment. A rewritten segment has a new hash in its name, but the same log position. */
 function areVersions(path: string, other: string): boolean {
   return path.startsWith('history/') && path.split('-')[0] === other.split('-')[0];
 }

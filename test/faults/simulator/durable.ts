@@ -9,9 +9,9 @@ import type { AcceptedValue } from '../../../src/paxos/messages';
 import type { Storage } from '../../../src/store/journal/storage';
 
 export class Durable {
-  /** undefined: nothing was written yet. */
+  /** The durable Paxos state; undefined if nothing has been written yet. */
   state: HardState | undefined;
-  /** What was accepted in rounds below may be gone. */
+  /** The first round that must be stored. Values accepted in earlier rounds may have been truncated. */
   first: Round = 0;
   /** Whether the journal was damaged since it was last loaded. */
   isDamaged = false;
@@ -26,7 +26,7 @@ export class Durable {
     return this.inFlight.length > 0;
   }
 
-  /** Whether the round is committed, but has to be fetched again. */
+  /** Whether the round is committed but its value is missing, so that the server has to fetch it again. */
   lacks(round: Round): boolean {
     return round >= this.first && round < (this.state?.committed ?? 0) && !this.values.has(round);
   }
@@ -89,7 +89,7 @@ export class Durable {
       const [value, known] = [values.get(round), this.values.get(round)];
       if (!value) return round < mayLackBelow;
       if (!known || Buffer.compare(value.value, known.value) !== 0) return false;
-      // A lost write may have repeated a committed value in a higher ballot.
+      // A lost write may have stored a committed value again under a higher ballot, so the ballots of such rounds may differ.
       return round < mayLackBelow || isDeepStrictEqual(value.ballot, known.ballot);
     };
     return (

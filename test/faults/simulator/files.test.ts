@@ -1,11 +1,11 @@
-/** A power loss on a virtual disk: what was synced stays, and anything else may be gone. */
+/** Tests power loss on the virtual disk: synced data survive, and anything else may be lost. */
 import { seededRandom } from '../../../src/lib/prng';
 import type { Disk } from '../../../src/store/journal/disk';
 import { diskOf, VirtualFile, VirtualFiles } from '../../support/virtual-files';
 
 const SEEDS = Array.from({ length: 200 }, (_, seed) => seed);
 
-/** What is there after a power loss, for each of many seeds: all outcomes that were seen. */
+/** Runs `act` and a power loss with many seeds. @returns every distinct result that `look` saw afterwards */
 async function outcomes(act: (disk: Disk) => Promise<void>, look: (files: VirtualFiles) => string) {
   const seen = new Set<string>();
   for (const seed of SEEDS) {

@@ -1,11 +1,12 @@
 /**
- * The first admin. During the faults, it invites a visitor into a private room, recovers the account, and removes it.
+ * Checks that revoked access stays revoked. During the faults, the first admin repeatedly invites a visitor into a private room, recovers
+ * the visitor's account (which locks out its earlier devices), and removes the visitor.
  *
- * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
- * device that it let in at one count may never get a secret with a higher one, and nobody else may get any. That includes
- * the devices that the visitor adds with a passkey or a recovery code.
+ * The admin counts these recoveries and removals, and writes the current count into every secret that it posts. Its commands are applied in
+ * order, so a device that was admitted at one count must never receive a secret with a higher count. This includes devices that the visitor
+ * adds with a passkey or a recovery code. No other client may receive any secret.
  *
- * It also creates a join link with one use, for which two newcomers race.
+ * The admin also creates a single-use join link, for which two newcomers race.
  */
 
 import type { Command } from '../../../src/chat/api/commands';
@@ -23,12 +24,12 @@ import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
 
 const VISITOR = 'visitor';
-/** A room with more joins and leaves than a page of one message holds. */
+/** A room with more joins and leaves than fit into a history page that is limited to one message. */
 const CHURN_ROOM = 'porch';
 const ADD_VISITOR: Command = { type: 'add-to-room', room: PRIVATE_ROOM, nick: VISITOR };
 const ACT_MS = 250;
 const JOIN_LINK_MS = 2000;
-/** What the first admin is told if somebody has not joined yet, was removed, or is already a member. */
+/** The errors that the first admin gets if somebody has not joined yet, was removed, or is already a member. */
 const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
 
 interface Device {
@@ -36,7 +37,7 @@ interface Device {
   readonly client: Client;
   readonly process: VirtualProcess;
   hasEnded: boolean;
-  /** Whether it has got a secret with its own count. */
+  /** Whether the device has received a secret with its own count. */
   hasSecret: boolean;
 }
 
@@ -45,7 +46,7 @@ export class FirstAdmin {
   private readonly client: Client;
   private readonly random: Random;
   private readonly devices: Device[] = [];
-  /** Members who are no admins yet, and should be. */
+  /** The members who still have to be made admins. */
   private readonly awaited = new Set(ADMINS);
   private count = 0;
   private sent = 0;
@@ -81,7 +82,7 @@ export class FirstAdmin {
     this.process.timers.every(ACT_MS, () => this.act());
   }
 
-  /** Lets the visitor in once more. @returns whether that device has got a secret, and all earlier ones are out */
+  /** Admits the visitor once more. @returns a condition that holds once the new device has a secret and all earlier ones are locked out */
   finish(): () => boolean {
     this.isFinishing = true;
     this.process.guard(() => {
@@ -147,7 +148,11 @@ export class FirstAdmin {
     }
   }
 
-  /** @param credential a code, or the number of a passkey @param isFirst whether the first admin's own link lets it in */
+  /**
+   * Signs in a new device of the visitor.
+   * @param credential a code, or the number of a passkey
+   * @param isFirst whether the device uses a link from the first admin
+   */
   private addDevice(credential: string | number, count: number, isFirst = true): void {
     const number = this.devices.length + 1;
     const process = this.cluster.process(new Host(`${VISITOR}-${number}`));

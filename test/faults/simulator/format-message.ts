@@ -16,7 +16,7 @@ export function formatMessage(from: string, to: string, channel: Channel, frames
   if (channel !== 'client') return payload.length === 0 ? `an empty ${channel}` : json(messageOf(payload));
   const several = unbundled(frames);
   if (several.length > 1) return several.map((one) => formatMessage(from, to, channel, one)).join('; ');
-  // Between clients, balancer and servers the first frame says whom it concerns; the second one may be empty.
+  // Between clients, balancer and servers, the first frame is the routing header. The second is the payload, and may be empty.
   const [route = payload] = frames;
   // Requests go from clients over the balancer to servers.
   const isRequest = to.startsWith('server') || (to.startsWith('balancer') && !from.startsWith('server'));

@@ -16,9 +16,9 @@ import { Violation } from './trace';
 /** The time that a frame takes between a client and its gateway. It is constant, so frames keep their order. */
 const TRAVEL_MS = 1;
 const RECONNECT_MS = { min: 20, max: 300 };
-/** How long home must be healthy before a gateway's first return (ADR 77). */
+/** How long a gateway's home (the server and balancer on its own host) must be healthy before the gateway first returns (ADR 77). */
 const PROBATION_MS = 3000;
-/** The deadline for a return, after the probation. */
+/** The time within which a gateway must return home once the probation has ended. */
 const RETURN_MS = 30_000;
 /** How long the faults of `checkReturns` last: long enough for a gateway to leave. */
 const HOME_FAULT_MS = { min: 3000, max: 5000 };
@@ -31,7 +31,7 @@ export class VirtualGateway {
   /** For each client, the function that breaks its connection. */
   readonly links = new Set<() => void>();
 
-  /** When the gateway returned home, each time. */
+  /** The times at which the gateway returned home. */
   readonly returnsMs: number[] = [];
 
   constructor(
@@ -56,7 +56,7 @@ export class VirtualGateway {
     });
   }
 
-  /** Whether the gateway has its own host's server, and no connection but one to its own host's balancer. */
+  /** Whether the gateway uses the server on its own host, and is connected only to that host's balancer. */
   get isHome(): boolean {
     const [one, another] = [...this.cluster.network.connections].filter(({ process }) => process === this.process);
     return !another && one?.address === this.home?.endpoint && !!this.home?.servers.includes(this.server);
@@ -66,7 +66,7 @@ export class VirtualGateway {
     return this.multiplexer.upstream.server;
   }
 
-  /** How long home must be healthy before the next return. No run is so long that a return counts as a success. */
+  /** How long home must be healthy before the next return. This doubles with each return, because no run is long enough to reset it. */
   get probationMs(): number {
     return PROBATION_MS * 2 ** this.returnsMs.length;
   }
@@ -81,13 +81,16 @@ export class VirtualGateway {
   }
 }
 
-/** The home of the gateway with this number: the server with that ID, and a balancer. Links between them can fail like others. */
+/** The server and the balancer that count as being on this gateway's host. The links between them can fail like any others. */
 export function homeOf({ config: { balancers, founders } }: VirtualCluster, id: number): Home {
   const { clients } = balancers[(id - 1) % balancers.length] as BalancerConfig;
   return { endpoint: clients, servers: [1 + ((id - 1) % founders.length)] };
 }
 
-/** Every gateway must come home. Then the home of one fails twice, and it must not return until that has been healthy long enough. */
+/**
+ * Checks that every gateway returns to its own host's server and balancer. Then one gateway's home fails twice, and that gateway must not
+ * return before its home has been healthy for the whole probation.
+ */
 export async function checkReturns(cluster: VirtualCluster, random: Random, until: Until): Promise<void> {
   const serverOf = ({ home }: VirtualGateway) => cluster.servers.find(({ id }) => home?.servers.includes(id));
   const comeHome = async (gateway: VirtualGateway, fromMs: number) => {
@@ -185,7 +188,7 @@ export function disturbGateway(cluster: VirtualCluster, random: Random): string 
   }
   if (dice < 0.6) {
     for (const { host } of cluster.balancers) cluster.conditions.cut(host.name, name, cluster.nowMs + forMs);
-    // These reach the gateway in a replay, in which each side of a conversation must get its own view.
+    // The gateway gets these direct messages in a replay later, and must give each side of a conversation its own view of them.
     for (const member of cluster.members) member.process.guard(() => member.direct())();
     return `${name} hears no balancer`;
   }

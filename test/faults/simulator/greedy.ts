@@ -1,6 +1,6 @@
 /**
- * A greedy member, who sends bursts during the faults, and a calm one whom it bothers. Both keep out of the rooms of the
- * others, whose transcripts are judged.
+ * Checks fairness under faults. A greedy member sends bursts of commands, some of them aimed at a calm member, who must still be served.
+ * Both stay out of the rooms of the other clients, whose transcripts are checked.
  */
 
 import { person, personKey } from '../../support/people';
@@ -13,7 +13,7 @@ import { Violation } from './trace';
 const [GREEDY, CALM] = [9001, 9002];
 export const GREEDY_KEY = personKey(GREEDY);
 const BURST_MS = 150;
-/** The share of runs in which the greedy member begins by using up its rooms. In the others its bursts can create some. */
+/** The share of runs in which the greedy member first uses up its room quota. In the other runs, its bursts can still create rooms. */
 const ROOMS_FIRST = 0.25;
 
 export class Greedy {
@@ -46,7 +46,7 @@ export class Greedy {
     });
   }
 
-  /** While the greedy member goes on, the calm one makes a room, posts, invites and uploads. @returns whether it has been served */
+  /** Lets the calm member create a room, post, invite and upload. @returns a condition that holds once all of that has succeeded */
   takeShare(): () => boolean {
     this.calmProcess.guard(() => this.calm.takeShare())();
     return () => this.calm.isServed;

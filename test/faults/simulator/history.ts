@@ -1,19 +1,19 @@
 /**
- * Whether what clients did and saw is a total-order broadcast: one order of all messages, each message in it at most once, the
- * acknowledged ones in it for certain, everybody's view a part of it without a gap. Knows nothing of how the messages came
- * about: only what clients were told.
+ * Checks that what clients did and saw is a total-order broadcast: all messages have one order, each appears in it at most once, every
+ * acknowledged message appears in it, and each client saw a part of it without gaps. The checker knows nothing about the servers. It uses
+ * only what clients were told.
  *
- * (Defago, Schiper, Urban: Total Order Broadcast and Multicast Algorithms, 2004; with the order of real time on top: what
- * was acknowledged before another message was posted comes before it.)
+ * See Defago, Schiper, Urban: Total Order Broadcast and Multicast Algorithms, 2004. Real-time order is required as well: a message that was
+ * acknowledged before another was posted must come first.
  */
 import type { ClientEvent } from '../../../src/client/session/events';
 
 /** A message that a client posted. */
 export interface Posted {
   readonly client: string;
-  /** The person whose device it is, who is known by one nick here. */
+  /** The person who owns the client, identified by their first nick. */
   readonly person: string;
-  /** The client's session, and the place among what it posted. */
+  /** The client's session, and the number of this post among the client's posts. */
   readonly session: string;
   readonly number: number;
   readonly room: string;
@@ -31,15 +31,15 @@ export interface Shown {
   readonly room: string;
   readonly index: number;
   readonly text: string;
-  /** From before the client joined the room. */
+  /** Whether the message was posted before the client joined the room. */
   readonly earlier: boolean;
 }
 
-/** Messages of a room that a client asked for. */
+/** A page of a room's history that a client requested. */
 export interface Page {
   readonly room: string;
   readonly messages: readonly Shown[];
-  /** There are still earlier ones. */
+  /** Whether the room has earlier messages than these. */
   readonly more: boolean;
 }
 
@@ -49,11 +49,11 @@ export interface Transcript {
   readonly person: string;
   readonly shown: readonly Shown[];
   readonly pages: readonly Page[];
-  /** How many messages each room had when it joined; −1: that is not known. */
+  /** How many messages each room had when the client joined it, or −1 if that is unknown. */
   readonly joined: ReadonlyMap<string, number>;
   /** Whether the client ran until the end. */
   readonly isHere: boolean;
-  /** The rooms that it never left once it had joined, and that it saw the end of. */
+  /** The rooms that the client never left, and of which it must have seen the last message. */
   readonly complete: readonly string[];
 }
 
@@ -87,7 +87,7 @@ export function checkHistory({ posts, transcripts, notices }: History): readonly
   return wrong;
 }
 
-/** Positions only grow, and of each room no index is left out, from the first one after it joined on. */
+/** Checks that a client saw increasing log positions, and every message of each room since it joined. */
 function checkOrder({ client, shown, joined }: Transcript, wrong: string[]): void {
   let last = 0;
   const indexes = new Map<string, number>();
@@ -173,7 +173,7 @@ function checkAcks(
   transcripts: readonly Transcript[],
   wrong: string[],
 ): void {
-  /** From which position on somebody saw everything of a room. */
+  /** For each room, the log position from which some client saw all of its messages. */
   const seenFrom = new Map<string, number>();
   for (const { shown, complete } of transcripts) {
     for (const room of complete) {
@@ -191,7 +191,7 @@ function checkAcks(
   }
 }
 
-/** Posts of one session keep their order. */
+/** Checks that the posts of one session appear in the order in which they were sent. */
 function checkSessions(posts: readonly Posted[], order: ReadonlyMap<number, Shown>, wrong: string[]): void {
   const positions = new Map([...order].map(([position, { text }]) => [text, position]));
   const last = new Map<string, { readonly number: number; readonly position: number }>();
@@ -206,7 +206,7 @@ function checkSessions(posts: readonly Posted[], order: ReadonlyMap<number, Show
   }
 }
 
-/** What was posted after another message had been acknowledged comes after it. */
+/** Checks real-time order: a message posted after another one was acknowledged comes later in the log. */
 function checkTime(posts: readonly Posted[], wrong: string[]): void {
   const acked = posts.flatMap(({ text, atMs, acked: ack }) => (ack ? [{ text, atMs, ack }] : []));
   const byAck = [...acked].sort((a, b) => a.ack.atMs - b.ack.atMs);
@@ -236,7 +236,7 @@ function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<nu
   }
 }
 
-/** The counts of the secrets in an event (first-admin.ts). */
+/** The counts in the first admin's secret messages that an event contains (see first-admin.ts). */
 export function secretsIn(event: ClientEvent): readonly number[] {
   const messages =
     event.type === 'history' || event.type === 'found' ? event.messages : event.type === 'message' ? [event] : [];

@@ -19,21 +19,21 @@ const PERMANENTLY_SLOW_MS = { min: 200, more: 1000 };
 const STOPPED_MS = 50;
 /** How often a postponed rollback is retried. */
 const RETRY_MS = 50;
-/** A process is killed at one of its next calls to its disk. */
+/** A crash during I/O kills the process at one of this many next disk calls. */
 const MAX_CALLS = 8;
-/** A host that dies loses its power in this share of cases; else only the process is killed. */
+/** The share of crashes in which the host also loses power. In the others, only the process is killed. */
 const POWER_SHARE = 0.4;
 /** A crash in a sync with `fault.severity` above this is followed by a power loss at the next start. */
 const TWICE_FROM = 0.6;
-/** How much of a folder is rolled back: all of it, the journal, else one file of that. */
+/** Thresholds for how much is rolled back: the whole data folder, the journal, or else one journal file. */
 const ALL_SHARE = 0.6;
 const JOURNAL_SHARE = 0.8;
-/** Who is paused: a server, a balancer, else a client. */
+/** The shares of pauses that hit a server and a balancer. The rest hit a client. */
 const PAUSED_SERVERS = 0.7;
 const PAUSED_BALANCER = 0.15;
 
 export class HostFaults {
-  /** The one host whose clock may be days off. Servers remember its readings for a minute, also after it was set right. */
+  /** The only host whose clock may be off by days. It never changes, because servers remember a clock's readings for a minute. */
   private farOff: Host | undefined;
 
   constructor(private readonly context: FaultContext) {}
@@ -62,7 +62,7 @@ export class HostFaults {
     return `${slot.host.name} ${when} call ${calls} to its disk`;
   }
 
-  /** A write of the journal is not synced. The next process reads it all the same, and then its host loses power. */
+  /** Kills a server just before it syncs a journal write. The next process reads the unsynced write, and then the host loses power. */
   private crashTwice(slot: ServerSlot, process: VirtualProcess, fault: Fault): string {
     const { cluster, context } = this;
     slot.disk.kill = {
@@ -267,7 +267,7 @@ export class HostFaults {
     return severity < POWER_SHARE;
   }
 
-  /** Killing a server without a disk loses its data. */
+  /** Whether killing this server is safe. A server without a disk loses its data when it is killed. */
   private mayKill(slot: ServerSlot): boolean {
     return this.hasDisks || this.cluster.mayLose(slot);
   }

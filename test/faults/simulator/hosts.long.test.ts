@@ -1,4 +1,4 @@
-/** Three hosts as they are installed, each with a server, a balancer and a gateway. Time is virtual. */
+/** Tests three hosts in the standard layout, each with a server, a balancer and a gateway. Time is virtual. */
 import { ChatSession } from '../../../src/client/session/chat-session';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { defaultLimits } from '../../../src/config/limits';
@@ -77,7 +77,7 @@ class Hosts extends PushRun {
   }
 }
 
-test('when a host that does not lead vanishes and comes back, users of the others neither wait nor move', async () => {
+test("when a follower's host fails and comes back, users of the other hosts are neither delayed nor moved", async () => {
   const hosts = await Hosts.start();
   const { cluster, follower } = hosts;
   const others = HOSTS.filter((host) => host !== follower);
@@ -91,7 +91,7 @@ test('when a host that does not lead vanishes and comes back, users of the other
   expect(hosts.areHome).toBe(true);
 });
 
-test("while a host's own server hangs, another serves its users, and the return is reported as a move", async () => {
+test("when a host's server hangs, another server takes over its users, and their return is reported as a move", async () => {
   const hosts = await Hosts.start();
   const { cluster, follower } = hosts;
   cluster.servers[follower - 1]?.process?.pause(5000);
@@ -104,7 +104,7 @@ test("while a host's own server hangs, another serves its users, and the return 
   ]);
 });
 
-test('an idle leader sends fewer heartbeats although it scrubs its disk, and no padding until somebody posts', async () => {
+test('an idle leader sends fewer heartbeats, even while it scrubs its disk, and pads none until somebody posts', async () => {
   const hosts = await Hosts.start();
   await hosts.pass(3000);
   const idle = await hosts.broadcastsIn(3000);
@@ -133,7 +133,7 @@ test.each([
   void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
   await hosts.until(() => !isReady(), 3000);
   expect(isReady()).toBe(false);
-  // A connection that is opened anew works until the next digest, and the server notices its stall after an election timeout.
+  // A reopened connection works until the next digest, which is a large packet. The server notices that stall after an election timeout.
   const samples: boolean[] = [];
   while (samples.length < 40) samples.push(await hosts.pass(250).then(isServing));
   expect(samples.map(Number).join('')).not.toContain('1'.repeat(8));

@@ -1,6 +1,6 @@
 /**
- * What must hold of snapshots and segments: all servers write the same ones, each has all files that its snapshot names,
- * and every message that a room keeps can be read on each server, also where a file was damaged.
+ * Checks snapshots and history segments. All servers must write identical files, each server must have all files that its snapshot lists,
+ * and every retained message must be readable on every server, even after a file was damaged.
  */
 import { ALL_MESSAGE_KINDS } from '../../../src/chat/api/event-kinds';
 import { withoutErased } from '../../../src/chat/api/scrub';
@@ -29,7 +29,7 @@ export interface KeptMessage {
 }
 
 export class KeptFiles {
-  /** The name of the snapshot at each round. It has a hash, also of the names of all segments. */
+  /** The name of the snapshot at each round. The name contains a hash, which also covers the names of all segments. */
   private readonly snapshots = new Map<number, string>();
   private readonly latest = new WeakMap<object, Checkpoints['latest']>();
 
@@ -51,7 +51,7 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
-    // With no other snapshot, a server starts from one whose transfer a crash has cut short, and fetches the rest as a repair.
+    // A server that has no other snapshot starts from one whose transfer was interrupted, and fetches the rest as a repair.
     if (disk?.hasLostSnapshots && !before) for (const { name } of segments) disk.noteMissing(name);
     if (disk && segments.every(({ name }) => disk.hasWhole(name))) disk.hasLostSnapshots = false;
     const missing = [file, ...parts, ...segments].find(
@@ -93,7 +93,7 @@ export function unrepairedOn({ core, disk }: Watched): readonly string[] {
   return files.flatMap(({ name }) => (!disk || disk.hasWhole(name) ? [] : name));
 }
 
-/** Whether a server's snapshot and journal have every committed round between them. */
+/** Whether a server's snapshot and journal together cover every committed round. */
 export function hasAllRounds({ core, disk }: Watched): boolean {
   const { latest } = (core as unknown as CoreInternals).checkpoints;
   return !disk || ((latest?.round ?? 0) >= disk.durable.first && !disk.durable.hasGaps);
@@ -129,7 +129,7 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
   }
 }
 
-/** All messages of a room that are above its floor, the latest first. */
+/** Reads all messages of a room after the position `floor`, up to which retention has deleted them. The latest comes first. */
 export function* readRoom(context: ServerContext, room: string, floor: number): Work<readonly KeptMessage[]> {
   const messages: KeptMessage[] = [];
   for (let before = Number.POSITIVE_INFINITY; ; ) {

@@ -1,4 +1,4 @@
-/** `npm run simulate`: whole clusters under random faults, a seed each. */
+/** `npm run simulate`: runs whole clusters under random faults, one cluster for each seed. */
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { EXIT } from '../../../src/lib/exit';
 import { progress } from '../../support/harness/command';
@@ -50,7 +50,7 @@ const flags = new Command('simulate')
   .opts<Flags>();
 
 run().then(
-  // A pipe takes a long trace slowly, and exiting at once would cut it off.
+  // Wait until stdout has drained, because exiting at once would cut off a long trace in a pipe.
   (status) => process.stdout.write('', () => process.exit(status)),
   (error: Error) => {
     process.stderr.write(`simulate: ${error.stack}\n`);
@@ -82,7 +82,7 @@ async function runMany(plan: PlanOptions): Promise<number> {
     },
   });
   progress('');
-  // Few seeds, or some faults only, need not take every path.
+  // Only a full run must reach every rare path. A run with few seeds or with selected faults cannot be expected to.
   const isFull = flags.seeds >= FULL_SEEDS && !flags.faults && !flags.servers && !flags.mutant;
   const untaken = isFull && !failed ? summary.untaken : [];
   if (flags.json) {
@@ -122,7 +122,7 @@ function wrongOf(result: RunResult | undefined): readonly object[] {
   return result?.violation ? [{ seed: result.seed, ...result.violation }] : [];
 }
 
-/** Plants each bug in turn. Fails when one is not found. */
+/** Plants each bug of mutants.ts in turn, and fails if the simulator misses one. */
 async function runMutants(): Promise<number> {
   const { start: from = 1, seeds: count, threads } = flags;
   const names = mutants.map(({ name }) => name);
@@ -130,7 +130,7 @@ async function runMutants(): Promise<number> {
   return missed.length > 0 ? EXIT.failure : EXIT.ok;
 }
 
-/** Prints the shortest history that shows what is wrong. */
+/** Shrinks a failing run, and prints the shortest run found that shows the same violation. */
 async function explain({ seed, hash }: RunResult, options: PlanOptions): Promise<void> {
   if (hash === '') return;
   process.stderr.write('looking for a shorter way to it\n');

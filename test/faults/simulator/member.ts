@@ -1,4 +1,4 @@
-/** A client of the virtual cluster: a device of a person who joins rooms, talks, and remembers what was said and shown. */
+/** A simulated user's client. It joins rooms, posts, and records everything that it sent and was shown, for history.ts to check. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import type { SharedConnection } from '../../../src/client/session/balancers';
@@ -31,7 +31,7 @@ const EXPECTED_ERRORS = [
   'bad-room',
   'no-such-room',
 ];
-/** The number of messages that a room had when this client came, if its person was in it already. */
+/** Stands for a room's message count at the join when that is unknown, because the person had joined on another device. */
 const UNKNOWN_INDEX = -1;
 /** The ID prefix of queries that read a whole conversation. */
 const WHOLE = 'whole';
@@ -68,7 +68,7 @@ export interface MemberOptions {
   readonly nicks: () => readonly string[];
   readonly random: Random;
   readonly nowMs: () => number;
-  /** How many earlier messages it asks for. */
+  /** How many earlier messages the client requests. */
   readonly history: number;
   /** Whether the first admin has claimed its nick. */
   readonly hasFirstAdminJoined: () => boolean;
@@ -99,7 +99,7 @@ export class Member {
   private said = 0;
   private ready: (() => void) | undefined;
   private readyPromise: Promise<void> | undefined;
-  /** All servers were rolled back to an older copy: up to which position this person's messages are still there. */
+  /** After all servers were rolled back to an older copy: the last log position that survived. */
   private keptThrough: number | undefined;
   private isToldOfOtherLog = false;
   private readonly joined = new Map<string, number>();
@@ -146,7 +146,7 @@ export class Member {
     this.isToldOfOtherLog = !this.isWelcome;
   }
 
-  /** Whether a post that was made after a restore is in the log, as far as this client was told. */
+  /** Whether the client got an acknowledgement for a post that it made after a restore. */
   isConfirmed(text: string): boolean {
     return this.confirmed.has(text);
   }
@@ -155,7 +155,7 @@ export class Member {
   knowsOfOtherLog(log: {
     hasMessage(message: { readonly position: number; readonly text: string }): boolean;
   }): boolean {
-    // The copies may have had votes for more rounds, which were then chosen again.
+    // The disk copies may have held votes for later rounds, which were then chosen again.
     const isKept = (message: (typeof this.shown)[number]) =>
       message.position <= (this.keptThrough ?? message.position) ||
       (this.keptThrough !== -1 && log.hasMessage(message));
@@ -202,7 +202,7 @@ export class Member {
     this.post(text, room, { type: 'say', room, text, kind: 'message' });
   }
 
-  /** Reads nothing from the cluster until it is woken. */
+  /** Stops reading from the cluster until `wake` is called. */
   sleep(): void {
     this.readyPromise ??= new Promise((resolve) => {
       this.ready = resolve;
@@ -375,7 +375,7 @@ export class Member {
     else if (event.type === 'welcome') this.session = event.session;
     else if (event.type === 'ack') this.confirmed.add(event.id);
     else if (event.type === 'error' && isOtherLog(event.code)) this.isToldOfOtherLog = true;
-    // Whoever is muted is told so.
+    // A muted member gets an error instead of seeing the post.
     else if (event.type === 'error' && EXPECTED_ERRORS.includes(event.code)) this.texts.add(event.id ?? '');
     else if (event.type === 'ended') throw new Violation('goes on', `${this.name} ended with ${event.status}`);
   }
@@ -384,10 +384,10 @@ export class Member {
     if (firstNick(nick) !== this.person) throw new Violation('nicks are owned', `${this.person} is called ${nick}`);
   }
 
-  /** Reads a conversation with messages from before this client came. @param before an index; 0: from the end */
+  /** Reads a whole conversation, including messages from before this client connected. @param before an index, or 0 for the end */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
-    // Every welcome asks again, although the client keeps unanswered queries. Dozens of reconnections would fill its queue.
+    // This runs at every reconnection, but the client also keeps its unanswered queries. Dozens of repeats would fill its queue.
     if (this.reading.has(origin.id) && this.client.state.unanswered >= MAX_QUERIES / 2) return;
     this.reading.add(origin.id);
     this.client.sendQuery({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);
@@ -413,7 +413,7 @@ export class Member {
     if (id === 'profile' && message === NOT_UPGRADED) return;
     if (!EXPECTED_ERRORS.includes(code)) throw new Violation('no errors', `${this.name} was told ${code}: ${message}`);
     if (id.startsWith(ADMIN_ACTION)) this.adminActions.refused += 1;
-    // The other person has taken their other nick meanwhile.
+    // The query failed because the other person has switched to their other nick, so repeat it with that nick.
     const [kind, room = '', before] = id.split(' ');
     if (kind === WHOLE) this.readAll(room === firstNick(room) ? room + SECOND : firstNick(room), Number(before));
     const post = this.byId.get(id);

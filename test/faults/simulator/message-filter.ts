@@ -6,10 +6,10 @@ import { NEXT_VERSION } from './config';
 export type PeerMessage = PeerEnvelope['message'];
 
 export interface Rule {
-  /** Hosts; undefined: any. */
+  /** The names of the sending and the receiving host. Undefined matches any host. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
-  /** @param payload of the message: may be changed */
+  /** @param payload the encoded message, which the rule may modify in order to corrupt it */
   readonly matches: (message: PeerMessage, from: string, to: string, payload: Buffer) => boolean;
   /** Messages that are `late` all arrive when the rule ends. */
   readonly fate: 'lost' | 'late';

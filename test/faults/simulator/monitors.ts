@@ -1,7 +1,7 @@
 /**
- * Two monitors that report the same alerts to one webhook during the faults, and a job with a heartbeat (ADR 84 and 85). Each has
- * its own session, so the copies of a report arrive through different servers, late and in any order. A run is shorter than an
- * hour on the log's monotonic clock, so an alert must keep its card however often it flaps.
+ * Checks alerts under faults (ADR 84 and 85). Two monitors report the same alerts to one webhook, and a job sends heartbeats. Each has its
+ * own session, so the copies of a report arrive through different servers, late and in any order. A run lasts less than an hour on the
+ * log's monotonic clock, so an alert must keep the same card however often it flaps.
  */
 
 import type { Command } from '../../../src/chat/api/commands';
@@ -24,13 +24,16 @@ const ROOM = 'alerts';
 const WEBHOOKS = { monitor: 9400, job: 9401 };
 /** The keys of the alerts that flap, by the title of their card. */
 const FLAPPING = { cpu: ['cpu'], queue: ['queue'], disks: ['disk 1', 'disk 2', 'disk 3'] };
-/** How many cards an author may post at once, and how many a storm asks for. */
+/** How many cards an author may post in a burst, and how many alerts a simulated alert storm reports. */
 const [BURST, STORM] = [50, 60];
 const [SUMMARY, HEARTBEAT] = ['Further alerts', 'No heartbeat from job'];
 
-/** About this many things are done during the faults. */
+/** The approximate number of random actions during the faults. */
 const ACTS = 40;
-/** An outage of less than 45 s does not move a deadline, so the interval during the faults must outlast one. */
+/**
+ * The heartbeat intervals. An outage shorter than 45 s does not extend a heartbeat's deadline, so the interval during the faults must be
+ * longer than that.
+ */
 const SECONDS = { duringFaults: 60, afterwards: 15 };
 const BEAT_MS = 3000;
 const OUTAGE_MS = 60_000;
@@ -71,13 +74,13 @@ export class Monitors {
   private readonly admin: Sender;
   private monitors: readonly Sender[] = [];
   private job: Sender | undefined;
-  /** How often each alert has begun or ended, so it fires while that is odd. */
+  /** How often each alert has started or stopped firing. It is firing while that number is odd. */
   private readonly changes = new Map<string, number>();
   private readonly reports: Command[] = [];
-  /** By title. */
+  /** The cards in the log, by title. */
   private readonly cards = new Map<string, Shown>();
   private isBeating = false;
-  /** From when on the heartbeat's alert is no false alarm. */
+  /** The time from which a missed-heartbeat alert is justified. */
   private overdueMs = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -122,7 +125,11 @@ export class Monitors {
     });
   }
 
-  /** After the faults: an outage that swallows heartbeats, a job that stops and returns, and the cards' last state. @throws Violation */
+  /**
+   * The final phase, after the faults. Checks an outage during which heartbeats are lost, a job that stops and resumes, and the final state
+   * of the cards.
+   * @throws Violation
+   */
   async finish(isEqual: () => boolean): Promise<void> {
     const { cluster, admin } = this;
     const intervalMs = 1000 * SECONDS.afterwards;
@@ -134,7 +141,7 @@ export class Monitors {
     await this.settle('a new interval', ON_TIME_MS);
 
     const rounds = await this.stopService();
-    // The job does not retry, so the first sweep comes before its next request.
+    // The job does not retry, so let the servers check for overdue heartbeats before it sends the next one.
     await this.settle('an outage', RECOVERED_MS, () => cluster.checks.chosen.length > rounds);
     await this.wait(ON_TIME_MS);
     this.beat();
@@ -156,7 +163,7 @@ export class Monitors {
   }
 
   /**
-   * All servers freeze, or all or most of them die. The log's monotonic clock stands still only if all die.
+   * Causes an outage: all servers freeze, or all or most of them die. The log's monotonic clock stands still only if all die.
    * @returns how many rounds were chosen before the outage ended. Frozen servers may have chosen more when this returns
    */
   private async stopService(): Promise<number> {
@@ -185,7 +192,7 @@ export class Monitors {
     else this.change(title, keys, randomInt(random, 0, keys.length));
   }
 
-  /** Lets one alert of a card begin or end. Both monitors then report all of its alerts that have ever fired. */
+  /** Toggles one alert of a card between firing and resolved. Both monitors then report all alerts of the card that ever fired. */
   private change(title: string, keys: readonly string[], which: number): void {
     const changed = keys[which] as string;
     this.changes.set(changed, (this.changes.get(changed) ?? 0) + 1);
@@ -220,7 +227,7 @@ export class Monitors {
       fail('a storm floods the room');
   }
 
-  /** Compares the monitors' alerts with the rows, and the rows with the last edit of each card. */
+  /** Compares what the monitors reported with the table of alerts, and that table with the last edit of each card. */
   private differences(): readonly string[] {
     const firing = this.cluster.checks.chat
       .table(Alerts)

@@ -1,4 +1,7 @@
-/** A gateway's multiplexer with real clients, on the simulator's cluster. Time is virtual. */
+/**
+ * Tests a gateway's multiplexer, which carries many clients' sessions over one connection to a balancer. Such a session is called hosted. A
+ * gateway "moves" when it is assigned to another server. The cluster is simulated, and time is virtual.
+ */
 import fc from 'fast-check';
 import type { Command, Entry } from '../../../src/chat/api/commands';
 import { ChatSession } from '../../../src/client/session/chat-session';
@@ -18,7 +21,7 @@ import { PushRun } from './push-run';
 
 class Scene extends PushRun {
   readonly gateway: VirtualGateway;
-  /** What any process has logged about sizes. */
+  /** The "too large" warnings that any process has logged. */
   readonly warnings: string[] = [];
   /** The largest payload that the gateway has sent to a balancer. */
   largestFrameBytes = 0;
@@ -38,7 +41,7 @@ class Scene extends PushRun {
     };
   }
 
-  /** A channel whose client checks nothing, and has no session. */
+  /** Opens a raw channel of the multiplexer, without a session and without a real client's checks. */
   channel() {
     const { cluster } = this.cluster.config;
     const heard: ServerMessage[] = [];
@@ -99,7 +102,7 @@ class Scene extends PushRun {
     this.cluster.killServer(this.cluster.servers[this.upstream.server - 1] as ServerSlot);
   }
 
-  /** Drops everything for the gateway during `act`, and then lets it recover. */
+  /** Drops all messages to the gateway during `act`, and then lets the gateway recover. */
   async whileDeaf(act: () => Promise<void>): Promise<void> {
     this.cluster.conditions.cut('balancer-1', 'gateway', Number.POSITIVE_INFINITY);
     await act();
@@ -113,7 +116,7 @@ const join = (room: string): Command => ({ type: 'join', room });
 const say = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'message' });
 const typesOf = (events: readonly ClientEvent[]) => events.map(({ type }) => type);
 
-/** Ann is at a balancer and Bob at the gateway. Both are in the room "dev". */
+/** Sets up two users in the room "dev": Ann connects directly to a balancer, and Bob through the gateway. */
 async function annAndBob(limits?: Limits) {
   const scene = new Scene(limits);
   const [ann, bob] = [scene.enter('ann', 1000), scene.hosted('bob')];
@@ -123,7 +126,7 @@ async function annAndBob(limits?: Limits) {
   return { scene, ann, bob };
 }
 
-test('when a gateway with 500 sessions moves, the log gets one entry, and nobody gets a presence event', async () => {
+test('when a gateway with 500 sessions moves to another server, the log gets one entry and no presence event is sent', async () => {
   const scene = new Scene();
   const crowd = Array.from({ length: 500 }, (_, at) => scene.hosted(`u${at}`));
   await scene.settled(Promise.all(crowd.map(({ session }, at) => session.post(join(`room${at % 50}`)))));
@@ -141,7 +144,7 @@ test('when a gateway with 500 sessions moves, the log gets one entry, and nobody
   }
 });
 
-test('a post during a move is committed once, and the outage notice names both servers', async () => {
+test('a post sent while the gateway changes servers is committed once, and the outage notice names both servers', async () => {
   const { scene, bob } = await annAndBob();
   const from = scene.upstream.server;
   scene.killItsServer();
@@ -152,14 +155,14 @@ test('a post during a move is committed once, and the outage notice names both s
   expect(bob.events.filter(({ type }) => type === 'outage')).toMatchObject([outage]);
 });
 
-test('after a gateway was suspended, the outage notice counts that time', async () => {
+test('after a gateway was suspended, the outage notice includes the suspended time', async () => {
   const { scene, bob } = await annAndBob();
   scene.gateway.process.pause(15_000);
   await scene.pass(17_000);
   expect(bob.events.find((event) => event.type === 'outage')?.afterMs).toBeGreaterThanOrEqual(14_000);
 });
 
-test('each session is replayed only what it may read, without deleted texts, and is not opened again', async () => {
+test('after a short outage, each session gets a replay of only what it may read, without deleted texts, and stays open', async () => {
   const { scene, ann, bob } = await annAndBob();
   const cy = scene.hosted('cy');
   await scene.does(cy.session, join('dev'));
@@ -177,7 +180,7 @@ test('each session is replayed only what it may read, without deleted texts, and
   expect(typesOf(bob.events)).not.toContain('welcome');
 });
 
-test('after a gap that is too long to replay, each session catches up by itself, and is not opened again', async () => {
+test('after an outage that is too long to replay, each session catches up by itself and stays open', async () => {
   const limits = defaultLimits();
   const { scene, ann, bob } = await annAndBob({ ...limits, server: { ...limits.server, pageEvents: 2 } });
   const texts = Array.from({ length: 80 }, (_, at) => `line ${at}`);
@@ -186,7 +189,7 @@ test('after a gap that is too long to replay, each session catches up by itself,
   expect([bob.texts(), bob.presence()]).toEqual([texts, []]);
 });
 
-test("a gateway that moves is not given another gateway's session with the same channel number", async () => {
+test("a gateway that changes servers does not get another gateway's session with the same channel number", async () => {
   const scene = new Scene();
   const bob = scene.hosted('bob');
   const cy = scene.hosted('cy', {}, new VirtualGateway(scene.cluster, 'other'));
@@ -198,7 +201,7 @@ test("a gateway that moves is not given another gateway's session with the same 
   expect(typesOf(bob.events).filter((type) => type !== 'status')).toEqual(['outage']);
 });
 
-test('a hosted session that only listens is told if the log was rolled back', async () => {
+test('a client of a gateway is told of a rolled-back log even if it never posts', async () => {
   const { scene, ann, bob } = await annAndBob();
   const rollBack = scene.cluster.copyAll();
   await scene.does(ann, say('dev', 'lost'));
@@ -208,7 +211,7 @@ test('a hosted session that only listens is told if the log was rolled back', as
   expect(bob.session.problem.code).toBe('log-rolled-back');
 });
 
-test('subscriptions report the changes during a move and those after it', async () => {
+test("subscriptions report changes made during and after the gateway's move to another server", async () => {
   const { scene, ann, bob } = await annAndBob();
   const names = { what: 'names', args: { room: 'dev' } } as const;
   bob.client.subscribe('test', [names]);
@@ -221,7 +224,7 @@ test('subscriptions report the changes during a move and those after it', async 
   expect(bob.presence()).toEqual(['ann away', 'cy online']);
 });
 
-test("a session that has moved learns of a setting from its person's other device", async () => {
+test("after its gateway changed servers, a session still gets a setting changed on the user's other device", async () => {
   const { scene, bob } = await annAndBob();
   scene.killItsServer();
   await scene.pass(3000);
@@ -248,7 +251,7 @@ test.each([
   expect(bob.presence()).toEqual(['cy offline']);
 });
 
-test('the clients of a gateway count as occupancy, so terminals are assigned to the other servers', async () => {
+test("a gateway's clients count towards its server's load, so terminals are assigned to the other servers", async () => {
   const scene = new Scene();
   await scene.settled(Promise.all([1, 2, 3, 4].map((at) => scene.hosted(`u${at}`).session.opened)));
   await scene.pass(1500);
@@ -269,7 +272,7 @@ test('clients are told when their gateway has been without a server for long, an
   expect(status()).toEqual(['', 'online']);
 });
 
-test('a stalled client makes the gateway report a problem only if nobody has got anything recently', async () => {
+test('a stalled client makes the gateway report a problem only if no other client has received anything recently', async () => {
   const { scene, ann } = await annAndBob();
   const problemAfterStall = () => scene.upstream.onStall() ?? scene.upstream.problem;
   await scene.pass(4000);
@@ -279,7 +282,7 @@ test('a stalled client makes the gateway report a problem only if nobody has got
   expect(problemAfterStall()).toBe('');
 });
 
-test('an anonymous user whose gateway is cut off for 55 s keeps their account, and gets what they missed', async () => {
+test('an anonymous user whose gateway is cut off for 55 s keeps their account, and gets the missed messages', async () => {
   const { scene, ann } = await annAndBob();
   const cy = scene.hosted('cy', { visit: 'passer-by' });
   await scene.does(cy.session, join('dev'));
@@ -291,14 +294,14 @@ test('an anonymous user whose gateway is cut off for 55 s keeps their account, a
   expect([cy.session.person, cy.texts()]).toEqual([person, ['late']]);
 });
 
-test("a gateway attaches although the server's queue of reads is full", async () => {
+test('a gateway can attach to a server whose read queue is full', async () => {
   const limits = defaultLimits();
   const scene = new Scene({ ...limits, server: { ...limits.server, readings: 0 } });
   expect(await scene.settled(scene.hosted('bob').session.opened)).toMatchObject({ type: 'welcome' });
 });
 
 describe('access', () => {
-  test("a gateway with another key, even a member's, hosts nobody and learns that its key is refused", async () => {
+  test("a gateway with the wrong key, even a member's key, can open no session and is told that its key is refused", async () => {
     const { scene } = await annAndBob();
     for (const key of [1000, 1001]) {
       const other = new VirtualGateway(scene.cluster, `other-${key}`, person(key));
@@ -335,7 +338,7 @@ describe('limits', () => {
     expect(slow.texts()).toEqual(bob.texts());
   });
 
-  test('the queries of a client that does not read stop reaching the server, but its posts do not', async () => {
+  test('queries from a client that does not read are held back, but its posts still reach the server', async () => {
     const { scene, ann, bob } = await annAndBob();
     let [stuck, readOn]: [Promise<void> | undefined, () => void] = [undefined, () => {}];
     const slow = scene.hosted('slow', { ready: () => stuck });
@@ -416,7 +419,7 @@ describe('requests and responses that are too large', () => {
     expect(codes).not.toContain('too-large');
   });
 
-  test('a session that was slowed for large commands is online again once they are refused', async () => {
+  test('a session that was slowed down for oversized commands is online again once they are refused', async () => {
     const { scene, bob } = await annAndBob();
     const refused = Array.from({ length: 4 }, () => bob.session.post(say('nowhere', '@ann '.repeat(12_000))));
     await scene.settled(Promise.all(refused));
@@ -433,7 +436,7 @@ describe('requests and responses that are too large', () => {
     await scene.does(bob.session, say('dev', 'next'));
   });
 
-  test('whatever channels send, the balancer gets no frame over its limit, and each refusal names its request', async () => {
+  test('whatever clients send, the balancer gets no oversized frame, and each refusal names its request', async () => {
     const { scene, bob } = await annAndBob();
     const channels = [scene.channel(), scene.channel(), scene.channel()];
     const sizes = fc.oneof(fc.nat(200_000), fc.integer({ min: MAX_SENT_BYTES - 2, max: MAX_SENT_BYTES + 1100 }));
@@ -462,7 +465,7 @@ describe('requests and responses that are too large', () => {
   });
 
   describe('from a server', () => {
-    test('a query with too large a response fails', async () => {
+    test('a query fails if its response is too large', async () => {
       const limits = defaultLimits();
       const { scene, ann, bob } = await annAndBob({
         ...limits,
@@ -475,7 +478,7 @@ describe('requests and responses that are too large', () => {
       expect(scene.warnings[0]).toMatch(/message for bob,.*history/);
     });
 
-    test('a reader of too large a delivery catches up in pages, and no other client notices', async () => {
+    test('a client whose delivery is too large catches up in pages, and no other client is affected', async () => {
       const limits = defaultLimits();
       const [transport, server] = [
         { ...limits.transport, maxMessageBytes: 20_000 },
@@ -499,7 +502,7 @@ describe('a gateway that stops', () => {
   test.each([
     ['with one entry', defaultLimits().chat.roundWork, ['group']],
     ['with sweeps if they are too many for one round', 2048, ['group', 'sweep', 'sweep']],
-  ])('ends its anonymous users %s, and leaves members online', async (_, roundWork, entries) => {
+  ])('ends the sessions of its anonymous users %s, and leaves members online', async (_, roundWork, entries) => {
     const limits = defaultLimits();
     const { scene, ann } = await annAndBob({ ...limits, chat: { ...limits.chat, roundWork } });
     const crowd = Array.from({ length: 50 }, (_, at) => scene.hosted(`u${at}`, { visit: 'passer-by' }));
@@ -510,7 +513,7 @@ describe('a gateway that stops', () => {
     expect(members).toMatchObject(['ann', 'bob'].map((name) => ({ name, online: true })));
   });
 
-  test('during a move still ends its anonymous users', async () => {
+  test('while it changes servers still ends the sessions of its anonymous users', async () => {
     const { scene, ann } = await annAndBob();
     await scene.does(scene.hosted('cy', { visit: 'passer-by' }).session, join('dev'));
     scene.killItsServer();

@@ -1,4 +1,4 @@
-/** Bugs to be planted in the real code: each a classic that a simulator of Paxos, or of a chat on top of it, has to find. */
+/** Bugs that can be planted in the real code to test the simulator. Each is a typical mistake in Paxos or in the chat on top of it. */
 
 /** Replaces `from`, which must occur exactly once in the file at `path`, with `to`. */
 export interface Change {
@@ -110,7 +110,7 @@ export const mutants: readonly Mutant[] = [
   mutant(
     'believes-replies-to-an-earlier-process',
     { path: 'src/paxos/replica.ts', from: 'isReplyToOther(message, outbox.processId)', to: 'false' },
-    // Between servers, the request number does the work of the process ID.
+    // Between servers, the random first request number protects against old replies as the process ID does, so disable it too.
     { path: 'src/server/process.ts', from: 'randomInt(options.random, 0, MAX_REQUEST_ID)', to: '0' },
   ),
   mutant('gaps-not-filled', {
@@ -130,7 +130,7 @@ export const mutants: readonly Mutant[] = [
       from: 'for (let round = memory.committed; round < this.next; round += 1) {\n      const flight',
       to: 'for (let round = this.next; round < this.next; round += 1) {\n      const flight',
     },
-    // A leader that cannot commit steps down, and its successor would propose the rounds again.
+    // Otherwise a leader that cannot commit would step down, and its successor would hide the bug by proposing the rounds again.
     { path: 'src/paxos/election.ts', from: 'if (this.stall.isTooLong)', to: 'if (false)' },
   ),
   mutant('votes-at-once-after-losing-its-memory', {

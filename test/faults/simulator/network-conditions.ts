@@ -17,7 +17,7 @@ export interface Degradation {
   readonly repeats?: number;
   /** The fraction that is reordered. */
   readonly overtaken?: number;
-  /** The share that takes up to `slowMs`. */
+  /** The fraction that is delayed by up to `slowMs`. */
   readonly slow?: number;
   readonly slowMs?: number;
 }
@@ -32,9 +32,9 @@ const FAST_RECONNECT_MS = { min: 1, max: 10 };
 export const MTU_BYTES = 800;
 
 export class NetworkConditions {
-  /** Whether a late reply is taken for the reply to the current request. */
+  /** Whether a late reply is mistaken for the reply to the current request. */
   staleAnswers = false;
-  /** If set, the first reply that each host got from each address. Its later processes get that reply again. */
+  /** If set, the first reply that each host got from each address. After a restart, the host gets that old reply again. */
   firstAnswers: Map<string, Uint8Array> | undefined;
   /** Until this time reconnects are nearly instant, so that multi-step faults finish before timeouts fire. */
   fastReconnectUntilMs = 0;
@@ -45,7 +45,7 @@ export class NetworkConditions {
   private overtaken = 0;
   private slow = 0;
   private slowMs = 0;
-  /** Until when each link is cut. `runs` has the same for single channels. */
+  /** The time until which each link is cut. `runs` holds the same for single channels of a link. */
   private readonly cuts = new Map<Link, number>();
   private readonly runs = new Map<Link, number>();
   /** The links that silently drop large packets. */
@@ -100,7 +100,7 @@ export class NetworkConditions {
     return loss > 0 && this.random.next() < loss;
   }
 
-  /** How long a message is on its way. */
+  /** Draws the latency of one message. */
   travelMs(): number {
     const usual = TRAVEL_MS.min + TRAVEL_MS.more * this.random.next();
     return this.slow > 0 && this.random.next() < this.slow ? usual + this.slowMs * this.random.next() : usual;
@@ -119,7 +119,7 @@ export class NetworkConditions {
     return this.overtaken > 0 && this.random.next() < this.overtaken;
   }
 
-  /** Milliseconds in [low, high). */
+  /** A random number of milliseconds in [low, high). */
   between(low: number, high: number): number {
     return randomInt(this.random, low, high);
   }

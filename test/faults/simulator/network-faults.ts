@@ -18,7 +18,7 @@ const RESET_ONE_OF = 5;
 /** The fraction of one-way cuts that hit the leader. */
 const LEADER_SHARE = 0.3;
 
-/** The ways in which servers do not reach each other. */
+/** The kinds of network partition between servers. */
 const PARTITIONS = ['alone', 'halves', 'mute', 'deaf', 'pair', 'some', 'flapping'] as const;
 
 export class NetworkFaults {
@@ -69,7 +69,7 @@ export class NetworkFaults {
     const some = subset(others, fault.severity);
     switch (PARTITIONS[Math.floor(fault.how * PARTITIONS.length)]) {
       case 'alone': {
-        // Half of the time the server also loses some balancers, and so their clients.
+        // Half of the time, the server is also cut off from some balancers, and so from their clients.
         const names = this.context.cluster.balancers.map(({ host }) => host.name);
         const balancers = fault.severity < 0.5 ? subset(names, fault.secondVictim) : [];
         this.separate([from], [...others, ...balancers], fault);
@@ -114,8 +114,9 @@ export class NetworkFaults {
   }
 
   /**
-   * One host's links to the others drop large packets, in one direction or both, until all is repaired. The host has a server, and
-   * a balancer if there are several. @returns the server's id
+   * Makes one host's links drop large packets, in one direction or both, until the faults are repaired. The host has a server, and also a
+   * balancer if there are several.
+   * @returns the server's ID
    */
   dropLarge(random: Random): number {
     const { cluster } = this.context;
@@ -134,7 +135,7 @@ export class NetworkFaults {
     return server.id;
   }
 
-  /** A balancer is cut off until all is repaired. @returns how */
+  /** Cuts a balancer off until the faults are repaired. @returns a description of the cut */
   cutOffBalancer(name: string, random: Random): string {
     const { cluster } = this.context;
     const servers = cluster.servers.map(({ host }) => host.name);

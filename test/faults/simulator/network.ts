@@ -7,7 +7,7 @@ import type { Channel, NetworkConditions } from './network-conditions';
 import type { VirtualProcess } from './process';
 import type { Scheduler } from './scheduler';
 
-/** Told of everything that is sent, for the trace and the checks. */
+/** Observes every message that is sent, for the trace and the checks. */
 export interface Tap {
   sent(from: VirtualProcess, to: string, channel: Channel, frames: Frames, fate: 'arrives' | 'lost'): void;
   /** A message was not sent because its recipient does not read. */
@@ -78,7 +78,8 @@ export class Network {
   }
 
   /**
-   * @param onLost called when it does not arrive
+   * Carries a message from one process to another.
+   * @param onLost called if the message does not arrive
    * @returns the arrival time of the link's last in-order message, which later messages must not precede
    */
   carry(

@@ -1,7 +1,7 @@
 /**
- * A team that posts, answers and deletes urgent messages during the faults, while its groups change. Each gateway runs the real
- * sender of pushes. urgent-model.ts judges the log, and what reaches the devices. An hour costs nothing, because only the wall
- * clocks skip it.
+ * Checks paging under faults. A team posts, acknowledges and deletes urgent messages while its on-call groups change. Each gateway runs the
+ * real push sender, and urgent-model.ts checks the log and the pushes that reach the devices. Waiting for an hour is cheap, because the
+ * scenario only sets the wall clocks forward.
  */
 
 import type { Command } from '../../../src/chat/api/commands';
@@ -25,7 +25,7 @@ import { Violation } from './trace';
 import { CHAIN, HOUR_MS, MINUTE_MS, OPTED_OUT, ROOM, type Urgent, UrgentModel } from './urgent-model';
 
 const PAUSE: Command = { type: 'pause', minutes: 24 * 60 };
-/** Runs begin at 22:13 UTC. */
+/** Each teammate's notification settings. Runs begin at 22:13 UTC, which is within the quiet hours below. */
 const SETTINGS: Readonly<Record<string, readonly Command[]>> = {
   ann: [],
   bob: [PAUSE],
@@ -34,21 +34,24 @@ const SETTINGS: Readonly<Record<string, readonly Command[]>> = {
   eve: [{ type: 'level', room: ROOM, level: 'muted' }],
 };
 const NICKS = Object.keys(SETTINGS);
-/** The only one who leaves the room, and so misses events. */
+/** The only teammate who leaves the room, and so misses events. */
 const ROAMER = 'eve';
 const JOIN: Command = { type: 'join', room: ROOM };
 
-/** About this many things are done during the faults. */
+/** The approximate number of random actions during the faults. */
 const ACTS = 40;
-/** Within a member's allowance. With the later three, a subscription can keep them all. */
+/**
+ * The most urgent messages during the faults. This is within a member's rate limit, and a contact method can queue all of them together
+ * with the three of the final phase.
+ */
 const MAX_POSTS = 5;
 /** The share of pushes that fail during the faults. */
 const FAILING = 0.3;
-/** The deadline for a step and its pushes, also if their sender fails. */
+/** The deadline for an escalation step and its pushes, even if the gateway that sends them fails. */
 const ON_TIME_MS = 10_000;
 /** The deadline after the faults, which includes the longest backoff of a failed push. */
 const RECOVERED_MS = 60_000;
-/** A skip ends this long before a step, so that an early one can be seen. */
+/** Clocks skip forward to this long before an escalation step, so that a step that comes too early is detected. */
 const LEAD_MS = 1500;
 
 export type Until = (condition: () => boolean, atMs: number) => Promise<void>;
@@ -64,7 +67,7 @@ class Teammate {
   /** The commands without an outcome, by ID. */
   readonly pending = new Map<string, Command>();
   readonly errors: string[] = [];
-  /** What it has seen of the end of each urgent message. */
+  /** The outcomes of urgent messages that this teammate has seen. */
   private readonly outcomes: [index: number, outcome: string][] = [];
   private posts = 0;
 
@@ -113,7 +116,7 @@ export class OnCall {
   private readonly model: UrgentModel;
   private readonly admin: Teammate;
   private readonly people: readonly Teammate[];
-  /** Killed gateways stay here until the cluster is calm, because their last reports may still be committed. */
+  /** The push sender of each gateway. Killed gateways stay here until the cluster settles, as their last reports may still commit. */
   private readonly senders = new Map<VirtualGateway, Sender>();
   /** The messages with a confirmed acknowledgement. A single server can confirm one before the checks see its round. */
   private readonly confirmed = new Set<Urgent>();
@@ -160,7 +163,11 @@ export class OnCall {
     });
   }
 
-  /** After the faults: steps on time, clocks that go back, a long outage, a failed sender, and the end of the hour. @throws Violation */
+  /**
+   * The final phase, after the faults. Checks that escalation steps come on time, also when clocks go back, after a long outage and when
+   * the sending gateway fails, and that paging stops after an hour.
+   * @throws Violation
+   */
   async finish(isEqual: () => boolean): Promise<void> {
     const { cluster, model, admin, people, random } = this;
     const { balancers, gateways } = cluster;
@@ -191,14 +198,14 @@ export class OnCall {
     this.failSender();
     await this.settle("the failure of the sender's host", ON_TIME_MS);
 
-    // From now on all pushes fail, so that one which is wrongly kept is tried again.
+    // From now on all pushes fail, so a push that wrongly stays queued shows up as a retry.
     this.failing = 1;
     await this.pageNow('@ann @bob');
     this.acknowledge(model.waiting.at(-1) as Urgent, 2);
     await this.until(() => people.every(({ pending }) => pending.size === 0), cluster.nowMs + ON_TIME_MS);
     this.skip(HOUR_MS);
     await this.settle('an hour', ON_TIME_MS);
-    // The model objects if anything more happens. A post makes the sender look for due pushes.
+    // The model fails the run if any further push or step happens. Each post makes the sender look for due pushes.
     for (let turns = 2; turns > 0; turns -= 1) {
       admin.post({ type: 'say', room: ROOM, text: 'all quiet', kind: 'message' });
       this.skip(10 * MINUTE_MS);
@@ -211,7 +218,7 @@ export class OnCall {
     return another ? undefined : one;
   }
 
-  /** Waits until every command has its outcome, every due step and push has happened, and everybody has seen each end. */
+  /** Waits until every command has an outcome, all due escalation steps and pushes have happened, and everybody has seen the results. */
   private async settle(after: string, withinMs: number, isReady = () => true): Promise<void> {
     const { cluster, model, admin, people } = this;
     const missing = () => [
@@ -283,14 +290,14 @@ export class OnCall {
   private skip(ms: number): void {
     this.cluster.note('time', `skips ${Math.round(ms / 1000)} s`);
     this.cluster.scheduler.skippedMs += Math.round(ms);
-    // Servers remember a clock for a minute. Those of removed servers would otherwise stay behind, and could outvote the others.
+    // Servers remember each peer's clock for a minute. Shift those readings too, or the stale ones of removed servers could win the vote.
     for (const { core } of this.cluster.running) {
       const { heard } = core.logClock as unknown as { heard: Map<number, { offsetMs: number }> };
       for (const clock of heard.values()) clock.offsetMs += Math.round(ms);
     }
   }
 
-  /** The sending gateway dies or falls silent for good, usually with its server and its balancer. */
+  /** Kills or permanently silences the gateway that sends the pushes, usually together with its server and its balancer. */
   private failSender(): void {
     const { cluster, random } = this;
     const gateway = this.sending as VirtualGateway;
@@ -304,7 +311,7 @@ export class OnCall {
     }
   }
 
-  /** Gives each new gateway its sender. */
+  /** Starts a push sender on each gateway that has none yet. */
   private startSenders(): void {
     const { cluster, model, random } = this;
     for (const gateway of cluster.gateways.filter((one) => !this.senders.has(one))) {

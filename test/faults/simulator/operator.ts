@@ -12,7 +12,7 @@ const POLL_MS = 100;
 const FAULTS_WITHIN_MS = [10, 40, 1500];
 
 export class Operator {
-  /** False: begins no more changes. */
+  /** While this is false, the operator starts no further membership change. */
   isActive = true;
   private readonly random: Random;
 
@@ -59,7 +59,7 @@ export class Operator {
     if (step.type === 'propose') {
       const slot = cluster.servers.find(({ id }) => id === step.to);
       const propose = () => slot?.watched?.shell.perform(slot.watched.core.proposeChange(step.change));
-      // The tickets may be out of date when they arrive.
+      // The proposal is sometimes delayed, so that the servers' tickets for the change are out of date when it arrives.
       cluster.scheduler.after(random.next() < 0.8 ? 5 : 600, () => slot?.process?.guard(propose)());
       if (!wasProposed) this.addFaults();
     }
@@ -68,7 +68,7 @@ export class Operator {
 
   private addFaults(): void {
     const { random, injector, cluster } = this;
-    // A copy from just before the change, which comes back after it.
+    // Copy a server's disk just before the change, and roll the server back to that copy after it.
     const copy = this.plan.faults.find(({ kind }) => kind === 'old-copy');
     if (copy && this.isActive)
       injector.plan({ ...copy, atMs: cluster.nowMs, forMs: 500, how: 1, severity: 0, who: random.next() });

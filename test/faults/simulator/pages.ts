@@ -1,4 +1,4 @@
-/** A page of history has every join and leave between its events, or says that some are omitted. */
+/** Checks that a page of history contains every join and leave between its first and last event, or says that some are omitted. */
 import type { ChatEvent, EventRun } from '../../../src/chat/values/events';
 import { Violation } from './trace';
 

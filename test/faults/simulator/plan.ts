@@ -1,11 +1,11 @@
 /**
- * What a seed stands for: how large the cluster is, what its clients do, and which faults come when. Each seed turns some
- * kinds of faults on and others off ("swarm testing": Groce, Zhang, Eide, Chen, Regehr, ISSTA 2012), for a fault that
- * happens all the time hides what only shows without it.
+ * Turns a seed into a plan: the size of the cluster, what its clients do, and which faults happen when. Each seed enables only some kinds
+ * of faults, because a fault that happens all the time hides the bugs that show only without it. This is "swarm testing" (Groce, Zhang,
+ * Eide, Chen, Regehr, ISSTA 2012).
  */
 import { type Random, randomInt, seededRandom } from '../../../src/lib/prng';
 
-/** Damage that is aimed at certain blocks (aimed-damage.ts). It is drawn from a stream of its own, and changes nothing else of a plan. */
+/** Faults that damage chosen blocks (aimed-damage.ts). They use a separate random stream, so they do not affect the rest of a plan. */
 const AIMED_DAMAGE = ['all-segments', 'all-journals', 'all-snapshots', 'lost-vote'] as const;
 
 const OTHER_FAULTS = [
@@ -86,7 +86,7 @@ export type Lasting = (typeof LASTING)[number];
 export type Rot = (typeof ROT)[number];
 export type Condition = (typeof CONDITIONS)[number];
 
-/** One fault. What it does exactly follows from its numbers, so that it is the same whatever else happens. */
+/** One fault. It carries its own random numbers, so that it behaves the same when other faults are added or removed. */
 export interface Fault {
   readonly kind: FaultKind;
   readonly atMs: number;
@@ -104,22 +104,22 @@ export interface Plan {
   readonly seed: number;
   readonly servers: number;
   readonly balancers: number;
-  /** If there are any, most clients connect through them. */
+  /** The number of gateways. If there are any, most clients connect through them. */
   readonly gateways: number;
   readonly clients: number;
   readonly storage: 'disk' | 'memory';
-  /** How long faults come and clients post, milliseconds. */
+  /** The length of the phase in which faults happen and clients post, in milliseconds. */
   readonly durationMs: number;
   /** Clients keep posting until the run has this many events. */
   readonly minEvents: number;
-  /** Between two posts of a client, on average. */
+  /** The average time between two posts of a client. */
   readonly postEveryMs: number;
   /** The fraction of posts that go to the room with short retention. */
   readonly shortLived: number;
-  /** Bytes of values, and rounds, after which a snapshot is taken. */
+  /** A snapshot is taken after this many bytes of log values, or after `snapshotRounds` rounds. */
   readonly snapshotBytes: number;
   readonly snapshotRounds: number;
-  /** The size of a part of a snapshot. With the largest, there are no parts. */
+  /** The size of one part of a snapshot. With the largest value, snapshots are not split. */
   readonly snapshotPartBytes: number;
   /** The number of rounds in a page of a Paxos reply. */
   readonly pageRounds: number;
@@ -129,7 +129,7 @@ export interface Plan {
   /** How many bytes of a follower's commands a leader queues before it refuses more. */
   readonly capacityBytes: number;
   readonly faults: readonly Fault[];
-  /** Whether a late reply is taken for that of the next request, as with ZMQ_REQ_RELAXED without correlation. */
+  /** Whether a late reply is mistaken for the reply to the next request, as with ZMQ_REQ_RELAXED without correlation. */
   readonly staleAnswers: boolean;
   /** Whether the first request of a restarted server gets the reply that its first process got. */
   readonly oldAnswers: boolean;
@@ -139,15 +139,15 @@ export interface Plan {
   readonly allOldCopies: boolean;
   /** Servers are added, removed and replaced during the faults. */
   readonly changesMembers: boolean;
-  /** Servers are upgraded to the next version during the faults, and some upgrades are taken back. */
+  /** Whether servers are upgraded to the next version during the faults. Some are then downgraded again. */
   readonly mixesVersions: boolean;
-  /** One more member sends the largest and the most of every command. */
+  /** Whether an extra member floods the cluster with the largest commands of every kind (greedy.ts). */
   readonly hasGreedy: boolean;
   /** At the end the cluster is restored from a backup, twice. This replaces lasting faults and the rollback of all servers. */
   readonly restores: boolean;
   /** Afterwards the same faults hit a second cluster, in which a team sends urgent messages (on-call.ts). */
   readonly hasUrgent: boolean;
-  /** And another one, to which monitors report alerts and heartbeats (monitors.ts). */
+  /** Whether the same faults also hit a further cluster, to which monitors report alerts and heartbeats (monitors.ts). */
   readonly hasAlerts: boolean;
 }
 
@@ -157,7 +157,7 @@ export interface PlanOptions {
   readonly kinds?: readonly (FaultKind | Condition)[];
 }
 
-/** Sizes as they are drawn: most clusters have three servers. */
+/** The cluster sizes to draw from. Repeated entries make three servers the most likely. */
 const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
 const MAX_FAULTS = 40;
 /** The faults that `reorder-often` adds. A client reads a page only briefly, so a single fault rarely lets a delivery overtake one. */
@@ -192,7 +192,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'lost-chunk': 0.15,
 };
 
-/** These conditions are drawn from streams of their own, so that they change nothing else of a seed's plan. */
+/** These conditions are drawn from separate random streams, so that they do not affect the rest of a seed's plan. */
 const OWN_STREAMS: Partial<Record<Condition, number>> = {
   versions: 41,
   mtu: 62,
@@ -207,7 +207,7 @@ const OWN_STREAMS: Partial<Record<Condition, number>> = {
   'reorder-often': 113,
 };
 
-/** How many rounds a leader has under way. */
+/** The choices for how many rounds a leader may have in flight. */
 const ROUNDS = [
   { windowRounds: 2, pipelineRounds: 1 },
   { windowRounds: 8, pipelineRounds: 2 },
@@ -244,7 +244,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   };
   const restores = wanted.has('restores') && !wanted.has('memory') && !wanted.has('members');
   const hasSecondLog = restores || wanted.has('all-old-copies');
-  // Restores take about half of such a run.
+  // The restores take about half of such a run, so its fault phase is shortened.
   const share = restores ? 0.5 : 1;
   const durationMs = share * Math.min(longestMs, lastingMs(size) + (wanted.has('members') ? SHORTEST_MS : 0));
   const plan: Omit<Plan, 'faults'> = {

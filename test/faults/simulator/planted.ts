@@ -5,14 +5,14 @@ import { runSeeds } from './pool';
 /** Each mutant must be found within this many seeds. */
 export const MAX_SEEDS = 300;
 
-/** These failures say nothing about the checks: the planted bug does not run, or the seed timed out, as it may on a busy machine. */
+/** Failures that do not count as finding the bug: the mutant itself crashes, or the seed timed out, as it may on a busy machine. */
 const BROKEN = /TypeError|ReferenceError|is not a function|of undefined|it takes more than/;
 
 export interface Hunt {
   readonly from: number;
   readonly count: number;
   readonly threads?: number;
-  /** Mutants that are not found when this aborts count as neither found nor missed. */
+  /** Stops the search. Mutants that have not been found by then count as neither found nor missed. */
   readonly signal?: AbortSignal;
 }
 
@@ -22,14 +22,14 @@ export async function hunt(names: readonly string[], options: Hunt): Promise<{ f
   const waiting = [...names];
   const [found, missed]: [string[], string[]] = [[], []];
   const unchanged = new Map<number, Promise<unknown>>();
-  // A seed that also fails without the planted bug has found another one.
+  // If the seed also fails without the planted bug, it has found a different, real bug.
   const passesUnchanged = async (seed: number) => {
     if (!unchanged.has(seed)) unchanged.set(seed, runSeeds({ from: seed, count: 1, plan: {} }));
     if ((await unchanged.get(seed)) === undefined) return true;
     console.log(`seed ${seed} fails without a planted bug: npm run simulate -- --seed ${seed}`);
     return false;
   };
-  // A thread for each bug, not all threads for one: a new thread's first seeds take several times as long.
+  // Each bug gets one thread instead of all of them, because a new thread's first seeds take several times as long.
   const huntSome = async () => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       const run = await runSeeds({ ...seeds, plan: {}, mutant, threads: 1 });

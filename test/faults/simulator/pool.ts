@@ -8,7 +8,7 @@ import type { RunResult } from './simulation';
 import type { Job, JobResult } from './worker';
 
 const LOADER = path.join(__dirname, 'loader.js');
-/** A run takes a few seconds. One that takes this long never ends. Milliseconds. */
+/** A run normally takes a few seconds. After this many milliseconds it counts as endless. */
 const ENDLESS_MS = 120_000;
 
 export interface PoolOptions {
@@ -18,17 +18,17 @@ export interface PoolOptions {
   /** The name of a mutant that is planted in all threads. */
   readonly mutant?: string;
   readonly threads?: number;
-  /** When it aborts, the runs under way are dropped, and no others begin. */
+  /** Stops the pool: runs in progress are abandoned, and no more are started. */
   readonly signal?: AbortSignal;
   readonly onResult?: (result: RunResult) => void;
 }
 
-/** Runs seeds until one fails. @returns the first that does; undefined: none does */
+/** Runs seeds until one fails. @returns the result of the lowest failing seed, or undefined if all pass */
 export async function runSeeds(options: PoolOptions): Promise<RunResult | undefined> {
   const { from, count, plan, mutant, threads = availableParallelism(), signal, onResult } = options;
   let next = from;
   let failed: RunResult | undefined;
-  // The lowest seed counts, whichever thread is first.
+  // Report the lowest failing seed, whichever thread finishes first.
   const hasFailedBelow = (seed: number) => failed !== undefined && failed.seed < seed;
   const runSome = async () => {
     const worker = workerWith(mutant);

@@ -14,13 +14,13 @@ export class Host {
   /** The offset of the host's wall clock from the true time. */
   wallShiftMs = 0;
   private speed = 1;
-  /** When its clock got this speed, and what it showed then. */
+  /** The time at which the clock last changed its speed, and what it showed then. */
   private sinceMs = 0;
   private shownMs = 0;
 
   constructor(readonly name: string) {}
 
-  /** How fast its clock runs. */
+  /** The speed of the host's clock, where 1 is the true speed. */
   get rate(): number {
     return this.speed;
   }
@@ -32,7 +32,7 @@ export class Host {
     this.speed = rate;
   }
 
-  /** Gives its wall clock the true time and speed. */
+  /** Resets the host's wall clock to the true time and speed. */
   setRight(nowMs: number): void {
     this.runAt(1, nowMs);
     this.wallShiftMs = nowMs - this.shownMs;
@@ -93,7 +93,7 @@ export class VirtualProcess implements Machine {
     for (const act of this.onKilled) act();
   }
 
-  /** Called once when it is killed. */
+  /** Registers a function that is called once when the process is killed. */
   whenKilled(act: () => void): void {
     this.onKilled.push(act);
   }

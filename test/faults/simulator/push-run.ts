@@ -1,4 +1,4 @@
-/** The simulator's cluster with real clients and real senders of pushes. A fifth of all pushes fails, and is retried. */
+/** A simulated cluster with real clients and real push senders. A fifth of all pushes fail, and have to be retried. */
 import { ChatSession } from '../../../src/client/session/chat-session';
 import { Client, type ConnectOptions } from '../../../src/client/session/client';
 import type { Limits } from '../../../src/config/limits';
@@ -51,7 +51,7 @@ export class PushRun {
     return new ChatSession((hooks) => this.client(machine, number, hooks), { onEvent: () => {} });
   }
 
-  /** Kills the gateway in this place, and starts another one. */
+  /** Starts a gateway in this slot, after killing the one that was there. */
   startGateway(place: number): void {
     this.gateways[place]?.kill();
     const machine = this.cluster.process(new Host(`gateway-${place}`));

@@ -1,4 +1,4 @@
-/** Real senders of pushes on the simulator's cluster and under its faults, while gateways are killed and push services fail. */
+/** Tests the real push senders on a simulated cluster with random faults, while gateways are killed and push services fail. */
 import type { Command } from '../../../src/chat/api/commands';
 import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../../src/chat/values/limits';
 import type { ChatSession } from '../../../src/client/session/chat-session';
@@ -8,9 +8,9 @@ import { planOf } from './plan';
 import { PushRun } from './push-run';
 
 const [WRITER, FIRST_READER] = [9201, 9202];
-/** The service of the first one never answers. */
+/** The recipients. The push service of the first one never answers. */
 const READERS = ['stuck', 'ann', 'bob', 'cy'];
-/** No more than a subscription keeps of one room. */
+/** Few enough that a contact method can queue all of them for one room. */
 const MESSAGES = 8;
 const SEEDS = Array.from({ length: Number(process.env.PUSH_SEEDS ?? 3) }, (_, at) => at + 1);
 

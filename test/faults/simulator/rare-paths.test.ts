@@ -1,4 +1,4 @@
-/** The check of a recovered server counts the replies that reached Paxos, not those that are still held back. */
+/** Tests the simulator's recovery check. It must count the replies that Paxos has processed, not those that are still held back. */
 import type { Ballot } from '../../../src/paxos/ballot';
 import type { RecoverReply } from '../../../src/paxos/messages';
 import { Recovery } from '../../../src/paxos/recovery';
@@ -26,7 +26,7 @@ function answer(promised: Ballot): RecoverReply {
   };
 }
 
-/** Server 3 of five recovers. It holds back whatever arrives, and the test says what Paxos gets. */
+/** Sets up server 3 of five in recovery. It holds back all incoming messages, and the test decides which ones reach Paxos. */
 function recovering() {
   const bench = new Bench({ servers: 5, me: 3, state: { standing: 'recovering', incarnation: 2, vector: VECTOR } });
   const core = { replica: bench.replica, restoring: {}, onPeer: () => [] } as unknown as ServerCore;

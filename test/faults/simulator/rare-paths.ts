@@ -123,8 +123,8 @@ export class RarePaths {
       observer.onArrived(from, message);
       return onPeer.call(core, from, logId, message, ...more);
     };
-    // Paxos has heard a message only when it gets it. A server that has not chosen a log holds messages back, and passes them
-    // on later, in another order, or never. To Paxos that is the same as a network that delays and loses them.
+    // A message counts only once it reaches Paxos. A server that has not chosen a log yet holds messages back, and passes them on later, in
+    // another order, or never. To Paxos, that is the same as a network that delays and loses them.
     const { step } = replica;
     replica.step = (from, message, nowMs, requestId) => {
       if (from === replica.context.me) return step.call(replica, from, message, nowMs, requestId);
@@ -152,7 +152,7 @@ export class RarePaths {
     };
   }
 
-  /** A leader proposes a value, for the first time or again. */
+  /** Records that a leader proposes a value, for the first time or again. */
   onAccept(ballot: string, round: number, value: Uint8Array): void {
     const known = this.proposed.get(round) ?? new Map<string, Uint8Array>();
     this.proposed.set(round, known);
@@ -163,7 +163,7 @@ export class RarePaths {
     else if (others.length > 0 && value.length > 0) this.take("an earlier leader's value proposed again");
   }
 
-  /** A round is chosen, and about to be applied to this state. @param batch undefined: a Nop */
+  /** Records that a round was chosen, before it is applied to `state`. @param batch undefined for a Nop */
   onChosen(round: number, batch: Batch | undefined, state: ChatState): void {
     this.proposed.delete(round);
     if (!batch) return this.take('a hole in the log filled with a Nop');
@@ -241,7 +241,7 @@ class MessageObserver {
   private current: PaxosMessage | undefined;
   private isIgnored = false;
   private wasLeader = false;
-  /** Where pages that are still to come begin. */
+  /** The starting points of the reply pages that have yet to arrive. */
   private readonly pages = new Set<string>();
   private vector: CrashVector;
   /** Whether the current message is from an incarnation that is known to have ended. */
@@ -270,7 +270,7 @@ class MessageObserver {
     };
   }
 
-  /** A message has reached the server. Those about files never go on to Paxos. */
+  /** Observes a message when it reaches the server. Messages about files are seen only here, because they never reach Paxos. */
   onArrived(from: number, message: Message): void {
     if (message.type === 'LatestSnapshot') this.beforeSnapshot(message.file?.name);
     else if (message.type === 'FetchChunk') this.paths.onFetch(from, message.name, this.me);
@@ -342,7 +342,7 @@ class MessageObserver {
   checkRecovered(wasOutdated: boolean): void {
     const { memory, membership } = this.replica.context;
     const { first, all, incarnations, promised, accepted } = this.replies;
-    // What a peer told before it lost its own memory no longer counts.
+    // A reply no longer counts if its sender has since lost its own data.
     const isCurrent = (peer: number) => (incarnations.get(peer) ?? 0) >= this.replica.context.incarnationOf(peer);
     const whole = [...all].filter(([peer]) => isCurrent(peer) && (first.get(peer) ?? 0) <= memory.committed);
     const voters = whole.filter(([, standing]) => standing === 'voter').length;
@@ -416,7 +416,7 @@ class MessageObserver {
   }
 }
 
-/** Whether a quorum counts somebody in an incarnation that is over. */
+/** Whether a quorum still counts a server in an incarnation that has ended. */
 function isOver(quorum: object, vector: CrashVector): boolean {
   const { incarnations } = quorum as { readonly incarnations: readonly number[] };
   return incarnations.some((incarnation, at) => incarnation > 0 && incarnation < (vector[at] ?? 0));

@@ -1,6 +1,6 @@
 /**
- * After all else, the cluster is restored from a backup, twice from the same one. Up to f servers are left over each time, or
- * have no data. The checks of single rounds know one log only. So here it is judged by what users and operators see.
+ * The last phase of some runs: the cluster is restored twice from the same backup. Each time, up to f servers miss the restore, and keep
+ * their old data or have none. The per-round checks can follow only one log, so this phase is judged by what users and operators see.
  */
 
 import { ChatMachine } from '../../../src/chat/machine';
@@ -45,7 +45,7 @@ export class Restores {
     const kept = cluster.checks.messagesBefore(ROOM, (await this.open(file)).chat.position);
     cluster.checksRounds = false;
     for (const { core } of cluster.running) this.logIds.add(core.logId);
-    // The first log gets longer than the second, so its servers seem to be ahead.
+    // The first restored log gets more messages than the second, so that servers left over from it seem to be ahead.
     for (const messages of [4, 1]) await this.restore(file, kept, messages);
   }
 
@@ -71,7 +71,7 @@ export class Restores {
     const take = () => restored.splice(randomInt(random, 0, restored.length), 1);
     const leftOver = cluster.f > 0 ? take() : [];
     const others = cluster.f > 1 ? take() : [];
-    // The second one that takes no part has no data, or is restored and starts late.
+    // A second server that misses the restore either has no data, or is restored and starts late.
     const empty = random.next() < 0.7 ? others : [];
     const isEarly = random.next() < 0.6;
     cluster.note('all', `are restored, but ${leftOver.map(({ id }) => id)} is left over`);

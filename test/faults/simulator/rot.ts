@@ -1,4 +1,4 @@
-/** After all other faults, the disks of running servers rot. No read comes by, so the scrubbers have to find the damage (ADR 72). */
+/** Simulates bit rot on running servers after all other faults. Nobody reads the damaged data, so the scrubbers must find it (ADR 72). */
 import { eventsOf } from '../../../src/chat/values/events';
 import { unreachable } from '../../../src/lib/assert';
 import type { Random } from '../../../src/lib/prng';
@@ -17,7 +17,7 @@ import type { Rot } from './plan';
 import type { Await } from './restores';
 import { Violation } from './trace';
 
-/** The journal is read every second, and clocks may be slow. */
+/** The time within which journal damage must be found. The scrubber reads the journal every second, and clocks may run slow. */
 const JOURNAL_SCRUBBED_MS = 1500;
 const POSTS = 3;
 
@@ -69,7 +69,7 @@ export class Rotting {
     await this.settle();
   }
 
-  /** Damages a segment's directory on all servers. It follows from the other chunks, so nothing is lost. */
+  /** Damages a segment's directory on all servers. It can be rebuilt from the segment's other chunks, so nothing may be lost. */
   private async loseDirectory(): Promise<void> {
     const { cluster, random } = this;
     const path = pick(commonSegments(cluster), random.next());
@@ -78,7 +78,7 @@ export class Rotting {
     await this.settle();
   }
 
-  /** Damages one chunk on all servers. Exactly its messages must be reported, and a wiped server must get all the others. */
+  /** Damages the same chunk on all servers. Exactly its messages must be reported as lost, and a wiped server must still get the rest. */
   private async loseChunk(): Promise<void> {
     const { cluster, random } = this;
     const { checks, servers } = cluster;
@@ -119,7 +119,7 @@ export class Rotting {
       const unread = new Set<number>();
       for (const { room, index, position } of checks.retained)
         if (!(yield* unlessDamaged(messageAt(context.history, room, index)))) unread.add(position);
-      // Some may have expired meanwhile.
+      // Messages that have expired during the read do not count as lost.
       return checks.retained.filter(({ position }) => unread.has(position)).length;
     };
     slot.process?.guard(() =>

@@ -12,7 +12,7 @@ interface Entry {
 export class Scheduler {
   /** Milliseconds since the run began. */
   nowMs = 0;
-  /** How far all wall clocks have skipped ahead. No timer notices that. */
+  /** How far all wall clocks have been set forward. Timers are not affected. */
   skippedMs = 0;
   private readonly heap: Entry[] = [];
   private number = 0;
@@ -32,7 +32,7 @@ export class Scheduler {
     this.at(this.nowMs + ms, act);
   }
 
-  /** Lets the next event happen, at its time. */
+  /** Advances the virtual clock to the next event, and runs that event. */
   step(): void {
     const next = this.pop();
     if (!next) return;

@@ -1,15 +1,15 @@
-/** From a run that fails to a shorter one that fails in the same way: fewer faults, fewer people, less time. */
+/** Shrinks a failing run to a shorter one that fails in the same way, with fewer faults, fewer clients and less time. */
 import type { Plan } from './plan';
 import { type RunResult, simulate } from './simulation';
 
 export interface Shrunk {
   readonly plan: Plan;
-  /** With its trace. */
+  /** The result of the shrunk run, including its trace. */
   readonly result: RunResult;
   readonly tried: number;
 }
 
-/** Runs that are tried at most. */
+/** The most runs that shrinking may try. */
 const MAX_TRIES = 120;
 
 export async function shrink(plan: Plan): Promise<Shrunk> {
@@ -45,7 +45,10 @@ class Shrinking {
     while (this.best.postEveryMs < 2000 && (await this.try({ ...this.best, postEveryMs: 2 * this.best.postEveryMs })));
   }
 
-  /** Takes out halves, then quarters, … (Zeller, Hildebrandt: Simplifying and Isolating Failure-Inducing Input, 2002.) */
+  /**
+   * Tries to remove half of the faults, then a quarter, and so on. This is delta debugging (Zeller, Hildebrandt: Simplifying and Isolating
+   * Failure-Inducing Input, 2002).
+   */
   private async fewerFaults(): Promise<void> {
     for (let size = Math.ceil(this.best.faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
       for (let at = 0; at < this.best.faults.length; ) {

@@ -1,4 +1,4 @@
-/** Real checks of single sign-on on the simulator's cluster and under its faults, with two gateways and tokens that work once. */
+/** Tests the gateways' checks of single sign-on accounts under simulated faults, with two gateways and single-use refresh tokens. */
 import { ChatSession } from '../../../src/client/session/chat-session';
 import { Sealer } from '../../../src/gateway/sessions/sealer';
 import { checkBatch, sealGrant } from '../../../src/gateway/sign-in/checker';

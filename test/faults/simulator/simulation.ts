@@ -26,9 +26,9 @@ const CONVERGE_MS = 30_000;
 const LASTING_WITHIN_MS = 60_000;
 /** The deadline for converging while one host drops large packets. */
 const MTU_WITHIN_MS = 15_000;
-/** About this long after posts go on despite that host, its stalled connections are open again. */
+/** Roughly how long after posting has resumed the stalled connections of a host that drops large packets are open again. */
 const RECONNECTED_MS = 3000;
-/** A run counts as endless after this many events for every three servers. Most events are calls of their disks. */
+/** A run counts as endless after this many events for every three servers. Most events are disk calls. */
 const MAX_EVENTS = 500_000;
 /** A run with few events is extended to at most this multiple of its fault phase. */
 const LONGEST = 60;
@@ -38,7 +38,7 @@ const COPY_AGAIN_MS = 200;
 const GATEWAY_FAULT_MS = 1000;
 /** The end condition is evaluated once per this many events. */
 const POLL_EVERY = 64;
-/** Its `then` queues a microtask, at less cost than `queueMicrotask`. */
+/** Calling `then` on a resolved promise queues a microtask more cheaply than `queueMicrotask` does. */
 const SETTLED = Promise.resolve();
 
 export interface RunResult {
@@ -63,7 +63,7 @@ export interface RunResult {
 export async function simulate(plan: Plan, keepsTrace = false): Promise<RunResult> {
   const trace = new Trace(keepsTrace);
   let result = await new Run(plan, trace).perform('all');
-  // These get clusters of their own, so that their skips of time and outages change nothing else of a seed's run.
+  // These scenarios run on separate clusters, so that their clock jumps and outages do not affect the rest of a seed's run.
   for (const scenario of [plan.hasUrgent && 'urgent', plan.hasAlerts && 'alerts'] as const) {
     if (result.violation || !scenario) continue;
     trace.line(0, 'all', `begin anew, for the scenario "${scenario}"`);
@@ -147,7 +147,7 @@ class Run {
       await this.rot(plan.rot.filter((kind) => kind !== 'lost-chunk'));
       await this.readAll();
       await this.checkRepairs();
-      // Meanwhile some servers may have begun with their next files.
+      // Some servers may have started to write new snapshots or segments in the meantime.
       await this.until(isOver, cluster.nowMs + CONVERGE_MS);
       this.verify();
       await this.rot(plan.rot.filter((kind) => kind === 'lost-chunk'));
@@ -171,7 +171,7 @@ class Run {
     await team.finish(() => this.isEqual());
   }
 
-  /** Starts the changes of members and the upgrades that the plan has. @returns a function after which no more begin */
+  /** Starts the plan's membership changes and upgrades. @returns a function that keeps further ones from starting */
   private startOperators(): () => void {
     const { cluster, plan } = this;
     const [operator, upgrades] = [new Operator(cluster, plan, this.injector), new Upgrades(cluster, plan)];
@@ -219,7 +219,7 @@ class Run {
     await this.checkProgress(() => this.isEqual());
   }
 
-  /** Large posts are confirmed in time, also after the stalled connections were closed and opened again. */
+  /** Checks that large posts are confirmed in time, also after the stalled connections were closed and reopened. */
   private async checkLargePosts(isEqual: () => boolean): Promise<void> {
     const { cluster } = this;
     for (const pauseMs of [0, RECONNECTED_MS]) {
@@ -310,7 +310,7 @@ class Run {
     }
   }
 
-  /** The scrubbers must find and repair the damage that nobody has read. */
+  /** Checks that the scrubbers find and repair the damage that no read has come across. */
   private async checkRepairs(): Promise<void> {
     const { cluster } = this;
     const unrepaired = () => cluster.running.flatMap((one) => unrepairedOn(one).map((name) => `${one.id}/${name}`));

@@ -31,7 +31,7 @@ test.each([4, 11])("posts go on while one host's links drop large packets, with 
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
 });
 
-// Each is found by the first seed. The later ones keep the test from failing whenever a change alters what seeds do.
+// The first seed finds each of these bugs. Later seeds are tried too, so that the test survives changes to what a seed does.
 test.each([
   ['votes-with-gaps', 2, ['all-journals'], 'lacks committed rounds'],
   ['gaps-are-forgotten-by-a-write', 19, ['all-journals'], 'forgets that rounds are committed'],

@@ -1,7 +1,7 @@
 /**
- * The other half of what crash vectors are for (see stale-vote.ts): a promise that counts after its server forgot it. A
- * candidate gets the promise of a server that forgets it, comes back with the help of others and votes for the old leader.
- * Then the candidate gets the promises that it still needs, of servers that know nothing of what was chosen meanwhile.
+ * The second fault that crash vectors guard against (the first is in stale-vote.ts): a promise is counted after its server has forgotten
+ * it. A server promises a candidate, loses its disk, recovers from other servers, and votes for the old leader again. The candidate then
+ * gets its remaining promises from servers that do not know what was chosen in the meantime.
  */
 import { type Random, randomInt } from '../../../src/lib/prng';
 import type { ServerSlot } from './cluster';
@@ -42,7 +42,7 @@ export class StalePromise {
     const { leader, servers, network, config } = cluster;
     if (!leader || servers.length < 5 || cluster.running.length < servers.length || network.isHolding) return undefined;
     const others = servers.filter((one) => one !== leader);
-    // The wiped server begins its catch-up at the lowest ID, and would wait too long for the unreachable candidate.
+    // The candidate has the highest ID, because the wiped server catches up from the lowest first, and cannot reach the candidate.
     const candidate = others.pop() as ServerSlot;
     const wiped = others.splice(randomInt(random, 0, others.length), 1)[0] as ServerSlot;
     const old = [leader, ...others.splice(0, cluster.f - 1)];
@@ -114,7 +114,7 @@ export class StalePromise {
     context.later(ROUND_TRIP_MS, () => this.deliverDelayed());
   }
 
-  /** The old leader and those with it are cut off; the others are a majority, and hear each other. */
+  /** Cuts off the old leader and its side, and delivers the delayed Prepares. The remaining servers are a connected majority. */
   private deliverDelayed(): void {
     const { context, wiped, candidate, old, late } = this;
     const { conditions, nowMs } = context.cluster;

@@ -1,6 +1,6 @@
 /**
- * A server that starts may have an empty or older disk, and one peer may be the only one that knows. So it must ask enough of them
- * before it votes or takes a new incarnation (src/paxos/identity.ts). This counts the answers on the network.
+ * Checks that a starting server asks enough peers before it votes or takes a new incarnation (src/paxos/identity.ts). Its disk may be empty
+ * or rolled back, and a single peer may be the only one that can tell. The check counts the replies on the network.
  */
 import type { VoterStanding } from '../../../src/paxos/messages';
 import type { CoreInternals, Watched } from './checks';

@@ -1,4 +1,4 @@
-/** Compares the whole states of two chats. That is cheaper than comparing their full digests, for which every row is encoded. */
+/** Compares two chat states in full. This is cheaper than comparing their full digests, which would encode every row. */
 
 import { ChatFacts, type ChatImage, TABLES } from '../../../src/chat/snapshot';
 import { Mark, Marks, unpackMarks } from '../../../src/chat/state/retention';
@@ -25,7 +25,7 @@ function encodingComparer(schema: Schema<unknown>): Comparer {
   return (a, b) => isSame(a, b) || isEqual(toRow(schema, a), toRow(schema, b));
 }
 
-/** Each kind of record gets a function of its own, because V8 reads named fields many times faster than those of any object. */
+/** Generates a comparison function for each record type, because V8 reads fixed field names many times faster than computed ones. */
 function comparerOf(schema: Schema<unknown>): Comparer {
   const { holds } = schema;
   if (schema === Marks) return (a, b) => areMarksEqual(a as Marks, b as Marks);
@@ -64,7 +64,7 @@ function isEqual(a: unknown, b: unknown): boolean {
 
 invariant(Mark.width === 4, 'areMarksEqual must compare each field of a mark');
 
-/** Retention marks are most of a simulated state, and may be packed on one side only. */
+/** Compares retention marks, which make up most of a simulated state. One side may hold them packed and the other unpacked. */
 function areMarksEqual(a: Marks, b: Marks): boolean {
   const [left, right] = [unpackMarks(a), unpackMarks(b)];
   return (

@@ -67,7 +67,7 @@ export class Summary {
     return `${lines.join('\n')}\n`;
   }
 
-  /** Rare paths that no run took: no bug in them can have been found. */
+  /** The rare paths that no run has taken. The simulator cannot have found a bug in them. */
   get untaken(): readonly RarePath[] {
     return RARE_PATHS.filter((path) => this.paths.get(path) === 0);
   }

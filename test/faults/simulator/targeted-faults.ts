@@ -1,4 +1,4 @@
-/** Faults that aim at one code path of Paxos, which chance alone would take once in thousands of runs. */
+/** Faults that each aim at one code path of Paxos, which random faults would reach only once in thousands of runs. */
 import type { ServerSlot } from './cluster';
 import { type FaultContext, pick } from './fault-context';
 import type { PeerMessage } from './message-filter';
@@ -46,7 +46,7 @@ const SUCCESSOR_MS = 2000;
 export class TargetedFaults {
   constructor(private readonly context: FaultContext) {}
 
-  /** All messages of one kind that a server sends, or is sent, are lost or late. */
+  /** Drops or delays all messages of one type to or from a server. */
   interceptType(fault: Fault): string {
     const { host } = this.context.victim(fault);
     const kind = pick(KINDS, fault.secondVictim) as PeerMessage['type'];
@@ -83,8 +83,8 @@ export class TargetedFaults {
   }
 
   /**
-   * A leader proposes while nobody hears it. Its successor gets another value chosen, and is gone before anybody else knows
-   * that. The third leader finds both values.
+   * Leaves two different values in one round. A leader proposes while nobody hears it. Its successor gets another value chosen, and is
+   * removed before anybody else learns that. The third leader then finds both values.
    */
   leaveTwoValues(fault: Fault): string | undefined {
     const { leader, servers } = this.context.cluster;

@@ -1,6 +1,6 @@
 /**
- * Somebody who upgrades the servers one at a time during the faults, and now and then takes an upgrade back. The next version
- * is this one with a higher number.
+ * A simulated operator who upgrades the servers one at a time during the faults, and sometimes downgrades one again. The "next version" is
+ * the current code with a higher protocol number.
  */
 import type { Random } from '../../../src/lib/prng';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
@@ -10,13 +10,13 @@ import { pick } from './fault-context';
 import { type Plan, streamOf } from './plan';
 
 const POLL_MS = 100;
-/** The share of upgrades that are taken back. Those of the last server come just when the leader switches the version on. */
+/** The share of upgrades that are undone, and how soon. For the last server, that coincides with the activation of the version. */
 const BACK = { share: 0.3, withinMs: 400 };
 /** The share of runs in which one server is never upgraded. */
 const UNFINISHED_SHARE = 0.25;
 
 export class Upgrades {
-  /** False: only upgrades those servers that cannot go on without it. */
+  /** While this is false, a server is upgraded only if it is too old for its log. */
   isActive = true;
   private readonly random: Random;
   private readonly leftOld: number;
@@ -49,7 +49,7 @@ export class Upgrades {
   private upgrade(slot: ServerSlot): void {
     const { cluster, plan, random } = this;
     this.install(slot, NEXT_VERSION);
-    // Without disks, a server that is too old for its log may be the one that others need to recover.
+    // No downgrades without disks: a server that is too old for its log may be the very one that others need in order to recover.
     if (plan.storage === 'memory' || random.next() >= BACK.share) return;
     cluster.scheduler.after(random.next() * BACK.withinMs, () => {
       if (this.mayRestart(slot)) this.install(slot, PROTOCOL_VERSION);

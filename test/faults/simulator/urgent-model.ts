@@ -1,6 +1,6 @@
 /**
- * What must become of urgent messages (ADR 81). The model reads the events of the log and the pushes that go to devices, and nothing
- * of the state machine. All messages are in one room, and the groups are one chain of fallbacks.
+ * A reference model of paging for urgent messages (ADR 81). It reads only the log's events and the pushes to devices, never the state
+ * machine. All messages are in one room, and the on-call groups form one escalation chain.
  */
 
 import type { ChatEvent } from '../../../src/chat/values/events';
@@ -12,12 +12,12 @@ import { Violation } from './trace';
 export const MINUTE_MS = 60_000;
 const REPEAT_MS = 5 * MINUTE_MS;
 export const HOUR_MS = 60 * MINUTE_MS;
-/** A step that is this far ahead shows that the clocks were set back. */
+/** If the next escalation step is due this far in the future, the clocks must have been set back. */
 const SET_BACK_MS = 6 * MINUTE_MS;
 
 export const ROOM = 'incidents';
 export const CHAIN = ['oncall', 'backup', 'chiefs'];
-/** Has paused notifications, and lets no urgent message through. */
+/** The teammate who has paused notifications and does not let urgent messages through. */
 export const OPTED_OUT = 'dan';
 
 export interface Urgent {
@@ -27,18 +27,18 @@ export interface Urgent {
   state: 'waiting' | 'acknowledged' | 'unanswered' | 'deleted';
   postedAt: number;
   dueAt: number;
-  /** Since when each group of the chain has been called. */
+  /** The time at which each group of the chain was first paged. */
   since: number[];
-  /** Each call, as `nick time`. */
+  /** Each page, as `nick time`. */
   readonly calls: Set<string>;
-  /** The time of the latest step, and those whose devices it has yet to reach. */
+  /** The time of the latest escalation step. `owed` holds the recipients whose devices that step has not reached yet. */
   steppedAt: number;
   owed: Set<string>;
-  /** Those who have sent an acknowledgement. */
+  /** The people who have sent an acknowledgement. */
   readonly volunteers: Set<string>;
-  /** The pushes that began after its end, as `gateway nick`. */
+  /** The pushes that began after the message was acknowledged or deleted, as `gateway nick`. */
   readonly late: Set<string>;
-  /** What everybody in the room must have seen of its end. */
+  /** The outcomes of the message that everybody in the room must have seen. */
   readonly outcomes: string[];
 }
 
@@ -60,7 +60,7 @@ export class UrgentModel {
     return [...this.messages.values()].filter(({ state }) => state === 'waiting');
   }
 
-  /** The steps and pushes that are due at this time, and have not happened. */
+  /** The escalation steps and pushes that are due at this time but have not happened. */
   missing(time: number): readonly string[] {
     return this.waiting.flatMap(({ index, dueAt, owed }) => [
       ...(dueAt <= time || dueAt - time > SET_BACK_MS ? [`a step of message ${index}`] : []),
@@ -68,7 +68,7 @@ export class UrgentModel {
     ]);
   }
 
-  /** @throws Violation */
+  /** Checks the events of a chosen round against the model. @throws Violation */
   onRound(events: readonly ChatEvent[]): void {
     for (const event of events) {
       const [, group, nicks = ''] = /^set the members of @(\w+) to (.*)/.exec(event.text) ?? [];
@@ -78,13 +78,13 @@ export class UrgentModel {
     if (this.expected.length > 0) fail(`the log lacks "${this.expected[0]}"`);
   }
 
-  /** A gateway begins a push. @returns the function to call if the push service takes it @throws Violation */
+  /** Checks a push that a gateway starts. @returns the function to call if the push service accepts it @throws Violation */
   onPush(gateway: number, nick: string, index: number, time: number): () => void {
     const message = this.messages.get(index);
     if (!message) return () => {};
     if (!message.calls.has(`${nick} ${time}`) || nick === OPTED_OUT) fail(`${nick} must not get this push of ${index}`);
     if (message.state === 'acknowledged' || message.state === 'deleted') {
-      // The first push may be from an answer that was under way. The gateway asks for the next only after a round of its own.
+      // One late push is allowed, as it may come from a response that was in flight. The gateway asks again only after committing a round.
       if (message.late.has(`${gateway} ${nick}`)) fail(`message ${index} is ${message.state}, and still pushed`);
       message.late.add(`${gateway} ${nick}`);
       this.paths.take('a push under way when its urgent message ended');

@@ -20,7 +20,7 @@ export class VirtualRequester implements Requester {
   constructor(
     private readonly process: VirtualProcess,
     private readonly conditions: NetworkConditions,
-    /** The host and the address that it asks. */
+    /** Identifies the requesting host and the address that it sends to. */
     private readonly link: string,
     private readonly max: number,
     connect: (onFrames: (frames: Frames) => void, onConnectionChange: () => void) => Connection,

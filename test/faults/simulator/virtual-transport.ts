@@ -22,7 +22,7 @@ export class VirtualTransport implements Transport {
   constructor(
     private readonly network: Network,
     private readonly process: VirtualProcess,
-    /** Requests to one peer that may be under way or wait. */
+    /** The most requests to one peer that may be in flight or queued. */
     private readonly peerRequests: number,
   ) {}
 
