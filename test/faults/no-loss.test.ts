@@ -1,4 +1,7 @@
-/** The main promise, with real processes, sockets and disks. test/e2e/faults.test.ts has more kinds of faults. */
+/**
+ * Tests the main guarantee, that no acknowledged message is lost, with real processes, sockets and disks. test/e2e/faults.test.ts covers
+ * more kinds of faults.
+ */
 import { Cluster } from '../support/harness/cluster';
 import { checkTranscripts, Load } from '../support/harness/load';
 

@@ -1,4 +1,7 @@
-/** Three people chat at random on a simulated cluster. The servers, the reader's windows and the pushes must agree with `model.ts`. */
+/**
+ * Tests unread counts, the inbox and pushes. Three people chat at random on a simulated cluster, and one of them is "the reader". The
+ * servers, the reader's open clients and the pushes that the reader gets must all agree with the reference model in model.ts.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
@@ -18,7 +21,7 @@ import { Device, IDLE_ROOM } from './device';
 import { type Content, type Message, ModelRoom, READER } from './model';
 
 const FIRST_KEY = 9300;
-/** The reader's partner in the direct conversation, who also founds the rooms. */
+/** The person who shares a direct conversation with the reader, and who creates the rooms. */
 const PARTNER = 1;
 
 /** NICK stands for the reader's nick. */
@@ -105,7 +108,7 @@ class Scenario {
     const [model, room, device] = [pick(this.rooms, place), this.nameOf(place), pick(this.devices, Number(on))];
     const exists = !model.isDirect || model.messages.length > 0;
     if (type === 'post') return this.post(step);
-    // Levels and ignored people are looked at when a push is sent, so let the sender get past the earlier messages.
+    // Notification levels and ignored people are evaluated when a push is sent, so first let the sender handle the earlier messages.
     if (type === 'level' || type === 'ignore') await this.wait(1500);
     if (type === 'rename' && !model.isDirect) {
       this.roomNames[place] = `r${this.steps}x`;
@@ -120,7 +123,7 @@ class Scenario {
       if (!this.ignored.delete(by)) this.ignored.add(by);
       await this.send(READER, { type, nick: pick(this.nicks, by), on: this.ignored.has(by) });
     } else if (type === 'view-room') await this.view(device, place);
-    // A window does not know of replies by ignored people, so it is open whether "Mark all read" reads them.
+    // A client does not know of replies by ignored people, so it is unspecified whether "Mark all read" covers them.
     else if (type === 'read-all' && this.ignored.size === 0) {
       await this.compare();
       const listed = this.rooms.filter((_, at) => findRoom(device.model, this.nameOf(at)));
@@ -209,7 +212,7 @@ class Scenario {
     await this.compare();
   }
 
-  /** The reader is reminded of a message that they have read, in a muted room, while one server after the other fails. */
+  /** Checks a reminder for a message that was already read, in a muted room, while the servers fail one after the other. */
   async remindDuringFailovers(): Promise<void> {
     const message = { room: this.nameOf(0), index: 1 };
     await this.send(PARTNER, { type: 'say', kind: 'message', room: message.room, text: 'pay the rent' });
@@ -242,7 +245,7 @@ class Scenario {
     expect(this.run.pushed).toEqual(['@ann added you to #deal']);
   }
 
-  /** Restarts the server that was killed last, and kills one. */
+  /** Restarts the server that was killed last time, and kills the chosen one. */
   private async failOver(choice: number): Promise<void> {
     const { cluster } = this.run;
     for (const slot of cluster.servers) if (!slot.process?.isAlive) cluster.startServer(slot);
@@ -259,7 +262,7 @@ class Scenario {
     const isIdle = ({ model, client }: Device) => model.connection.state === 'online' && client.state.unconfirmed === 0;
     for (let tries = 0; tries < 50 && !(devices.every(isIdle) && isDeepStrictEqual(shown(), counts)); tries += 1)
       await this.wait(200);
-    // The windows must also stay right when the answers that are under way have arrived.
+    // The clients must still be right after the responses that are in flight have arrived.
     await this.wait(300);
     const sidebar = await run.settled(reader.sendQuery({ type: 'sidebar', room: '' }));
     const inbox = await run.settled(reader.sendQuery({ type: 'inbox' }));
@@ -324,7 +327,7 @@ function check(steps: readonly Step[]): Promise<void> {
   });
 }
 
-test('somebody who is added to a room is notified, and their open windows show it unread from their mention on', () =>
+test('a person who is added to a room is notified, and their open clients show it as unread from their mention on', () =>
   withScenario((scenario) => scenario.addAfterMention()));
 
 test('a reminder fires once and not early, although each server fails in turn', () =>

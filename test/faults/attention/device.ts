@@ -1,4 +1,4 @@
-/** One of the reader's open windows, on the simulator's cluster. */
+/** An open client of the person under test (the reader), on a simulated cluster. */
 
 import { stripVTControlCharacters } from 'node:util';
 import type { Client } from '../../../src/client/session/client';
@@ -20,7 +20,7 @@ import type { PushRun } from '../simulator/push-run';
 /** The room that a window shows while the reader looks at nothing else. */
 export const IDLE_ROOM = 'lobby';
 
-/** A terminal runs the window's reducer and is judged by its screen. For the web app, only the model that it renders runs here. */
+/** A terminal runs the real reducer, and its screen is checked. For the web app, only the model that it would render runs here. */
 export class Device {
   readonly client: Client;
   private state: WindowState;

@@ -1,8 +1,11 @@
-/** What one person, the reader, must see of a room or direct conversation: counts, inbox and pushes. It imports no product code. */
+/**
+ * A reference model of the unread counts, inbox and pushes that one person, the reader, must get for a room or direct conversation. It
+ * imports no product code, so that it cannot share the product's bugs.
+ */
 
 export const READER = 0;
 
-/** What a text means to the reader. `decoy` has their nick where it is no mention. */
+/** How a text concerns the reader. A `decoy` looks like a mention or a keyword, but is neither. */
 export type Content = 'plain' | 'decoy' | 'mention' | 'keyword' | 'channel';
 
 export interface Message {
@@ -14,12 +17,12 @@ export interface Message {
   /** Whether the reader followed the thread when this reply was posted. */
   readonly wasFollowed: boolean;
   content: Content;
-  /** Whether it has named or answered the reader. A reply that stays in its thread needs that for the red badge. */
+  /** Whether the message ever mentioned or answered the reader. A reply that shows only in its thread gets a red badge only then. */
   isForReader: boolean;
   isDeleted?: boolean;
-  /** Whether an edit has made it notify the reader, who has not read the room since. */
+  /** Whether an edit made the message notify the reader, who has not read the room since. */
   isLate?: boolean;
-  /** Whether the reader has opened, answered, saved or reacted to it while it was in their inbox. */
+  /** Whether the reader has opened, answered, saved or reacted to the message while it was in their inbox. */
   isSettled?: boolean;
   /** Whether the reader has marked this reply as unread. */
   isMarked?: boolean;
@@ -129,7 +132,7 @@ export class ModelRoom {
     this.unmark(root, index);
   }
 
-  /** The counts of the sidebar, the indexes of the unread messages in the inbox, and the unread replies by root. */
+  /** What the reader must see: the sidebar's counts, the indexes of unread inbox messages, and the unread replies by thread. */
   expected() {
     const all = this.messages.filter((message) => this.counts(message));
     const existing = this.messages.filter(({ isDeleted }) => !isDeleted);

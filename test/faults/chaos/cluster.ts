@@ -1,4 +1,4 @@
-/** The cluster under test, run with the commands that its operator has. Processes are named `server-1`, `balancer-1`, `gateway`. */
+/** The cluster under test, driven with an operator's commands. Its processes have names like `server-1`, `balancer-1` and `gateway`. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
@@ -17,7 +17,7 @@ function idOf(name: string): string {
   return name.replace(/^\D+/, '');
 }
 
-/** The servers of which a problem in `synod status` says that their disk was reverted. */
+/** The servers whose disk was reverted, according to one problem line of `synod status`. */
 function revertedIn(problem: string): readonly string[] {
   return [...problem.matchAll(/the disk of server (\d+) was reverted/g)].map(([, id]) => `server-${id}`);
 }
@@ -26,11 +26,11 @@ export class Cluster extends RealCluster {
   readonly config = this.file;
   readonly balancers = ['balancer-1', 'balancer-2'];
   gatewayPort = 0;
-  /** Where the gateway speaks HTTP. */
+  /** The URL of the gateway's HTTP API. */
   gatewayUrl = '';
   /** The leader in the latest report of `synod status`. */
   leader = '';
-  /** The servers whose data folder was put back, and whose report of that has not been acknowledged yet. */
+  /** The servers whose data folder was replaced by an older copy, as long as their report of the revert is unacknowledged. */
   readonly reverted = new Set<string>();
   private problems: readonly string[] = [];
   private gatewayStarts = 0;
@@ -40,7 +40,7 @@ export class Cluster extends RealCluster {
   private lastId = 0;
   private readonly ports = new Set<number>();
 
-  /** @param hosts with them, each server has a network namespace and a file system of its own */
+  /** @param hosts if given, each server gets its own network namespace and file system */
   constructor(
     folder: string,
     private readonly fail: (why: string) => void,
@@ -78,7 +78,7 @@ export class Cluster extends RealCluster {
     await this.startGateway();
   }
 
-  /** Runs `synod members`, and starts the newcomers when it has admitted them. Those who leave must end by themselves. */
+  /** Runs `synod members`, and starts the new servers once it has admitted them. Removed servers must exit by themselves. */
   async changeMembers(action: 'add' | 'remove' | 'replace', leavers: readonly string[], comers: number): Promise<void> {
     const newcomers = Array.from({ length: comers }, (_, at) => `server-${this.lastId + 1 + at}`);
     this.lastId += comers;
@@ -100,19 +100,19 @@ export class Cluster extends RealCluster {
     this.watch();
   }
 
-  /** @returns where a new process can listen, on this port and the next */
+  /** @returns a host and a port for a new process. The next port is free as well */
   private async addHost(name: string): Promise<{ host: string; port: number }> {
     return { host: (await this.hosts?.network.add(name)) ?? '127.0.0.1', port: await this.freePair() };
   }
 
-  /** Gives a server of the configuration its disk and its clock, and starts it. */
+  /** Sets up the disk and the clock of a configured server, and starts it. */
   private async install(server: string): Promise<void> {
     if (this.hosts) {
       const data = path.join(this.diskOf(server), 'data');
       mkdirSync(this.diskOf(server));
       await run('mount', ['-t', 'tmpfs', '-o', `size=${this.hosts.diskBytes}`, server, this.diskOf(server)]);
       for (const folder of [data, this.dataOf(server)]) mkdirSync(folder, { recursive: true });
-      // The mount would hide a founder's permit.
+      // Copy the folder first, because the mount would hide the permit that lets a server bootstrap the cluster.
       await cp(this.dataOf(server), data, { recursive: true });
       await run('mount', ['--bind', data, this.dataOf(server)]);
     }
@@ -120,7 +120,7 @@ export class Cluster extends RealCluster {
     this.restart(server);
   }
 
-  /** Starts a server or a balancer that does not run. */
+  /** Starts a server or a balancer that is not running. */
   restart(name: string): void {
     if (this.balancers.includes(name)) this.startBalancer(Number(idOf(name)));
     else this.startServer(Number(idOf(name)));
@@ -139,7 +139,7 @@ export class Cluster extends RealCluster {
     return untilNone(() => (this.endOf(name) === undefined ? [`${name} has not ended`] : []));
   }
 
-  /** Also the name of its network namespace, and of its log file. */
+  /** The name of a process, which is also that of its network namespace and its log file. */
   override nameOf(kind: string, id: number): string {
     return `${kind}-${id}`;
   }
@@ -165,7 +165,7 @@ export class Cluster extends RealCluster {
     await this.startGateway();
   }
 
-  /** Resolves when it serves. */
+  /** Starts the gateway, and resolves when it is ready. */
   private startGateway(): Promise<void> {
     this.gatewayStarts += 1;
     this.start('gateway', ['gateway', '--port', `${this.gatewayPort}`, '--web-port', `${this.gatewayPort + 1}`]);
@@ -186,7 +186,7 @@ export class Cluster extends RealCluster {
     return path.join(this.folder, `${server}.disk`);
   }
 
-  /** Puts the data folders on the real disk, where they outlast the namespaces. */
+  /** Copies the data folders to the real disk, so that they can be inspected after the namespaces are gone. */
   async keepData(): Promise<void> {
     for (const server of this.servers.filter((one) => existsSync(this.diskOf(one)))) {
       await this.kill(server);
@@ -199,7 +199,7 @@ export class Cluster extends RealCluster {
     return run(process.execPath, [this.bin, ...args, '--config', this.file]);
   }
 
-  /** Follows the status of the servers that the configuration has now. */
+  /** Starts `synod status --watch` for the servers that are currently configured. */
   private watch(): void {
     const { stdout } = this.start('status', ['status', '--json', '--watch'], 'pipe');
     if (!stdout) return;
@@ -211,7 +211,7 @@ export class Cluster extends RealCluster {
     });
   }
 
-  /** Until `synod status` finds nothing wrong. The report of a real revert is acknowledged; any other incident stays a problem. */
+  /** Waits until `synod status` finds no problem. Acknowledges reports of reverts that this run caused, but no other disk event. */
   async untilHealthy(): Promise<void> {
     await this.untilOnlyReverts();
     const reported = this.problems.flatMap(revertedIn);
@@ -221,12 +221,15 @@ export class Cluster extends RealCluster {
       await this.untilStatus(() => this.problems);
       for (const server of reported) this.reverted.delete(server);
     }
-    // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
+    // No fault here damages data. So a server that repaired itself must have diverged from the others, which is a bug.
     const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
     if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
   }
 
-  /** The status shows an incident at once, but it can be acknowledged only in the log. Until then, its server keeps it in a file. */
+  /**
+   * Waits until the servers' disk events are in the log. `synod status` shows a disk event at once, but it can be acknowledged only after
+   * it was logged. Until then, the server keeps it in a file.
+   */
   private untilLogged(servers: readonly string[]): Promise<void> {
     const hasUnlogged = (server: string) => existsSync(path.join(this.dataOf(server), 'incidents'));
     return untilNone(() => servers.filter(hasUnlogged).map((server) => `the incident of ${server} is not in the log`));
@@ -239,7 +242,7 @@ export class Cluster extends RealCluster {
   }
 
   private untilStatus(wrong: () => readonly string[]): Promise<void> {
-    // The next report may have been asked for before this call.
+    // The next report may have been requested before this call, so wait for the one after it.
     const fresh = this.reports + 2;
     return untilNone(() => (this.reports < fresh ? ['synod status prints nothing'] : wrong()));
   }

@@ -1,10 +1,11 @@
-/** Histories for the tests of both checkers. */
+/** Example histories for testing both checkers: our own (history.ts) and Porcupine. */
 import type { History, HistoryEvent } from './history';
 import type { LockRequest } from './lockers';
 
 /**
- * @param steps `a1` posts, and `a1!` acknowledges, a message of person a; `b:a1`: b sees it. Each step takes 10 ms
- * @param kept the messages of the room. Whoever sees nothing in the steps sees these at the end
+ * Builds a history from a short notation, in which each step takes 10 ms.
+ * @param steps `a1`: person a posts the message a1. `a1!`: it is acknowledged. `b:a1`: person b sees it
+ * @param kept the room's final messages. A person who sees nothing in the steps sees these at the end
  */
 export function historyOf(steps: string, kept: string): History {
   const events = steps.split(' ').map((step): Omit<HistoryEvent, 'atMs'> => {
@@ -26,7 +27,7 @@ export const RIGHT = [
   ['an unacknowledged post that is stored late', 'a1 b1 b1!', 'b1 a1'],
 ] as const;
 
-/** Each with the kind of its violation. */
+/** Histories that are not linearizable, each with the kind of its violation. */
 export const NOT_LINEARIZABLE = [
   ['lost', 'a1 a1! b1 b1!', 'b1'],
   ['lost', 'a1 a1! b1 b1!', 'a1'],
@@ -36,7 +37,10 @@ export const NOT_LINEARIZABLE = [
   ['real time', 'a1 b1 b1! a1! c1 c1!', 'a1 c1 b1'],
 ] as const;
 
-/** More posts than in an hour, two at a time. @param swapped this message and the next change places in the room */
+/**
+ * A history longer than that of an hour's run, with two concurrent posts at a time.
+ * @param swapped the index of a message that changes places with the next one in the room
+ */
 export function longHistory(swapped?: number): History {
   const numbers = Array.from({ length: 30_000 }, (_, at) => at);
   const kept = numbers.flatMap((n) => [`a${n}`, `b${n}`]);
@@ -45,9 +49,9 @@ export function longHistory(swapped?: number): History {
 }
 
 /**
- * Each person has one claim, with a lease of 1000 ms.
- * @param steps `a lock 0-10 7`: a asked at 0 ms, and learned at 10 ms that it holds with the fencing number 7. Also `waits`, `ok`,
- *   `refused`, and `resent` for one that was refused after it was sent again
+ * Builds a history of lock requests from a short notation. Each person has one claim, with a lease of 1000 ms.
+ * @param steps `a lock 0-10 7` means that person a asked at 0 ms, and learned at 10 ms that they hold the lock with fencing number 7. The
+ * answer may also be `waits`, `ok`, `refused`, or `resent` for a request that was refused after it was sent again
  */
 export function lockHistoryOf(steps: string): LockRequest[] {
   return steps.split(', ').map((step) => {

@@ -1,4 +1,4 @@
-/** Each kind of fault: how it is caused, and how its cause is taken away again. */
+/** The faults of `npm run chaos`: how each one is injected, and how it is removed again. */
 import { appendFileSync, existsSync } from 'node:fs';
 import { cp, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -13,7 +13,7 @@ import type { Lacks } from './tools';
 
 export interface Scene {
   readonly cluster: Cluster;
-  /** The server or balancer that it hits. */
+  /** The server or balancer that the fault hits. */
   readonly victim: string;
   readonly random: Random;
   /** Logs the fault's random choices. */
@@ -24,7 +24,7 @@ export interface Fault {
   readonly name: string;
   readonly scope: Scope;
   readonly needs?: keyof Lacks;
-  /** Resolves when the cause is gone. The cluster may not have recovered yet. */
+  /** Injects the fault, and resolves once it has been removed. The cluster may not have recovered by then. */
   happen(scene: Scene): Promise<void>;
 }
 
@@ -44,7 +44,7 @@ export const FAULTS: readonly Fault[] = [
   { name: 'wrong-clock', scope: 'server', happen: setClock },
   { name: 'kill-balancer', scope: 'balancer', happen: killBalancer },
   { name: 'stop-balancer', scope: 'balancer', happen: stop },
-  // It happens alone: during an outage, an IRC client could not find out whether its last message will still be committed.
+  // Never combined with other faults: during an outage, an IRC client could not tell whether its last message will still commit.
   { name: 'kill-gateway', scope: 'cluster', happen: ({ cluster }) => cluster.crashGateway() },
   { name: 'rolling-restart', scope: 'cluster', happen: restartAll },
   { name: 'replace-server', scope: 'cluster', happen: replaceServer },
@@ -109,7 +109,7 @@ async function replaceServer({ cluster, random, tell }: Scene): Promise<void> {
   await cluster.changeMembers('replace', [old], 1);
 }
 
-/** From three to five and back, or from five to three and back. */
+/** Changes the cluster from three servers to five and back, or from five to three and back. */
 async function growAndShrink({ cluster, random, tell }: Scene): Promise<void> {
   const grow = () => cluster.changeMembers('add', [], 2);
   const shrink = () => {
@@ -143,7 +143,7 @@ async function cutOneWay(scene: Scene): Promise<void> {
   await healLater(scene, await cluster.network.cut(from, to));
 }
 
-/** Half of the time the server keeps its clients. */
+/** Cuts a server off from its peers. Half of the time it still reaches the balancers, and so keeps its clients. */
 async function partition(scene: Scene): Promise<void> {
   const { cluster, victim, random, tell } = scene;
   const others = pick(random, [othersOf(scene), cluster.servers.filter((name) => name !== victim)]);
@@ -161,7 +161,7 @@ function degrade(...options: string[]): Fault['happen'] {
 
 // ---- disks ----------------------------------------------------------------------------------------------------------
 
-/** The disk stays full until the server has noticed. */
+/** Fills a server's disk, and keeps it full until the server has exited because of that. */
 async function fillDisk(scene: Scene): Promise<void> {
   const { cluster, victim } = scene;
   const ballast = path.join(cluster.diskOf(victim), 'ballast');
@@ -186,7 +186,7 @@ function wipe(scene: Scene): Promise<void> {
   return whileDead(scene, empty);
 }
 
-/** Puts back a copy that is a few seconds old, or the one from the last time. */
+/** Replaces a server's data folder by an older copy: one made a few seconds ago, or the one from the last such fault. */
 async function restore(scene: Scene): Promise<void> {
   const copy = path.join(scene.cluster.folder, `${scene.victim}.copy`);
   if (scene.random.next() < 0.5 || !existsSync(copy)) {

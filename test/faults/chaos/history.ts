@@ -1,10 +1,13 @@
-/** What people did and saw in one room, and whether a chat may behave so. Imports nothing: it knows nothing of Synod. */
+/**
+ * Records what people did and saw in one room, and checks that a correct chat could have behaved that way. It imports nothing, so that it
+ * is independent of Synod's code.
+ */
 
 /** One process records all events, so their order is that of real time. No two posts have the same text. */
 export interface HistoryEvent {
   /**
-   * `post`: recorded before the client gets the text. `ack`: after it said that the post is safe. `saw`: after it showed
-   * the message. `kept`: the room had this message when it was read at the end.
+   * `post` is recorded before the client gets the text to send. `ack` is recorded after the client has confirmed the post, and `saw` after
+   * it has shown the message. `kept` means that the room had this message when it was read at the end.
    */
   readonly type: 'post' | 'ack' | 'saw' | 'kept';
   readonly who: string;
@@ -28,7 +31,7 @@ export function violationsOf(history: History): string[] {
   return [...exactlyOnce(history, places), ...oneOrder(history, kept), ...realTimeOrder(history, places)];
 }
 
-/** The place of each message in the room. */
+/** The index of each message in the room, by text. */
 type Places = ReadonlyMap<string, number>;
 
 function* exactlyOnce(history: History, places: Places): Iterable<string> {
@@ -44,7 +47,7 @@ function* exactlyOnce(history: History, places: Places): Iterable<string> {
   if (past.ack.size === 0) yield 'empty: nothing was acknowledged';
 }
 
-/** Everybody saw exactly the messages of the room. Names only the first difference of each person. */
+/** Checks that everybody saw exactly the room's messages, in order. Reports only the first difference for each person. */
 function* oneOrder(history: History, kept: readonly string[]): Iterable<string> {
   const transcripts = new Map<string, string[]>();
   for (const { type, who, text } of history) {
@@ -57,7 +60,7 @@ function* oneOrder(history: History, kept: readonly string[]): Iterable<string> 
   }
 }
 
-/** A post comes after all messages that were acknowledged or seen before it, and after its author's earlier posts. */
+/** Checks that a post comes after all messages that were acknowledged or seen before it, and after its author's earlier posts. */
 function* realTimeOrder(history: History, places: Places): Iterable<string> {
   let known = { text: '', place: -1 };
   const lastPosts = new Map<string, typeof known>();

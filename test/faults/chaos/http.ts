@@ -1,4 +1,4 @@
-/** Programs at the gateway for HTTP, as careful ones are written: they send a request again until it has an answer. */
+/** Bots that use the gateway's HTTP API as a careful program would: they retry each request until it is answered. */
 import { randomUUID } from 'node:crypto';
 import { get, type IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,7 +6,7 @@ import { errorCode } from '../../../src/lib/files';
 import { JsonClient } from '../../support/harness/json-client';
 import type { Cluster } from './cluster';
 
-/** Shorter than most faults, so that a request is sent again while the first one still waits in the gateway. */
+/** The request timeout. It is shorter than most faults, so that a retry arrives while the first attempt still waits in the gateway. */
 const HANG_UP_MS = 1500;
 const RETRY_MS = 100;
 /** A reader disconnects after this many events, because faults alone would rarely make it resume. */
@@ -26,7 +26,7 @@ export class Programs {
     this.owner = new JsonClient(cluster.config, 'owner');
   }
 
-  /** @returns also the position at which it entered the room */
+  /** Creates a bot in a room. @returns its client, and the log position at which it joined */
   async add(nick: string, room: string): Promise<{ client: HttpClient; position: number }> {
     const { owner } = this;
     owner.write(JSON.stringify({ type: 'join', room }));
@@ -37,7 +37,7 @@ export class Programs {
     return { client, position: Number(position) };
   }
 
-  /** The bots need their owner no more. */
+  /** Disconnects the bots' owner, who is needed only to create them. */
   allAdded(): void {
     void this.owner.end();
   }
@@ -49,7 +49,7 @@ export class Programs {
 }
 
 export class HttpClient {
-  /** How many requests were sent again after a failure, and how often the reader went on. */
+  /** How many requests were retried after a failure, and how often the event stream was resumed. */
   resends = 0;
   resumptions = 0;
   private readonly authorization: string;
@@ -61,7 +61,7 @@ export class HttpClient {
     this.authorization = `Bearer ${token}`;
   }
 
-  /** @returns the first answer that is final */
+  /** Sends a command, and retries it until the answer is final. */
   async post(command: string, fields: object, key: string = randomUUID()): Promise<HttpResult> {
     const headers = { authorization: this.authorization, 'content-type': 'application/json', 'idempotency-key': key };
     for (; ; this.resends += 1) {
@@ -79,7 +79,7 @@ export class HttpClient {
     }
   }
 
-  /** All events after a position, without end. @throws Error if the gateway refuses */
+  /** Yields all events after a log position, reconnecting as needed. @throws Error if the gateway refuses the request */
   async *events(after: number): AsyncIterable<Readonly<Record<string, unknown>>> {
     for (let lastId = String(after); ; this.resumptions += 1) {
       const stream = await this.open(lastId);
@@ -112,7 +112,7 @@ function isPassing(status: number): boolean {
   return status === 429 || status === 503;
 }
 
-/** Until the stream ends or breaks. */
+/** Yields the lines of the stream until it ends or breaks. */
 async function* messagesOf(stream: IncomingMessage): AsyncIterable<string> {
   let rest = '';
   try {

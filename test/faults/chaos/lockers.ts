@@ -1,11 +1,11 @@
-/** Programs that compete for a lock through the gateway for HTTP, and the history of their requests (porcupine/locks.go). */
+/** Bots that compete for a lock over the HTTP API. Their requests are recorded, for porcupine/locks.go to check. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import type { HttpClient } from './http';
 import { pick } from './plan';
 import { PATIENCE_S, untilNone } from './tools';
 
-/** A request, from before it was first sent until after its answer. */
+/** One request, timed from just before its first attempt until just after its answer. */
 export interface LockRequest {
   /** `try` is a `lock` with `wait: false`. */
   readonly type: 'lock' | 'try' | 'renew' | 'unlock';
@@ -17,7 +17,7 @@ export interface LockRequest {
   readonly returnMs: number;
   /** Except for `unlock`: the fencing number if the claim holds the lock, and 0 if it waits. */
   readonly fence: number;
-  /** Of `renew` and `unlock`: the claim was not there. Of `try`: somebody else held the lock. */
+  /** For `renew` and `unlock`: the claim did not exist any more. For `try`: somebody else held the lock. */
   readonly isRefused: boolean;
   readonly isResent: boolean;
 }
@@ -28,8 +28,8 @@ type Claim = Pick<LockRequest, 'who' | 'lock' | 'claim' | 'leaseMs'>;
 const LEASES_MS = [1000, 2000, 4000];
 const MAX_PAUSE_MS = 700;
 /**
- * What a program does with its claims, in turn. `vanish`: it holds the lock and says no more, as if it had died. `oversleep`: it holds the lock,
- * and renews only when its lease is about to end, or has. `withdraw`: it leaves the queue at once. `try`: it does not join the queue.
+ * What a bot does with its successive claims. `vanish`: it takes the lock and goes silent, as if it had died. `oversleep`: it takes the
+ * lock, and renews it only just before or after the lease ends. `withdraw`: it leaves the queue at once. `try`: it never queues.
  */
 const PLANS = ['vanish', 'release', 'withdraw', 'release', 'oversleep', 'try', 'release'] as const;
 type Plan = (typeof PLANS)[number];
@@ -42,7 +42,7 @@ export class Lockers {
   private readonly stopping = new AbortController();
   private claims = 0;
   private grants = 0;
-  /** Grants of a lock whose last holder had vanished, and the locks that wait for one. */
+  /** How often a lock was granted after its holder had vanished. `deserted` has the locks that are still waiting for that. */
   private takeovers = 0;
   private readonly deserted = new Set<string>();
 
@@ -93,12 +93,12 @@ export class Lockers {
       ? renewAfter(claim.leaseMs + randomInt(random, -100, 200))
       : renewSoon());
     if (!isKept) return;
-    // Its fencing number must still be the same.
+    // Ask for the lock again, so that the checker sees whether the fencing number is still the same.
     await sendRequest('lock');
     await sendRequest('unlock');
   }
 
-  /** @returns false: it was cut short, as the run is over */
+  /** Sleeps. @returns false if the sleep was cut short because the run is over */
   private pause(ms: number): Promise<boolean> {
     return sleep(ms, true, { signal: this.stopping.signal }).catch(() => false);
   }

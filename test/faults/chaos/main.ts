@@ -1,4 +1,4 @@
-/** `npm run chaos`: finds out what this machine allows, starts `run.ts`, and cleans up after it. */
+/** `npm run chaos`: finds out which faults this machine supports, starts `run.ts`, and cleans up after it. */
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import { FAULTS } from './faults';
 import type { RunSettings } from './run';
 import { type Lacks, OWN_NAMESPACES, prepareTools } from './tools';
 
-/** The history is kept in memory. */
+/** The length of a run is limited because its whole history is kept in memory. */
 const MAX_MINUTES = 360;
 const MAX_SEED = 999_999_999;
 
@@ -59,7 +59,7 @@ function possibleFaults(lacks: Lacks): string[] {
   });
 }
 
-/** Runs it as a process group, in namespaces if possible, and kills the group at the end. @returns the exit status */
+/** Runs `run.ts` as a process group, in namespaces if possible, and kills the group at the end. @returns the exit status */
 async function runApart(settings: RunSettings): Promise<number> {
   const { folder, lacks } = settings;
   const node = [process.execPath, ...process.execArgv, path.join(__dirname, 'run.ts'), JSON.stringify(settings)];

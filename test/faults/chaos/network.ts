@@ -1,6 +1,7 @@
 /**
- * A network namespace for each host, joined by that of this process as their router. Faults are in the router, so a
- * sender learns of them no more than in a real network. People are at the router. Only for use below `OWN_NAMESPACES`.
+ * Gives each host its own network namespace, with this process's namespace as the router between them. Faults are injected in the router,
+ * so a sender learns no more of them than in a real network. The clients run at the router. This changes system settings, so use it only in
+ * a process that was started with `OWN_NAMESPACES`.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,22 +13,22 @@ const ROUTER = '10.0.0.1';
 export type Heal = () => Promise<unknown>;
 
 export class Network {
-  /** Hosts are named as their process. */
+  /** The hosts, each named after its process. */
   private readonly hosts: string[] = [];
 
   private constructor(private readonly badlink: string) {}
 
   static async create(badlink: string): Promise<Network> {
-    // The names of namespaces are kept there, and another run has the same names.
+    // Namespace names are kept in /run, and a parallel run uses the same names, so mount a private /run.
     await run('mount', ['-t', 'tmpfs', 'run', '/run']);
     writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
-    // Otherwise a cut would work in both directions.
+    // Turn off reverse path filtering, which would make a one-way cut work in both directions.
     for (const devices of ['all', 'default']) writeFileSync(`/proc/sys/net/ipv4/conf/${devices}/rp_filter`, '0');
     await ip(['link set lo up', `address add ${ROUTER} dev lo`]);
     return new Network(badlink);
   }
 
-  /** @returns its address */
+  /** Creates a host. @returns its IP address */
   async add(host: string): Promise<string> {
     this.hosts.push(host);
     const address = this.addressOf(host);
@@ -41,7 +42,7 @@ export class Network {
     return address;
   }
 
-  /** What to put before a command to run it on a host. */
+  /** The command prefix that runs a program on this host. */
   enter(host: string): string[] {
     return ['ip', 'netns', 'exec', host];
   }
@@ -85,7 +86,7 @@ export class Network {
 
 let lastPriority = 0;
 
-/** Each call has a priority of its own, as two faults may need the same rule. */
+/** Adds routing rules. Each call uses a new priority, because two faults may need the same rule and must remove it separately. */
 async function addRules(rules: readonly string[]): Promise<Heal> {
   lastPriority += 1;
   const own = rules.map((rule) => `priority ${lastPriority} ${rule}`);

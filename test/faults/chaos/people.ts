@@ -1,4 +1,4 @@
-/** People who talk in #lobby through windows, `--json`, IRC and HTTP, and the history of what they do and see. */
+/** Simulated users who talk in #lobby through the terminal window, `--json`, IRC and HTTP. All that they do and see is recorded. */
 import { randomUUID } from 'node:crypto';
 import { openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import type { HistoryEvent } from './history';
 import type { Programs } from './http';
 import { untilNone } from './tools';
 
-/** Some 17 posts a second. The pauses are prime, so that posts meet in ever new ways. */
+/** Together they post about 17 times a second. The pauses are prime numbers, so that the posts keep interleaving differently. */
 const PEOPLE = [
   { nick: 'json1', enter: withJson, pauseMs: 293 },
   { nick: 'json2', enter: withJson, pauseMs: 331 },
@@ -26,7 +26,7 @@ const PEOPLE = [
 ];
 /** A person stops posting while this many posts are unacknowledged. */
 const MAX_WAITING = 16;
-/** Added to posts with `--json`. A full disk shows only when a file has to grow, and a snapshot needs enough bytes. */
+/** Makes the posts of `--json` clients longer. A full disk is noticed only when a file grows, and snapshots need enough bytes. */
 const PADDING = ' and so on'.repeat(36);
 const READ_LINES_MS = 250;
 /** One in this many HTTP posts is resent despite its response, as if the response had been lost. */
@@ -82,7 +82,7 @@ export class People {
     private readonly fail: (why: string) => void,
   ) {}
 
-  /** They begin to post when all are in the room. */
+  /** Connects all users, who start posting once everybody is in the room. */
   async start(cluster: Cluster, programs: Programs): Promise<void> {
     const talkers = [];
     for (const { nick, enter, pauseMs } of PEOPLE) {
@@ -93,7 +93,7 @@ export class People {
     this.timers = talkers.map(({ person, pauseMs, say }) => setInterval(() => person.post(say), pauseMs));
   }
 
-  /** Until all that was posted so far is acknowledged, and everybody has seen as many messages. */
+  /** Waits until all posts so far are acknowledged, and everybody has seen at least that many messages. */
   untilServed(): Promise<void> {
     const posts = this.all.reduce((sum, person) => sum + person.posts, 0);
     const due = new Set(this.all.flatMap(({ waiting }) => [...waiting]));
@@ -126,8 +126,8 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
 }
 
 /**
- * The echo of a message is its acknowledgement. After a crash of the gateway the client reconnects, skips the replayed messages that
- * it has seen, and sends again those of its own that the replay lacks.
+ * An IRC user, for whom the echo of a message is its acknowledgement. After a gateway crash the client reconnects, skips the replayed
+ * messages that it has already seen, and resends those of its own that are missing from the replay.
  */
 async function withIrc(person: Person, cluster: Cluster): Promise<Say> {
   const { config, gatewayPort } = cluster;
@@ -158,7 +158,7 @@ async function withIrc(person: Person, cluster: Cluster): Promise<Say> {
   return say;
 }
 
-/** Requests have no order, so each post waits for the answer to the one before. */
+/** A user of the HTTP API. Concurrent requests are not ordered, so each post waits for the answer to the previous one. */
 async function withHttp(person: Person, _: Cluster, programs: Programs): Promise<Say> {
   const { client, position } = await programs.add(person.nick, 'lobby');
   const fail = (error: Error) => person.fail(error.message);
@@ -186,8 +186,8 @@ async function withHttp(person: Person, _: Cluster, programs: Programs): Promise
 }
 
 /**
- * A message on the screen without a mark is acknowledged. Messages can scroll by between two pictures, so they are also
- * written to a file as the window gets them (window-messages.js).
+ * A user of the terminal window. A message counts as acknowledged once it is on screen without a pending mark. Messages can scroll past
+ * between two frames, so they are also written to a file as the window receives them (window-messages.js).
  */
 async function withWindow(person: Person, { config, folder }: Cluster): Promise<Say> {
   const { nick, waiting } = person;
@@ -195,7 +195,7 @@ async function withWindow(person: Person, { config, folder }: Cluster): Promise<
   const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24, preload });
   window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
   await window.until(new RegExp(`${nick} has joined`));
-  // Each picture ends by restoring the cursor. Half a picture could have the start of one message before the text of another.
+  // Read the screen only when a frame is complete, which is when the cursor is restored. A partial frame could mix two messages.
   window.terminal.parser.registerEscHandler({ final: '8' }, () => {
     const screen = window.text;
     for (const text of waiting) if (screen.includes(`  ${nick}: ${text}`)) person.ack(text);

@@ -1,7 +1,7 @@
-/** Which faults come when, and whom they hit. Pure. */
+/** Decides the order of the faults and their victims, without side effects. An episode is one fault, or several overlapping ones. */
 import { type Random, randomInt } from '../../../src/lib/prng';
 
-/** What a fault hits. `server`: the leader or a follower. `cluster`: it happens alone. */
+/** What a fault hits. `server` means the leader or a follower. A `cluster` fault is never combined with another. */
 export type Scope = 'leader' | 'follower' | 'server' | 'balancer' | 'cluster';
 
 export interface Roles {
@@ -22,7 +22,7 @@ export function shuffled<Item>(random: Random, items: readonly Item[]): Item[] {
   return items.flatMap(() => left.splice(randomInt(random, 0, left.length), 1));
 }
 
-/** Without end, the candidates for each episode. Every fault comes alone once before any does again. */
+/** Yields the candidate faults of each episode, endlessly. Every fault occurs alone once before any is repeated alone. */
 export function* episodesOf<Fault extends { scope: Scope }>(
   random: Random,
   faults: readonly Fault[],
@@ -37,7 +37,7 @@ export function* episodesOf<Fault extends { scope: Scope }>(
   }
 }
 
-/** Gives candidates a victim each, as long as that hits at most f of 2f+1 servers and one balancer. */
+/** Assigns a victim to each candidate fault, as long as at most f of the 2f+1 servers and one balancer are hit. */
 export function aim<Fault extends { scope: Scope }>(
   random: Random,
   candidates: readonly Fault[],

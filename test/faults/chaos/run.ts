@@ -1,4 +1,4 @@
-/** One run, started by `main.ts`, which also ends all that it leaves running: episodes of faults, then the checks. */
+/** One chaos run: episodes of faults, and then the checks. `main.ts` starts it, and kills whatever it leaves running. */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,7 +24,7 @@ export interface RunSettings {
   readonly lacks: Lacks;
 }
 
-/** Faults of one episode begin within this time, so that one meets the recovery from another. */
+/** The faults of one episode start within this time, so that one fault can hit the recovery from another. */
 const STAGGER_MS = 1500;
 const SHOWN_VIOLATIONS = 20;
 const LOCKERS = ['locker1', 'locker2', 'locker3'];
@@ -39,7 +39,7 @@ const failed = new Promise<never>((_, reject) => {
 });
 const lockers = new Lockers((why) => fail(why));
 
-// The input ends if main.ts was killed. The first process of a namespace cannot kill itself.
+// Standard input closes if main.ts was killed. The exit is needed as well, because a namespace's first process cannot kill itself.
 process.stdin.resume().once('end', () => {
   process.kill(0, 'SIGKILL');
   process.exit(EXIT.failure);
@@ -92,7 +92,7 @@ async function talk(cluster: Cluster): Promise<void> {
   note(`HTTP: ${programs.summary()}`);
 }
 
-/** @returns the row of the table that it counts for */
+/** Injects the faults of one episode. @returns the name of the episode's row in the downtime table */
 async function cause(cluster: Cluster, candidates: readonly Fault[], random: Random): Promise<string> {
   const { leader } = cluster;
   const names = await Promise.all(

@@ -1,11 +1,11 @@
-/** What chaos needs of the machine, and ways to run programs and to wait. */
+/** Detects the tools that chaos runs need, and has helpers for running programs and for waiting. */
 import { execFile, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { findProgram } from '../../support/harness/browser';
 
-/** Options of `unshare`. Whatever runs below it leaves no process, device or mount behind, however it ends. */
+/** Options for `unshare`. A program that runs with them leaves no process, device or mount behind, however it ends. */
 export const OWN_NAMESPACES = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
 
 /** A timeout that is generous enough for a busy machine. */
@@ -14,7 +14,7 @@ export const PATIENCE_S = 120;
 /** Why each tool is unavailable here; undefined if it is available. */
 export type Lacks = Readonly<Record<'namespaces' | 'badlink' | 'porcupine', string | undefined>>;
 
-/** Tries each tool, and builds those in Go into the folder. */
+/** Checks which tools work on this machine, and builds the Go programs into the folder. */
 export function prepareTools(folder: string): Lacks {
   const inNamespaces = (script: string) => failureOf('unshare', [...OWN_NAMESPACES, 'sh', '-ec', script]);
   const trial = `mount -t tmpfs run /run; ip netns add one; ip link add name one type veth; ip rule add blackhole
@@ -27,7 +27,7 @@ export function prepareTools(folder: string): Lacks {
   };
 }
 
-/** @returns why it could not be built */
+/** Builds a Go program. @returns the reason if that failed */
 export function buildGo(name: string, folder: string): string | undefined {
   return failureOf('go', ['build', '-buildvcs=false', '-o', path.join(folder, name), `./${name}`]);
 }
@@ -38,7 +38,7 @@ function failureOf(program: string, args: readonly string[]): string | undefined
   return status === 0 ? undefined : `${program} failed: ${error?.message ?? `${stderr}`.trim().split('\n').at(-1)}`;
 }
 
-/** @returns what it printed. @throws Error with all that it printed, unless it exits with 0 */
+/** Runs a program. @returns its output @throws Error with its output, unless it exits with 0 */
 export async function run(program: string, args: readonly string[], input = ''): Promise<string> {
   const running = promisify(execFile)(program, args, { maxBuffer: Number.POSITIVE_INFINITY });
   running.child.stdin?.on('error', () => {}).end(input); // If it does not read, its status says why.

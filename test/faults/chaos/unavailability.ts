@@ -1,4 +1,4 @@
-/** How long people waited during each kind of fault. Pure. */
+/** Computes how long users had to wait during each kind of fault. */
 import { quantile } from '../../support/harness/figures';
 import type { History } from './history';
 
@@ -13,7 +13,7 @@ export interface Episode extends Unavailability {
   readonly kind: string;
 }
 
-/** @param history from the start of a fault until all that was posted during it is acknowledged */
+/** @param history the events from the start of a fault until all posts made during it are acknowledged */
 export function unavailabilityIn(history: History): Unavailability {
   const startMs = history[0]?.atMs ?? 0;
   const posted = new Set(history.filter(({ type }) => type === 'post').map(({ text }) => text));
@@ -34,7 +34,7 @@ export function unavailabilityIn(history: History): Unavailability {
   return { everybodyMs, somebodyMs };
 }
 
-/** In Markdown, a row for each kind. */
+/** A Markdown table with a row for each kind of fault. */
 export function tableOf(episodes: readonly Episode[]): string {
   const head = [
     'fault',

@@ -1,4 +1,4 @@
-/** Loaded before a window (`node --require`), it appends each message that the window is given to the file `lines` in its home. */
+/** Preloaded into a terminal window (`node --require`). Appends each message that it receives to the file `lines` in its home folder. */
 const { appendFileSync } = require('node:fs');
 const session = require('../../support/jest/bundled').fileWith('Client');
 

@@ -1,6 +1,6 @@
 /**
- * Loaded before a server (`node --require`), it adds to the time of day the milliseconds in the file WRONG_CLOCK_FILE. With
- * WRONG_CLOCK_MONOTONIC it adds them to the monotonic clock, too.
+ * Preloaded into a server (`node --require`) to skew its clock. It adds the milliseconds in the file WRONG_CLOCK_FILE to the wall clock,
+ * and also to the monotonic clock if WRONG_CLOCK_MONOTONIC is set.
  */
 const { readFileSync } = require('node:fs');
 

@@ -1,4 +1,4 @@
-/** Invents commands from their descriptions, with arguments that fit the scene. A new public command needs no change here. */
+/** Generates random commands from their schemas, with arguments that fit the test's chat. A new public command needs no change here. */
 import { type Command, GroupCommand } from '../../../src/chat/api/commands';
 import { Say } from '../../../src/chat/features/messages/messages';
 import { type Random, randomInt } from '../../../src/lib/prng';
@@ -18,11 +18,11 @@ export interface Names {
 
 type Choices = Readonly<Record<string, readonly unknown[]>>;
 
-/** There are few names, so that a name that was given up is soon taken by somebody else. */
+/** There are only a few names, so that a name that was given up is soon taken by somebody else. */
 const NICKS = ['bea', 'cat', 'dan', 'rob'];
 const ROOMS = ['dev', 'ops', 'lab', 'hub'];
 
-/** Values by the name of the field. */
+/** The values to choose from for each field name. */
 function usualChoices({ people, rooms }: Names): Choices {
   const index = [1, 1, 1, 2, 2, 3, 4, 5, 6];
   return {
@@ -43,7 +43,7 @@ function usualChoices({ people, rooms }: Names): Choices {
   };
 }
 
-/** Values for the fields that mean something else in one command. */
+/** The values for fields whose meaning in this command differs from the usual one. */
 function specialChoices(type: string): Choices {
   if (/-bot\b/.test(type)) return { nick: ['helper'] };
   const special: Readonly<Record<string, Choices>> = {

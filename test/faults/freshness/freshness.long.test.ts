@@ -1,9 +1,12 @@
-/** After any command, sleep, restart or failover, an open client shows what a fresh one shows. `shown.ts` says what is compared. */
+/**
+ * Tests that clients never show stale data: after any command, sleep, restart or failover, a client that stayed open must show the same as
+ * a newly opened one. shown.ts defines what is compared.
+ */
 import fc from 'fast-check';
 import { DESCRIPTIONS } from './commands';
 import { INCIDENTS, Scene, type Step } from './scene';
 
-/** Regressions. They share few sequences, because each sequence starts a cluster. */
+/** Regression cases. They are packed into a few sequences, because each sequence has to start a cluster. */
 const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
   'its user ignored the partner of the conversation on screen': [
     ['look', 132580],
@@ -49,7 +52,7 @@ const NEVER_APPLIED: Readonly<Record<string, string>> = {
 const FREQUENT = ['say', 'say', 'say', 'direct', 'edit', 'delete', 'react', 'join', 'leave', 'nick', ...INCIDENTS];
 const step = fc.tuple(fc.constantFrom(...DESCRIPTIONS.keys(), ...FREQUENT, ...FREQUENT), fc.nat(999_999));
 
-/** @returns the kinds of commands that were refused */
+/** Runs the steps, and compares open and fresh clients. @returns the kinds of commands that were refused */
 async function check(steps: readonly Step[], tries?: number) {
   const scene = new Scene(steps.some(([kind]) => kind === 'failover') ? 3 : 1);
   try {

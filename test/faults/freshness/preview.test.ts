@@ -15,7 +15,7 @@ import { PushRun } from '../simulator/push-run';
 import { LIMITS, say } from './scene';
 import { Window } from './window';
 
-test('a search result opens a preview, which stays current, closes when it is left or lost, and is joined by posting', async () => {
+test('a search result opens a room preview that stays current, closes when left or inaccessible, and is joined by posting', async () => {
   const sim = new PushRun(1, { ...planOf(1, { servers: 1, kinds: [] }), balancers: 1 }, LIMITS);
   sim.cluster.checksRounds = false;
   const ann = sim.enter('ann', FIRST_ADMIN.number);
@@ -58,7 +58,7 @@ test('a search result opens a preview, which stays current, closes when it is le
     await open();
     await annDoes({ type: 'set-room-option', room: 'studio', option: 'invite-only', on: true });
     await until(() => !findRoom(bea.model, 'studio')?.preview);
-    // Her next line must not go to another room.
+    // The room stays on screen as a placeholder, so that the user's next message cannot go to another room.
     expect(bea.model.current).toMatchObject({ name: 'studio', isPlaceholder: true, entries: { length: 0 } });
     await annDoes({ type: 'set-room-option', room: 'studio', option: 'invite-only', on: false });
     await open();

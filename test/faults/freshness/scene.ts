@@ -23,14 +23,14 @@ import { Window } from './window';
 const PEOPLE = ['ann', 'bea', 'gus', 'cat', 'dan'] as const;
 type Person = (typeof PEOPLE)[number];
 
-/** A given command and its sender; or a kind of command or of incident, and the seed of its details. */
+/** Either a specific command with its sender, or a kind of command or disruption with the seed from which its details are drawn. */
 export type Step = readonly [Person, Command] | readonly [kind: string, seed: number];
 export const INCIDENTS = ['sleep', 'restart', 'failover', 'look', 'wait', 'reopen'];
 
 const DEFAULTS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 /** Retention and erasure run often enough to happen within a sequence. */
 export const LIMITS = { ...DEFAULTS, server: { ...DEFAULTS.server, touchMs: 800, erasePauseMs: 1000 } };
-/** Longer than servers collect changes before they send them. */
+/** Longer than the time for which servers batch changes before they send them. */
 const SETTLE_MS = 1100;
 
 export const say = (room: string, text: string, reply = {}): Command => ({
@@ -44,7 +44,7 @@ export const say = (room: string, text: string, reply = {}): Command => ({
 const BEGINNING: readonly Step[] = [
   ...PEOPLE.flatMap((by) => ['dev', 'ops'].map((room): Step => [by, { type: 'join', room }])),
   ['ann', { type: 'join', room: 'lab' }],
-  // Bea finds these messages without being in their room. They take more than one page of results.
+  // Bea's search finds these messages although Bea is not in their room. They fill more than one page of results.
   ...Array.from({ length: 24 }, (): Step => ['ann', say('lab', 'a question')]),
   ['ann', { type: 'make-guest', who: 'gus', until: 0 }],
   ['ann', { type: 'invite-person', nick: 'invitee', code: code('invitee') }],
@@ -66,7 +66,7 @@ const BEGINNING: readonly Step[] = [
   ['cat', { type: 'add-webhook', nick: 'monitor', room: 'dev', renew: false, code: code('monitor') }],
 ];
 
-/** Only the model subscribes to these queries, and `shown.ts` compares them. */
+/** Queries that only the client model subscribes to. shown.ts compares their results. */
 const IN_MODEL = ['own-settings', 'branding', 'pins'];
 /** What a dialog can subscribe to: each public query that needs no arguments, or only a room or a username. */
 function dialogQueries(room: number): readonly QueryCall[] {
@@ -90,7 +90,7 @@ export class Scene {
     this.sessions = PEOPLE.map((nick, at) => this.run.enter(nick, FIRST_ADMIN.number + at));
   }
 
-  /** Afterwards each window has shown #ops, and has a thread of #dev open. The start of #ops is too old to be loaded. */
+  /** Sets up the chat. Each window then has shown #ops, whose start is too old to be loaded, and has a thread of #dev open. */
   async start(): Promise<void> {
     this.run.cluster.checksRounds = false;
     for (const step of BEGINNING) await this.take(step);
@@ -118,7 +118,11 @@ export class Scene {
     for (const index of this.run.cluster.indexes.values()) index.close();
   }
 
-  /** @param tries how many senders and arguments to try for a kind of command @returns false if all were refused */
+  /**
+   * Performs one step.
+   * @param tries how many senders and arguments to try for a kind of command
+   * @returns false if all attempts were refused
+   */
   async take([what, detail]: Step, tries = 8): Promise<boolean> {
     if (typeof detail !== 'number') {
       if (await this.send(this.sessions[PEOPLE.indexOf(what as Person)] as ChatSession, detail)) return true;
@@ -144,7 +148,7 @@ export class Scene {
     return isApplied;
   }
 
-  /** @returns what happened */
+  /** Causes a disruption, such as a restart or a failover. @returns a description for the failure report */
   private async cause(incident: string, random: Random): Promise<string> {
     const { cluster } = this.run;
     if (incident === 'wait') await this.wait(SETTLE_MS);
@@ -181,7 +185,7 @@ export class Scene {
     await this.wait(SETTLE_MS);
     const found: string[] = [];
     const windows = this.windows.filter(({ client }) => !client.state.ended);
-    // Opening a session makes the servers check all subscriptions, which would hide a stale one.
+    // Compare subscriptions first. Opening a fresh session makes the servers recheck them all, which would hide a stale one.
     for (const open of windows) {
       if ((await this.differencesInDialogs(open)).length === 0) continue;
       // Retention may have deleted messages just now.
@@ -240,7 +244,7 @@ export class Scene {
     return (await this.run.settled(Promise.all(comparing)))?.flat() ?? ['a query got no answer'];
   }
 
-  /** Draws repeatedly, because drawing a person fetches their profile. */
+  /** Renders each window several times, because rendering a person starts the fetch of their profile. */
   private async draw(windows: readonly Window[], shown: (model: ChatModel) => object): Promise<readonly object[]> {
     await this.untilIdle(windows);
     for (let count = 0; count < 2; count += 1) {

@@ -1,4 +1,4 @@
-/** What the terminal and the web app display of a model, by aspect. Only this file of the test reads the model's contents. */
+/** Extracts what the terminal and the web app would display from a client model. No other file of this test reads the model's contents. */
 
 import type { MessageEvent } from '../../../src/client/session/events';
 import { shownText } from '../../../src/client/text/events';
@@ -15,7 +15,10 @@ import { roomsBySection } from '../../../src/ui/settings';
 /** Clients load different amounts of history, so only a screenful is compared. */
 const SCREEN_MESSAGES = 30;
 
-/** A room from which the user was kicked stays open on purpose. So do a closed conversation and a deleted room that are on screen. */
+/**
+ * The rooms to compare. Left out are those that an open client keeps on purpose: a room from which the user was kicked, and a closed
+ * conversation or a deleted room that is still on screen.
+ */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
   const rooms = roomsBySection(model).filter((room) => !(room.isPlaceholder && room === model.current));
   return rooms.filter(({ name, isKicked, row }) => name && !isKicked && !row?.closed);
@@ -44,7 +47,7 @@ function shownCard({ profiles }: ChatModel, message: MessageEvent) {
   return [namedLabel(profiles, message.room), message.index, nameOf(profiles, message), shownText(message)];
 }
 
-/** @param hits the positions of the results to show, because a search finds no later messages */
+/** @param hits the log positions of the results to compare, because an open search does not pick up later messages */
 export function shownOfSearch(model: ChatModel, hits: readonly number[]) {
   const found = foundItems(model).filter(({ position }) => hits.includes(position));
   return Object.fromEntries(found.map((one) => [one.position, shownCard(model, one)]));

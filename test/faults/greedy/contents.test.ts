@@ -1,4 +1,7 @@
-/** Worst-case contents cause linear work, and a server does no more of it than the sender's budget allows. Steps are counted, not time. */
+/**
+ * Tests that worst-case message contents cause only linear work, and that a server does no more of it than the sender's budget allows. The
+ * tests count steps instead of measuring time.
+ */
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
 import { KeywordIndex } from '../../../src/chat/values/keywords';
@@ -14,7 +17,7 @@ import { LIMITS, ServerHarness, say } from '../../unit/server/harness';
 
 afterEach(() => jest.restoreAllMocks());
 
-/** How many map lookups and pattern tests `work` makes. Jest's spies would record each call, and use maps themselves. */
+/** Counts the map lookups and pattern tests in `work`. Jest's spies are unsuitable: they record each call, and use maps themselves. */
 function stepsOf(work: () => void): number {
   const [{ get, has }, { test }] = [Map.prototype, RegExp.prototype];
   let steps = 0;
@@ -89,7 +92,7 @@ test("repeated lookups of a person's direct message partners scan their conversa
 describe('a server with the default rates', () => {
   const [MAL, ANN] = [1, 2];
   const text = runOf('1', 8000);
-  /** How many such texts one person's burst pays for. The last one may overdraw it. */
+  /** How many such texts one person's burst budget covers. The last one may overdraw the budget. */
   const AFFORDED = Math.ceil(LIMITS.server.answerBytesAtOnce / (MATCHING_COST * text.length));
 
   function setUp() {

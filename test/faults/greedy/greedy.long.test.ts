@@ -1,4 +1,4 @@
-/** Greedy members, anonymous users and admins against the state machine, with all that they send in a moment in one round. */
+/** Tests the state machine's limits against abusive members, anonymous users and admins. Each burst that they send lands in one round. */
 
 import fc from 'fast-check';
 import { type Command, type Entry, GroupCommand } from '../../../src/chat/api/commands';
@@ -34,14 +34,14 @@ const SMALL: ChatLimits = {
   outcomesPerPerson: 48,
   roundWork: 4096,
 };
-/** The most work of one command or opening: an event in each room and conversation of a person. */
+/** The most work that one command or new session can cause: an event in each room and conversation of a person. */
 const COMMAND_WORK = 8192;
-/** What one report is charged in addition for the row of each of its alerts. */
+/** The extra work that a monitor's report is charged for storing each of its alerts. */
 const ALERT_WORK = 64;
 const PAUSES_MS = [0, 0, 0, 0, 500, 70_000, 11 * 60_000, 15 * 86_400_000];
 const DEVICES = [1, 2, 3, 4, 5].map((number) => keyFor(id(0x100 + number)));
 
-/** Five devices that open sessions as they like, and send bursts on them. The first is an admin, the last an anonymous user. */
+/** Five devices that open sessions at random, and send bursts of commands. The first is an admin, and the last an anonymous user. */
 class Crowd {
   readonly world = new World(SMALL);
   private readonly history = new History([], 0);
@@ -63,7 +63,7 @@ class Crowd {
     const { world } = this;
     world.timeMs += this.pick(PAUSES_MS);
     const wanted = Array.from({ length: randomInt(this.random, 1, 7) }, () => this.entry());
-    // Only what a server would decode is valid.
+    // Check that the generated entries are valid, by decoding them as a server would.
     const batch = decodeBatch(encodeBatch({ time: 0, monotonicTime: 0 }, wanted.map(encodeEntry)));
     expect(batch).toHaveProperty('entries.length', wanted.length);
     const before = world.runs.length;
@@ -158,7 +158,7 @@ test('whatever abusive members send, log rounds and state stay within their limi
 });
 
 test('after one member has exhausted all their quotas, others can still post, create a room and invite', () => {
-  // There is a place for Alice, Bob, his three invitees, his twelve bot names, and Carol.
+  // The limit on accounts leaves room for Alice, Bob, Bob's three invitees and twelve bot names, and Carol.
   const world = World.withTwo({ ...SMALL, people: 18, rooms: 50 });
   const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, maxBytes: 2000, others: () => ['alice'] });
   let session = BOB;
@@ -181,7 +181,7 @@ test('after one member has exhausted all their quotas, others can still post, cr
   expect(commands.flatMap((command) => verdicts(world.does(ALICE, command)))).toEqual(['ok', 'ok', 'ok', 'ok']);
 });
 
-test('a snapshot reads back however large the state is', async () => {
+test('a snapshot can be loaded again, however large the state is', async () => {
   const world = new World({ topicBytes: 65_536, sessions: 200, people: 200 });
   for (let number = 1; number <= 140; number += 1) {
     world.open(id(number), `n${number}`);

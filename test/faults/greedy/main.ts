@@ -1,4 +1,7 @@
-/** `npm run greedy`: one greedy member with bots and invitees, and eight calm ones, on three real servers, each of which is killed once. Needs Linux. */
+/**
+ * `npm run greedy`: tests fairness on three real servers, each of which is killed once. One abusive ("greedy") member floods the cluster,
+ * helped by its bots and invitees, while eight ordinary ("calm") members must still be served. Needs Linux.
+ */
 
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -21,15 +24,15 @@ import { CalmMember, GreedyMember, type Seat } from './members';
 
 const CALM = Array.from({ length: 8 }, (_, at) => `calm${'abcdefgh'[at]}`);
 const MAX_MB = 300;
-/** A calm member who waits longer is not being served. */
+/** The test fails if a calm member has to wait longer than this. */
 const MAX_WAIT_MS = 10_000;
 const POST_MS = 250;
 /** Each calm member creates a room and an invitation once per this many posts. */
 const SHARE_EVERY = 40;
 const BURST_MS = 20;
-/** For how long the calm members post alone, to find their usual time. */
+/** How long the calm members post alone at first, to measure their normal latency. */
 const ALONE_MS = 15_000;
-/** How many times its usual time the median post may take. */
+/** The factor by which the median latency of a post may exceed the normal one. */
 const MAX_SLOWDOWN = 2;
 
 const flags = new Command('greedy')
@@ -61,7 +64,7 @@ async function run(): Promise<void> {
   }, POST_MS);
   await sleep(ALONE_MS);
   const usualMs = quantilesOf(calm.flatMap((one) => one.waitsMs.splice(0)))[0];
-  // A process of its own, with a low priority. Its work stands for that of another machine, and must not delay the calm members.
+  // The greedy member runs in a low-priority process. It stands for another machine, so its own work must not delay the calm members.
   const greedy = fork(__filename, ['--member', cluster.config, ...options]);
   setPriority(greedy.pid as number, constants.priority.PRIORITY_LOW);
   try {

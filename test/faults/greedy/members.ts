@@ -1,4 +1,7 @@
-/** A greedy member, and a calm one who must not suffer from it. Both are real clients, in the simulator or on a real cluster. */
+/**
+ * An abusive ("greedy") member who floods the cluster, and an ordinary ("calm") member who must not suffer from that. Both are real
+ * clients, and run in the simulator or against a real cluster.
+ */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { MAX_KEEP_MS } from '../../../src/chat/values/limits';
@@ -15,22 +18,22 @@ import { Greed, type Holdings } from '../../support/greedy/greed';
 import { person } from '../../support/people';
 
 const KEPT_NICKS = 100;
-/** Where its bots start. */
+/** The room in which the greedy member's bots start. */
 const HOME = 'greed';
-/** The first key number of the accounts that it makes. */
+/** The number of the first test key for the accounts that the greedy member creates. */
 const FIRST_ACCOUNT = 20_000;
-/** How likely a session replaces its subscriptions when it acts. */
+/** The probability that a session replaces its subscriptions each time that it acts. */
 const RESUBSCRIBING = 0.2;
 const CALM_FILE_BYTES = 2000;
-/** Ends the id of a calm member's post that has an idempotency key. */
+/** The suffix of the ID of a calm member's post that has an idempotency key. */
 const KEYED = ' keyed';
 
-/** What a greedy member and all accounts below it have in common. */
+/** Counters that a greedy member shares with its bots and invitees. */
 class Tally {
   /** Commands that got an outcome. */
   applied = 0;
   refused = 0;
-  /** Accounts that were asked for, and those that were made. */
+  /** How many accounts were requested, and how many were created. */
   requested = 0;
   made = 0;
 }
@@ -47,31 +50,31 @@ export interface Seat {
 }
 
 export interface Appetite {
-  /** How likely it sends a file each time that it acts, and its size. By default always, and the largest. */
+  /** The probability of uploading a file in each action, and its size. The default is always, with the largest allowed size. */
   readonly files?: { readonly chance: number; readonly bytes: number };
   readonly random: Random;
   readonly sessions: number;
-  /** How many bots it makes, and how many people it invites. Each is greedy too, in one session. Every second invitee is a guest. */
+  /** How many bots to create and people to invite. Each of them is greedy too, with one session. Every second invitee is a guest. */
   readonly accounts: { readonly bots: number; readonly invitees: number };
-  /** Commands in one burst, at most. */
+  /** The most commands in one burst. */
   readonly burst: number;
   /** How many queries each session subscribes to. */
   readonly subscriptions: number;
-  /** The longest text, bytes. */
+  /** The length of the longest text, in bytes. */
   readonly maxBytes: number;
-  /** The nicks of those whom it bothers. */
+  /** The nicks of the people at whom the greedy member aims its commands. */
   readonly others: readonly string[];
 }
 
 export class GreedyMember {
   private readonly accounts: GreedyMember[] = [];
-  /** The seats of the accounts that it has asked for, by the id of the command; undefined until it first acts. */
+  /** The settings of the accounts that this member has requested, by command ID; undefined until it first acts. */
   private wanted: Map<string, Seat> | undefined;
   private readonly clients: Client[];
   private readonly greed: Greed;
   /** The member's rooms, according to the events received so far. */
   private rooms = new Set<string>();
-  /** The latest nicks that it has taken, or has tried to invite. */
+  /** The latest nicks that this member has taken or tried to invite. */
   private nicks: readonly string[] = [];
   private consumers: Holdings['consumers'] = [];
 
@@ -90,7 +93,7 @@ export class GreedyMember {
     this.clients = Array.from({ length: sessions }, (_, at) => this.connect(at));
   }
 
-  /** Each session that waits for nothing sends a burst and a file, asks for much, and now and then subscribes anew. */
+  /** Makes each idle session send a burst of commands, a file and large queries, and sometimes replace its subscriptions. */
   act(): void {
     const { random, burst } = this.appetite;
     this.wanted ??= this.queryAccounts();
@@ -127,14 +130,14 @@ export class GreedyMember {
             : [],
         ),
       );
-      // A client that posted these like other commands would repeat them in each new session, and do nothing else.
+      // Close the session instead of posting such a command. The client would resend it in every new session, and do nothing else.
       const end = commands.findIndex(({ type }) => type === 'close' || type === 'depart');
       for (const command of end < 0 ? commands : commands.slice(0, end)) client.post(command, 'greedy');
       if (end >= 0) client.close();
     }
   }
 
-  /** Tries to create one room more than its share, which random bursts do not reach in a short run. */
+  /** Tries to create one room more than the quota allows. Random bursts do not reach that limit in a short run. */
   exceedRoomShare(): void {
     const client = this.clients[0] as Client;
     for (let count = 0; count <= this.seat.config.limits.chat.foundedPerPerson; count += 1) {
@@ -192,7 +195,7 @@ export class GreedyMember {
     this.nicks = [...this.nicks, ...nicks].slice(-KEPT_NICKS);
   }
 
-  /** A session that ends, for instance by its own command, is replaced. */
+  /** Opens a session, and replaces it whenever it ends, for example through one of its own commands. */
   private connect(at: number): Client {
     const client = clientOf(this.seat, this.appetite.maxBytes, (event) => {
       if (event.type === 'ack') this.onAck(event.id);
@@ -210,14 +213,14 @@ export class GreedyMember {
 }
 
 export class CalmMember {
-  /** How long each command waited, milliseconds. */
+  /** The latency of each command, in milliseconds. */
   readonly waitsMs: number[] = [];
   private readonly client: Client;
   private sent = 0;
   /** The position of the post with its idempotency key, once that is confirmed. */
   private keyedPosition: number | undefined;
 
-  /** @param onRefused gets what went wrong */
+  /** @param onRefused called with a description if a command is refused */
   constructor(
     private readonly seat: Seat,
     onRefused: (what: string) => void,
@@ -234,7 +237,7 @@ export class CalmMember {
     this.post({ type: 'join', room: 'calm' });
   }
 
-  /** Whether all that it did has an outcome. */
+  /** Whether all commands and uploads of this member have an outcome. */
   get isServed(): boolean {
     return this.client.state.unconfirmed === 0 && this.client.transfers.size === 0;
   }

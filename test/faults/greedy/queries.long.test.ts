@@ -1,4 +1,4 @@
-/** Greedy readers against a server: queries and subscriptions that take much work, and whose answers are small or unchanged. */
+/** Tests a server against abusive readers, whose queries and subscriptions cost much work but have small or unchanged results. */
 
 import type { Command } from '../../../src/chat/api/commands';
 import { PUBLIC_QUERIES, QUERIES, type QueryCall, queryOf } from '../../../src/chat/api/queries';
@@ -16,14 +16,14 @@ const HALL = 'announcements';
 const MEMBERS = 100;
 /** A sixteenth of the usual budget, which keeps the tests quick. */
 const SMALL_BUDGET = { answerBytesPerSec: 1024 * 1024, answerBytesAtOnce: 128 * 1024 };
-/** With the usual budget that is 12,800 profiles, which take about a tenth of a second. */
+/** The most profile rows per second under the small budget. The usual budget allows 12,800, which take about a tenth of a second. */
 const ROWS_PER_SECOND = 800;
 
 const lettersOf = (number: number, alphabet = 'abcdefghjk') =>
   `${number}`.replace(/\d/g, (digit) => alphabet[Number(digit)] as string);
 const times = <Item>(length: number, make: (at: number) => Item) => Array.from({ length }, (_, at) => make(at));
 
-/** Ann, who is the admin, Mal and Cat are in the hall. */
+/** A server with three people in the room "hall": the admin Ann, the abusive member Mal, and the ordinary member Cat. */
 class Scene extends ServerHarness {
   private readonly sent = new Map<number, number>();
   private readonly digests = new Map<string, number>();
@@ -78,7 +78,7 @@ class Scene extends ServerHarness {
     while (!this.told.slice(from).some(({ message }) => 'id' in message && message.id === id)) this.pass(10);
   }
 
-  /** How often something can be done in a second, once the burst is used up. */
+  /** How often per second `act` can be done once the burst budget is used up. */
   rateOf(act: () => void): number {
     const during = (ms: number) => {
       let count = 0;
@@ -165,7 +165,7 @@ test("one member's subscriptions to the shared lists of many large rooms do not 
     MAL,
     rooms.flatMap((room) => spellings.map((capped) => queryOf('names', { room, capped }))),
   );
-  // Only a sweep finds that these rows have changed. Mal subscribes to the second query too.
+  // Only the periodic sweep notices changes to these queries' rows. The abusive member subscribes to the second query too.
   const calls = [queryOf('settings', { room: HALL }), queryOf('names', { room: 'room15', capped: true })];
   scene.subscribe(CAT, calls);
   const delays = calls.map(({ what }, at) => {

@@ -1,7 +1,7 @@
 /** What `npm run model-check` runs. Each bound and flaw is a macro of paxos.pml: `newBallots` is NEW_BALLOTS. */
 
 export const DEFAULT_BOUNDS = {
-  /** How many ballots the first members have, and those after the change. Without `newBallots` there is no change. */
+  /** How many ballots the initial members may use, and how many the members after a change. With no `newBallots`, there is no change. */
   ballots: 2,
   newBallots: 0,
   rounds: 1,
@@ -12,26 +12,26 @@ export const DEFAULT_BOUNDS = {
   rollbacks: 0,
   /** How often a server restarts without one of its committed rounds. */
   damages: 0,
-  /** The servers that may lose their disks. Server 1 is the lowest bit. */
+  /** A bit mask of the servers that may lose their disks. Server 1 is the lowest bit. */
   faulty: 0,
-  /** The servers that may be damaged. */
+  /** A bit mask of the servers whose journals may be damaged. */
   damaged: 0b1111,
   /** The servers that may take ballot 1. One is enough for each group of interchangeable servers. */
   firstCandidates: 0b011,
-  /** 1: one reply at a time may be delayed. */
+  /** If 1, one reply at a time may be delayed. */
   late: 0,
-  /** 1: replies may reach a later process of the server that asked. */
+  /** If 1, a reply may still arrive after the server that asked has restarted. */
   outliving: 0,
-  /** 1: the first members propose nothing but the change. */
+  /** If 1, the initial members propose nothing but the membership change. */
   onlyChange: 0,
   /** No disk is lost before this many votes. Random runs would otherwise use up their faults at once. */
   votesBeforeLoss: 0,
-  /** See the head of paxos.pml. */
+  /** If 1, two kinds of steps that make up most of the states are left out. See PRUNED at the top of paxos.pml. */
   pruned: 1,
 };
 export type Bounds = Partial<typeof DEFAULT_BOUNDS>;
 
-/** A situation that a search must reach, lest it pass because nothing happens. They are defined at the end of paxos.pml. */
+/** A situation that a search must reach, so that it cannot pass just because nothing happens. The end of paxos.pml defines them. */
 type Witness = 'adopted' | 'gap' | 'recovered' | 'outdated' | 'trusted' | 'joined' | 'repaired' | 'two-faulty';
 
 export interface Search {
@@ -73,7 +73,7 @@ export const SEARCHES: Readonly<Record<string, Search>> = {
   'change-damage': { bounds: { ...CHANGE, damages: 1 }, witnesses: ['joined', 'repaired'] },
 };
 
-/** Mutants of test/faults/simulator/mutants.ts that paxos.pml has as well. Each must break agreement under the allowed faults. */
+/** The mutants of test/faults/simulator/mutants.ts that paxos.pml also models. Each must break agreement under the allowed faults. */
 export const PLANTED_BUGS: Readonly<Record<string, Bounds>> = {
   'accepts-below-its-promise': {},
   'crash-vector-ignored': WIPE,
@@ -93,7 +93,10 @@ export const EXCEPTIONS: Readonly<Record<string, Bounds>> = {
 
 const WIDE = { rounds: 2, incarnations: 7, damages: 3, late: 1, outliving: 1, pruned: 0, firstCandidates: 0b111 };
 
-/** Bounds that are too wide to search. In random runs within them, the real code must be in the model's state after each step. */
+/**
+ * Bounds that are too wide for an exhaustive search. They are used for random runs, in which the real code must match the model's state
+ * after each step.
+ */
 export const WALKS: readonly Bounds[] = [
   { ...WIDE, ballots: 5, faulty: 0b111, restarts: 2, wipes: 1, rollbacks: 2 },
   { ...WIDE, ballots: 3, newBallots: 3, faulty: 0b1111, wipes: 2 },

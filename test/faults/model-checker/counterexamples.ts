@@ -1,4 +1,4 @@
-/** Ties the checker's counterexamples to the real code. */
+/** Replays the model checker's counterexamples on the real code. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

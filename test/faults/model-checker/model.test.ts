@@ -1,4 +1,4 @@
-/** What can be checked without Spin. `npm run model-check` runs the searches. */
+/** The tests of the model that do not need Spin. `npm run model-check` runs the searches. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EXCEPTIONS, PLANTED_BUGS, SEARCHES } from './configurations';
@@ -8,7 +8,7 @@ import { statesOf } from './spin';
 
 const scenarioOf = (flaw: string) => readFileSync(pathOf(flaw), 'utf8');
 
-test.each(Object.keys(PLANTED_BUGS))('the counterexample of %s breaks real replicas only with that bug', (bug) => {
+test.each(Object.keys(PLANTED_BUGS))("the model's counterexample for the planted bug %s breaks real replicas only if they have that bug", (bug) => {
   checkCounterexample(bug, scenarioOf(bug));
 });
 
@@ -16,7 +16,7 @@ test.each(Object.keys(EXCEPTIONS))('the fault %s breaks real replicas, and the s
   checkCounterexample(fault, scenarioOf(fault));
 });
 
-test('a replay reports a step after which the code is not in the state of the model', () => {
+test("replaying a model run reports the step after which the real code's state differs from the model's", () => {
   expect(replay(scenarioOf('an-older-copy-is-not-noticed')).differences[0]).toMatch(
     /=> voter.*the code has: (starting|outdated)/,
   );
@@ -35,7 +35,7 @@ test.each([
 describe("the verifier's output", () => {
   const passed = 'witness gap\nState-vector 276 byte, depth reached 202, errors: 0\n    49926 states, stored\n';
 
-  test('gives the number of states of a complete search', () => {
+  test('gives the number of states if the search was complete', () => {
     expect(statesOf(passed, ['gap'])).toBe(49_926);
   });
 
@@ -50,7 +50,7 @@ describe("the verifier's output", () => {
   });
 });
 
-test('the page on safety has a row for each search, and no other', () => {
+test('the safety documentation has a table row for each model search, and for nothing else', () => {
   const page = readFileSync(join(__dirname, '../../../docs/explanation/safety.md'), 'utf8');
   expect([...page.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, name]) => name)).toEqual(Object.keys(SEARCHES));
 });

@@ -41,7 +41,7 @@ const LIMITS = { ...DEFAULT_PAXOS_LIMITS, batchBytes: 1 };
 export interface Outcome {
   /** Whether all servers committed the same value in each round. */
   readonly agrees: boolean;
-  /** Whether all faults were within allowed-faults.ts. */
+  /** Whether allowed-faults.ts permits all faults of the run. */
   readonly isAllowed: boolean;
   /** The steps after which the real state was not the model's. */
   readonly differences: readonly string[];
@@ -85,7 +85,7 @@ class Run {
   agrees = true;
   isAllowed = true;
   private readonly servers: readonly Server[];
-  /** The latest message of each name. */
+  /** The latest message that was sent under each name, such as `Recover 1 2 0`. */
   private readonly network = new Map<string, Sent>();
   private readonly chosen = new Map<number, string>();
   private reply: Sent | undefined;
@@ -246,13 +246,13 @@ class Run {
   }
 
   private deliverVotes(server: Server, names: readonly string[]): void {
-    // A pruned model does not always count votes, and a run without its planted bug may have other vectors.
+    // Fall back to shorter names: a pruned model does not always count votes, and without the planted bug the vectors may differ.
     const find = (name: string) =>
       [5, 4, 3].map((fields) => this.network.get(name.split('/').slice(0, fields).join('/'))).find(Boolean);
     const votes = names.flatMap((name) => find(name) ?? []);
     for (const { from, message } of votes)
       this.deliver(server, { from, message: names.length > 1 ? message : { ...(message as Accepted), rounds: [] } });
-    // The model has no tally, so a vote that made no majority must not complete one later.
+    // The model keeps no tally, so clear the real one: a vote that made no majority now must not complete one later.
     server.replica.learner.onIncarnations(OLD_MEMBERS.map(() => Number.POSITIVE_INFINITY));
   }
 
@@ -267,7 +267,7 @@ class Run {
     if (!reply) return;
     const { from, message } = reply;
     if (message.type !== 'RecoverReply') return this.deliver(server, reply);
-    // The model has no pages. The code would ignore this reply if it has asked for a later page since.
+    // The model has no paging. The code would ignore this reply if it had since asked for a later page, so adjust the reply to match.
     const request = this.network.get(`Recover ${server.id} ${from} ${message.incarnation}`)?.message as Recover;
     this.deliver(server, { from, message: { ...message, from: request.from } });
   }
@@ -275,7 +275,7 @@ class Run {
   private deliver(server: Server, sent: Sent | undefined): void {
     this.reply = undefined;
     if (!sent) return;
-    // In the model a server may fetch a value that only it had committed, before it lost its disk.
+    // In the model, a server may fetch a value that it alone had committed before it lost its disk. Pretend that a peer sent it.
     const isOwn = sent.message.type === 'Values' && sent.from === server.id;
     const from = isOwn ? (server.replica.context.membership.peers[0] as number) : sent.from;
     this.carry(server, server.replica.step(from, sent.message, NOW_MS, 1));

@@ -24,7 +24,11 @@ export function search({ bounds, witnesses }: Search): number {
   });
 }
 
-/** Reads the verifier's output. It reports "errors: 0" and exits with 0 even if it gave up. @throws unless the search passed */
+/**
+ * Parses the verifier's output, which says "errors: 0" even if the search gave up.
+ * @returns the number of states
+ * @throws unless the search was complete and found no error
+ */
 export function statesOf(output: string, witnesses: readonly string[]): number {
   const states = /(\S+) states, stored/.exec(output)?.[1];
   const gaveUp = /Search not completed|search depth too small|MEMLIM|out of memory|Interrupted/.test(output);
@@ -50,7 +54,7 @@ export function counterexample(flaw: string, bounds: Bounds): string {
 export function walk(bounds: Bounds, seed: number): string {
   const flags = ['-T', '-B', `-n${seed}`, `-u${WALK_STATEMENTS}`];
   const output = inFolder((run) => run('spin', ...macrosOf(bounds, []), ...flags, MODEL));
-  // The limit may fall into the middle of the last step.
+  // Drop the last line, because the statement limit may have cut the last step short.
   return scenarioOf(bounds, output).replace(/.*\n$/, '');
 }
 

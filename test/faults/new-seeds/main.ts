@@ -1,13 +1,15 @@
-/** `npm run search`: looks for faults with new seeds, for as long as it is given. CI has fixed seeds, so it finds no old ones. */
+/**
+ * `npm run search`: looks for bugs with new random seeds, for a given time. CI uses fixed seeds, so it misses bugs that these never hit.
+ */
 import { randomInt } from 'node:crypto';
 import { constants } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { EXIT } from '../../../src/lib/exit';
 import { type Finding, PARTS } from './parts';
 
-/** Leaves room for the seeds after it: the simulator takes nine digits. */
+/** The simulator takes seeds of up to nine digits, and a search counts upwards from its first seed. */
 const MAX_SEED = 900_000_000;
-/** Chaos keeps its history in memory. */
+/** The length of a search is limited because the chaos run keeps its history in memory. */
 const MAX_MINUTES = 1440;
 
 const flags = new Command('search')
@@ -20,7 +22,7 @@ const flags = new Command('search')
   .parse()
   .opts<{ minutes: number; seed?: number; only?: string[] }>();
 
-// So that the programs which it has started are ended, too.
+// Exit normally on a signal, so that the exit handlers stop the child processes too.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(signal, () => process.exit(128 + constants.signals[signal]));
 }
@@ -32,7 +34,7 @@ async function main(): Promise<number> {
   const parts = PARTS.filter(({ name }) => only?.includes(name) ?? true);
   const findings: Finding[] = [];
   for (const [at, { name, share, search }] of parts.entries()) {
-    // Time that a part does not need goes to those after it.
+    // Time that one stage does not use goes to the later stages.
     const shares = parts.slice(at).reduce((sum, part) => sum + part.share, 0);
     const forMs = Math.max(0, Math.floor(((60_000 * minutes - performance.now()) * share) / shares));
     console.log(`\n== ${name}, for up to ${Math.round(forMs / 1000)} s`);

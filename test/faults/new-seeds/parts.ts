@@ -20,7 +20,7 @@ export interface Finding {
 interface Turn {
   readonly seed: number;
   readonly forMs: number;
-  /** Aborts when that time is over. */
+  /** Aborts when the stage's time is over. */
   readonly signal: AbortSignal;
 }
 
@@ -41,7 +41,7 @@ const ROOT = path.resolve(__dirname, '../../..');
 const JEST = require.resolve('jest/bin/jest');
 /** Property tests try this multiple of the cases that they try in CI. */
 const TIMES = 4;
-/** Chaos needs this long to start, to get over its last fault, and to check. */
+/** The extra time that a chaos run needs to start, to recover from its last fault, and to check its history. */
 const CHAOS_EXTRA_MS = 45_000;
 
 async function chaos({ seed, forMs, signal }: Turn): Promise<readonly Finding[]> {
@@ -61,7 +61,7 @@ async function chaos({ seed, forMs, signal }: Turn): Promise<readonly Finding[]>
   return [{ what, again: `npm run chaos -- ${options}`, keep: 'write its last faults down as a test in test/e2e' }];
 }
 
-/** With the same seeds each time: a bug that is missed then says that the simulator has got worse. */
+/** Checks that the simulator finds the planted bugs. The seeds are always the same, so a miss means that the simulator got worse. */
 async function planted({ seed, signal }: Turn): Promise<readonly Finding[]> {
   const shrinking = await shrinks(signal);
   const names = shuffled(mutants, seed).map(({ name }) => name);
@@ -76,7 +76,7 @@ async function planted({ seed, signal }: Turn): Promise<readonly Finding[]> {
   return [...shrinking, ...findings];
 }
 
-/** The run that shows a planted bug has to become a short one. */
+/** Checks that the simulator can shrink a run that shows a planted bug. */
 async function shrinks(signal: AbortSignal): Promise<readonly Finding[]> {
   const pattern = '**/new-seeds/shrinking.ts';
   const { status, output } = await node([JEST, '--testMatch', pattern], signal);
@@ -88,7 +88,7 @@ async function shrinks(signal: AbortSignal): Promise<readonly Finding[]> {
   ];
 }
 
-/** Each test file with random cases, and all of them again with the next seeds. */
+/** Runs each test file that has random cases, and then all of them again with the next seeds. */
 async function tests({ seed, signal }: Turn): Promise<readonly Finding[]> {
   const listed = await node([JEST, '--listTests', '--findRelatedTests', 'test/support/seeds.ts'], signal);
   const paths = listed.output.split('\n').filter((line) => line.startsWith(ROOT));
@@ -98,7 +98,7 @@ async function tests({ seed, signal }: Turn): Promise<readonly Finding[]> {
   const runSome = async () => {
     while (!signal.aborted && files.length > 0) {
       const file = files[begun % files.length] as string;
-      // Far apart, as some tests take many seeds in a row.
+      // The seeds of successive passes are far apart, because some tests use many consecutive seeds.
       const env = { SYNOD_SEED: `${seed + 10_000 * Math.floor(begun / files.length)}`, SYNOD_RUNS: `${TIMES}` };
       begun += 1;
       const args = ['--testTimeout', `${TIMES * 60_000}`, file];
@@ -140,7 +140,7 @@ async function simulator({ seed, signal }: Turn): Promise<readonly Finding[]> {
   }));
 }
 
-/** Runs Node in the project's folder. @returns what it printed; and its exit status, unless its time ran out */
+/** Runs Node in the project's folder. @returns its output, and its exit status unless its time ran out */
 async function node(args: readonly string[], signal: AbortSignal, env: NodeJS.ProcessEnv = {}) {
   const child = spawn(process.execPath, args, { cwd: ROOT, env: { ...process.env, ...env } });
   let output = '';
@@ -158,7 +158,7 @@ async function node(args: readonly string[], signal: AbortSignal, env: NodeJS.Pr
   return { output, status: child.killed ? undefined : ((code as number | null) ?? 1) };
 }
 
-/** So that short searches do not all try the same few. */
+/** Shuffles the items, so that short searches do not all try the same first few. */
 function shuffled<Item>(items: readonly Item[], seed: number): readonly Item[] {
   const random = seededRandom(seed);
   const rest = [...items];

@@ -3,7 +3,7 @@
 // Command badlink delays and loses the packets that are routed into a TUN device, and gives the others back to the
 // kernel. It stands in for netem, which the kernels of many virtual machines lack.
 //
-// It prints a line when the device is there, and ends with its input.
+// It prints a line once the device exists, and exits when its standard input is closed.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 const (
 	packetBytes  = 1500
 	queuePackets = 10000
-	// A line with a rate drops the packets that would wait longer than this, as a router does.
+	// A rate-limited link drops the packets that would queue for longer than this, as a router does.
 	longestWait = 200 * time.Millisecond
 )
 

@@ -11,44 +11,45 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// A request and its answer, as ../lockers.ts records them. A client has one under way at a time.
+// A request and its answer, as ../lockers.ts records them. A client has only one request in flight at a time.
 type request struct {
 	Type, Who, Lock, Claim    string
 	LeaseMs, CallMs, ReturnMs float64
-	// Of "lock" and "renew": the fencing number if the claim holds the lock, and 0 if it waits.
+	// For "lock" and "renew": the fencing number if the claim holds the lock, and 0 if it waits.
 	Fence int64
-	// Of "renew" and "unlock": the claim was not there. Of "try": somebody else held the lock.
+	// For "renew" and "unlock": the claim did not exist any more. For "try": somebody else held the lock.
 	IsRefused bool
-	// It was sent more than once.
+	// Whether the request was sent more than once.
 	IsResent bool
-	// One bit, which stands for the client.
+	// A mask with the one bit that identifies the client.
 	client uint64
 }
 
-// The gateway answers "lock", "try" and "renew" with what it reads afterwards. So each is two operations: itself, and then this one.
+// The gateway applies "lock", "try" and "renew", and then reads the lock's state for its answer. So each of them is modelled as two
+// operations: the request itself, and then a "look".
 const look = "look"
 
 type claim struct {
 	id string
-	// Its client counts on it until then: the lease, from before the last request that began or renewed it.
+	// The client relies on the claim until this time: one lease after it sent the last request that created or renewed it.
 	safeUntilMs float64
 }
 
 type lock struct {
-	// The first one holds the lock.
+	// The queue of claims. The first one holds the lock.
 	claims []claim
 	// The greatest fencing number that was seen, and whether it is that of the present holder.
 	fence      int64
 	isOfHolder bool
 	// The clients whose request has happened, and whose "look" has not.
 	looking uint64
-	// A refused "try" does not use up its key. So an earlier copy of it may still come, and take the lock while it is free.
+	// A refused "try" does not use up its idempotency key, so an earlier copy of it may still arrive and take the free lock.
 	hasLateCopy bool
-	// Nothing that follows can have happened before this time.
+	// The earliest time at which any later operation can have happened.
 	nowMs float64
 }
 
-// Nobody sees a lease end. So before each operation, any claim may have ended whose lease can be over by then.
+// No client observes the end of a lease. So before each operation, any claim whose lease could be over may have expired.
 var lockModel = porcupine.NondeterministicModel{
 	Init: func() []any { return []any{lock{claims: []claim{}}} },
 	Step: func(state, input, _ any) (next []any) {
@@ -65,7 +66,7 @@ var lockModel = porcupine.NondeterministicModel{
 	Equal: reflect.DeepEqual,
 }
 
-// All that the lock can be, if claims from this place on may run out until that time.
+// Returns all possible states of the lock, if the claims from index `from` on may expire up to the time `untilMs`.
 func (l lock) afterExpiries(from int, untilMs float64) []lock {
 	all := []lock{l}
 	if l.hasLateCopy && len(l.claims) == 0 {
@@ -83,7 +84,7 @@ func (l lock) afterExpiries(from int, untilMs float64) []lock {
 	return all
 }
 
-// Returns the lock after a request, and whether that can have got its answer.
+// Returns the lock's state after a request, and whether the recorded answer is possible.
 func (l lock) after(asked request) (lock, bool) {
 	at := l.placeOf(asked.Claim)
 	fresh := claim{asked.Claim, asked.CallMs + asked.LeaseMs}
@@ -137,7 +138,7 @@ func (l lock) without(at int) lock {
 	return l
 }
 
-// Locks have nothing to do with each other, so each is checked alone.
+// Locks are independent of each other, so each one is checked separately.
 func checkLocks(input io.Reader) (verdict string, isLinearizable bool, err error) {
 	byLock, count, err := parseLocks(input)
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 // Porcupine's memory grows with the square of the operations, so it gets them in parts of about this many.
 const partSize = 2000
 
-// When a post without an outcome returns.
+// The return time of a post that never got an outcome.
 const never = math.MaxInt64 - 1
 
-// The input of the last operation. That of all others is the text to append.
+// The input of the final read. The input of every other operation is the text to append.
 type read struct{}
 
 // A room is a list, a post appends to it, and the list is read once at the end.
@@ -35,8 +35,8 @@ func checkPosts(input io.Reader) (verdict string, isLinearizable bool, err error
 	return fmt.Sprintf("linearizable: %d operations", len(operations)), true, nil
 }
 
-// A list that only grows can end as the one that was read only if it always is a prefix of it. So the state is a
-// length, and a wrong order fails at its first append and not an hour later.
+// An append-only list can end up as the list that was read only if it is always a prefix of that list. So the model's state is just a
+// length, and a wrong order fails at its first append instead of at the final read.
 func listModel(list []string, firstLength int) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return firstLength },
@@ -50,7 +50,7 @@ func listModel(list []string, firstLength int) porcupine.Model {
 	}
 }
 
-// A part ends where no operation is under way: every linearization has all of it before all that follows.
+// A part ends where no operation is in flight, so every linearization puts the whole part before everything that follows.
 func firstPart(operations []porcupine.Operation) []porcupine.Operation {
 	var lastReturn int64
 	for at, operation := range operations {
