@@ -1,4 +1,4 @@
-/** `npm run bench`: measures a cluster of its own on this machine, and prints what it saw. */
+/** `npm run bench`: starts a cluster on this machine, measures it, and prints the results. */
 
 import { Command, Option } from 'commander';
 import { endWith } from '../test/support/harness/command';

@@ -12,7 +12,7 @@ import { compare } from './peers/table';
 import { delivery, posting } from './posting';
 import type { Result } from './result';
 
-/** What `--workload` can name. Each has a folder. */
+/** The workloads that `--workload` can select. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   throughput: posting,
   latency: posting,
@@ -38,7 +38,7 @@ const WARM_UP_SECONDS = 3;
 /** The JIT compiler needs about 12,000 posts, and this workload sends one at a time. */
 const LATENCY_WARM_UP_SECONDS = 25;
 
-/** Removes its processes and folders afterwards. */
+/** Runs one measurement, and removes its processes and folders afterwards. */
 export async function measure(measurement: Measurement): Promise<Result> {
   const { workload, servers, storage, clients, rooms, window, size, runs, kills } = measurement;
   const warmUpSeconds = workload === 'latency' ? LATENCY_WARM_UP_SECONDS : WARM_UP_SECONDS;

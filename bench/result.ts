@@ -25,7 +25,7 @@ export interface Result extends MeasuredLoad {
   readonly serverCpuSecPer100k?: Figure;
   /** What a server writes to its disk for each byte that is posted. */
   readonly diskBytesPerByte?: Figure;
-  /** The total of all runs. Without failures it should be 0. */
+  /** The number of elections in all runs. Without failures it should be 0. */
   readonly elections?: Figure;
   /** At half of the maximum throughput: the rate, and the latency from post to delivery. */
   readonly halfLoadPostsPerSec?: Figure;

@@ -4,10 +4,10 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import path from 'node:path';
 
 export const ROOT = path.join(__dirname, '..', '..');
-/** The builds cannot be inside node_modules, where the compiler cannot name the types of packages. */
+/** Where builds of other commits are kept. Inside node_modules, the compiler could not name the types of packages. */
 const BUILDS = path.join(ROOT, 'dist-other');
 
-/** @param commit the full hash @returns the folder @throws when it cannot be built */
+/** Builds a commit, unless that was done before. @param commit the full hash @returns the build's folder @throws if the build fails */
 export function built(commit: string): string {
   const folder = path.join(BUILDS, commit);
   if (existsSync(folder)) return folder;
@@ -32,7 +32,7 @@ export function commitOf(revision: string): string {
     .trim();
 }
 
-/** @returns what it printed @throws with the end of its output when it fails */
+/** Runs a program. @returns its output @throws with the end of its output if it fails */
 function run(program: string, args: readonly string[], options: SpawnSyncOptions): Buffer {
   const { status, error, stdout, stderr } = spawnSync(program, args, { ...options, maxBuffer: 2 ** 30 });
   if (status === 0) return stdout as Buffer;

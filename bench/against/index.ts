@@ -17,7 +17,7 @@ const WORKLOADS = ['throughput', 'latency', 'delivery'];
 const SIDE = path.join('bench', 'against', 'side.ts');
 /** The first turn of each build, which is not measured. */
 const WARM_UP: Turn = { warmUpMs: 2000, ms: 1000 };
-/** The unmeasured start of each turn, in which the windows fill. */
+/** The unmeasured start of each turn, in which the clients reach their full number of posts in flight. */
 const RAMP_MS = 250;
 
 export interface AgainstSettings extends SideSettings {
@@ -32,7 +32,7 @@ export interface AgainstResult extends AgainstSettings {
   /** The other commit. */
   readonly against: string;
   readonly figures: ComparedFigures;
-  /** How much of the processors' time the host of a virtual machine took meanwhile. */
+  /** The share of CPU time that the hypervisor took from this virtual machine ("steal") during the measurement. */
   readonly stolenPercent: number;
   /** This build's commit. */
   readonly commit: string;
@@ -89,7 +89,7 @@ async function inTurns([here, there]: readonly [Side, Side], runs: number, turn:
   return pairs;
 }
 
-/** One of the two builds: its clients are in a process of their own, which has its cluster. */
+/** One of the two builds. A child process runs its clients and owns its cluster. */
 class Side {
   /** The servers' process IDs. */
   private pids: readonly number[] = [];
@@ -148,7 +148,7 @@ class Side {
     return answer;
   }
 
-  /** The average of the servers. */
+  /** Averages a per-process measurement over the servers. */
   private each(of: (pid: number) => number): number {
     return this.pids.reduce((sum, pid) => sum + of(pid), 0) / this.pids.length;
   }

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 
-/** The paths of each module, the newest first. */
+/** For each module, the paths that it has had in different commits, newest first. */
 const PATHS = [
   ['bench/history/fill'],
   ['bench/lib/cluster'],

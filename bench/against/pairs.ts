@@ -21,7 +21,7 @@ export interface Pair {
   readonly there: TurnFigures;
 }
 
-/** Medians. The ratios are those of single pairs, as the machine may be slower in the next one. */
+/** The medians of one figure. Ratios are computed within each pair, because the machine's speed may change between pairs. */
 export interface Compared {
   readonly here: number;
   readonly there: number;
@@ -34,7 +34,7 @@ export interface Compared {
 
 export type ComparedFigures = Readonly<Partial<Record<keyof TurnFigures, Compared>>>;
 
-/** In the order in which they are printed, with their digits after the point. */
+/** The figures in the order in which they are printed, each with its number of decimal places. */
 const DIGITS: Readonly<Record<keyof TurnFigures, number>> = {
   postsPerSec: 0,
   p50Ms: 2,

@@ -12,9 +12,9 @@ export interface SideSettings {
   readonly storage: 'disk' | 'memory';
   readonly clients: number;
   readonly rooms: number;
-  /** Posts of each client that are sent and not acknowledged. */
+  /** How many unacknowledged posts each client keeps in flight. */
   readonly window: number;
-  /** Bytes of a post. */
+  /** The size of a post, in bytes. */
   readonly size: number;
 }
 
@@ -25,7 +25,7 @@ export interface Turn {
 }
 
 export interface TurnReport {
-  /** All posts of the turn, also those that do not count. */
+  /** The number of posts in the turn, including those of the warm-up. */
   readonly posted: number;
   readonly postsPerSec: number;
   readonly deliveriesPerSec: number;
@@ -49,7 +49,7 @@ async function start(settings: SideSettings): Promise<SideReady> {
   cluster = await BenchCluster.create({ ...settings, textBytes: settings.size });
   cluster.broken.catch(fail);
   await cluster.serve();
-  // A post is quicker at the leader, and chance decides who leads. So if one client posts, each server gets one, and they take turns.
+  // A post is faster at the leader, and any server may lead. So for a single-client load, each server gets a client, and they take turns.
   const loads: Load[] = [];
   while (loads.length < (settings.clients === 1 ? settings.servers : 1)) {
     loads.push(await Load.online(cluster.client, { ...settings, name: `bench${loads.length}` }));
@@ -59,7 +59,7 @@ async function start(settings: SideSettings): Promise<SideReady> {
   return { pids: servers.flatMap((server) => ('pid' in server ? [server.pid] : [])) };
 }
 
-/** Ends when every post is confirmed and was delivered. */
+/** Runs one turn. Resolves when every post has been confirmed and delivered. */
 async function post(loads: readonly Load[], window: number, { warmUpMs, ms }: Turn): Promise<TurnReport> {
   let [posted, deliveries, seconds] = [0, 0, 0];
   let times: readonly number[] = [];

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:backup -- [COMMIT]`: the time of a backup after 100 new messages, on one server with a million. It alternates this
- * version's continuous backup with `synod backup FOLDER` of another commit. Both times include the start of the command.
- * With `BACKUP_TO=s3://…` and the `AWS_` variables, the continuous backup goes to that bucket.
+ * `npm run bench:backup -- [COMMIT]`: measures an incremental backup after 100 new messages, on one server with a million messages. It
+ * alternates between this version's continuous backup and `synod backup FOLDER` of another commit. Both times include the command's
+ * startup. With `BACKUP_TO=s3://…` and the `AWS_` variables, the continuous backup goes to that bucket.
  */
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ endWith(main());
 
 async function main(): Promise<void> {
   const other = built(commitOf(process.argv[2] ?? 'HEAD'));
-  // The server is of the other commit, because an older command cannot read a newer log.
+  // The server runs the other commit, because an older backup command cannot read a newer log.
   const cluster = await BenchCluster.create({ servers: 1, storage: 'disk', bin: path.join(other, 'src/bin.js') });
   const withBackup = path.join(cluster.folder, 'with-backup.json');
   const backup = { to: process.env.BACKUP_TO ?? 'continuous' };
@@ -42,7 +42,7 @@ async function main(): Promise<void> {
         await post(cluster, NEW_MESSAGES, 1);
         const startMs = performance.now();
         await promisify(execFile)(process.execPath, commands[way]);
-        // The first run copies everything.
+        // The first run is not counted, because it copies everything.
         if (run > 0) timesMs[way].push(performance.now() - startMs);
       }
     }

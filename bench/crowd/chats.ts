@@ -42,7 +42,7 @@ type ClientModules = typeof import('../../src/client/session/chat-session') &
 /** The client code of the build with this `bin`, which may speak another protocol version than this one. */
 function clientModulesOf(bin: string): ClientModules {
   const load = (module: string) => require(path.join(bin, '../../dist', module));
-  // Up to 0.4.0, the gateway has no such folder.
+  // Releases up to 0.4.0 have no folder gateway/sessions.
   const sessions = existsSync(path.join(bin, '../../dist/gateway/sessions')) ? 'gateway/sessions' : 'gateway';
   return {
     ...load('client/session/chat-session'),
@@ -62,7 +62,7 @@ export class Synod extends RealCluster implements Chat {
   private way: Way = 'irc';
   private readonly accounts = new Map<string, { readonly key: string; readonly password: string }>();
 
-  /** @param isSupervised whether it has the processes of `npm start` */
+  /** @param isSupervised whether the processes run under supervisors, as with `npm start` */
   private constructor(private readonly isSupervised: boolean) {
     super(temporaryFolder('bench'));
   }
@@ -135,7 +135,7 @@ export class Synod extends RealCluster implements Chat {
     await untilOpen(this.port + host);
   }
 
-  /** Kills the leader with its balancer and its gateway, for good. @returns the browsers that were connected there */
+  /** Permanently kills the leader with its balancer and its gateway. @returns the browsers that were connected there */
   async killHost(): Promise<ReadonlySet<Visitor>> {
     const host = await this.leader();
     const displaced = [...this.hostOf.keys()].filter((visitor) => this.hostOf.get(visitor) === host);
@@ -164,12 +164,12 @@ export class Synod extends RealCluster implements Chat {
     else this.startBalancer();
   }
 
-  /** How often the balancer has taken a server for dead because it was silent. */
+  /** How often the balancer has declared a server dead because it was silent. */
   get silentServers(): number {
     return (this.logs.get('balancer') ?? '').split('has been silent').length - 1;
   }
 
-  /** Runs a command without input, as somebody with a home of their own. @returns what it prints, whatever its status */
+  /** Runs a synod command with no input and a separate home folder. @returns its output, whatever its exit status */
   async command(...words: readonly string[]): Promise<string> {
     const env = { ...process.env, HOME: this.folder, XDG_CONFIG_HOME: this.folder, XDG_STATE_HOME: this.folder };
     const running = run(process.execPath, [this.bin, ...words], { env });

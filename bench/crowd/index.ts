@@ -1,4 +1,4 @@
-/** `--workload crowd`, `host` and `team`: the load of a real chat, on this build, on another one, and on Ergo, one after the other. */
+/** `--workload crowd`, `host` and `team`: runs a realistic chat load on this build, on another build, and on the IRC server Ergo. */
 
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +14,7 @@ import { People, type Shape } from './people';
 
 /** Concurrent logins when the crowd first connects. */
 const AT_ONCE = 200;
-/** Seconds: to let the chat settle, to measure it idle, and to warm up with traffic. */
+/** The durations in seconds for letting the chat settle, measuring it while idle, and warming it up with traffic. */
 const SETTLE = 15;
 const REST = 5;
 const WARM_UP = 6;
@@ -34,7 +34,7 @@ type Figures = Record<string, number | string>;
 
 export interface CrowdResult {
   readonly settings: CrowdSettings;
-  /** This build comes first. */
+  /** The figures of each system, by name. This build comes first. */
   readonly chats: Readonly<Record<string, Figures>>;
   readonly machine: string;
 }
@@ -159,7 +159,7 @@ async function ofKilledHost(bin: string, settings: CrowdSettings): Promise<Figur
   return { ...figures, ...(await stop(synod, people)) };
 }
 
-/** @returns the faults of the whole run */
+/** Stops the chat. @returns the delivery errors of the whole run */
 async function stop(chat: Chat, people: People): Promise<Figures> {
   const { missing, wrong, cutOff } = people.faults;
   people.drop();
@@ -191,7 +191,7 @@ async function chatter(chat: Chat, { size }: CrowdSettings): Promise<() => Figur
   };
 }
 
-/** The processes of `npm start`, without foreman. */
+/** Measures an empty cluster with the processes of `npm start`, except foreman. */
 async function ofEmptyCluster(bin: string): Promise<Figures> {
   progress('an empty cluster');
   const synod = await Synod.start(bin, { isSupervised: true });
@@ -204,7 +204,7 @@ async function ofEmptyCluster(bin: string): Promise<Figures> {
     }
     return figure(times).median;
   };
-  // V8 tidies up for half a minute after a start.
+  // V8 keeps collecting garbage for half a minute after a start, so wait before measuring.
   await sleep(3000 * SETTLE);
   const figures = {
     'empty cluster: CPU, % of a core': await cpuDuring(synod, () => sleep(2000 * REST)),

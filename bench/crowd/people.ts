@@ -1,17 +1,17 @@
-/** Many people who mostly listen. Each delivery is checked off by its reader. */
+/** Simulates many users who mostly read. Every delivery to every reader is checked. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { randomInt, seededRandom } from '../../src/lib/prng';
 
-/** A phase has failed if nobody gets in, or messages stay missing, for this many milliseconds. */
+/** A phase fails if no user manages to connect, or messages stay missing, for this many milliseconds. */
 const PATIENCE_MS = 150_000;
 const PADDING = ' the quick brown fox jumps over the lazy dog'.repeat(12);
 
 export interface Shape {
   readonly clients: number;
-  /** The people in a room, and the rooms of each person. */
+  /** The number of people in each room, and the number of rooms for each person. */
   readonly members: number;
   readonly rooms: number;
-  /** Each posts once in so many seconds, on average, a message of so many bytes. */
+  /** The average number of seconds between two posts of a person, and the size of a post in bytes. */
   readonly every: number;
   readonly size: number;
 }
@@ -19,16 +19,16 @@ export interface Shape {
 export interface Visitor {
   readonly nick: string;
   readonly rooms: readonly string[];
-  /** Gets what others post. */
+  /** Called with each message that another user posts. */
   onText(text: string): void;
-  /** They were told that somebody is offline. */
+  /** Called when the user is told that somebody is offline. */
   onOffline(): void;
-  /** The connection broke after they were in. */
+  /** Called when the connection breaks after the user has joined. */
   onCutOff(): void;
 }
 
 export interface Seat {
-  /** Resolves when they are in all their rooms. */
+  /** Resolves when the user has joined all their rooms. */
   readonly isIn: Promise<void>;
   post(room: string, text: string): void;
   /** Closes the connection without logging out. */
@@ -37,7 +37,7 @@ export interface Seat {
 
 interface Person extends Visitor {
   readonly rooms: string[];
-  /** The number of the last post that they got from each author. */
+  /** The number of the last post that this user received from each author. */
   readonly last: Map<Person, number>;
   seat?: Seat;
 }
@@ -51,7 +51,7 @@ interface Post {
 }
 
 export class People {
-  /** `wrong`: a message came twice, to somebody of another room, or before an earlier one of its author. */
+  /** `wrong` counts messages that arrived twice, in the wrong room, or before an earlier one of the same author. */
   readonly faults = { missing: 0, wrong: 0, cutOff: 0 };
   offlineNotices = 0;
   private readonly random = seededRandom(1);
@@ -103,9 +103,9 @@ export class People {
   }
 
   /**
-   * Posts a probe in each room, and waits for all messages, later ones included.
-   * @param moves selects the people who have lost their gateway. They post no probes
-   * @returns the slowest delivery of a probe to them, and to the others, in ms
+   * Posts a probe message in each room, and waits until all messages have been delivered, including later ones.
+   * @param moves selects the users who have lost their gateway. They post no probes
+   * @returns the slowest delivery of a probe to those users, and to the others, in ms
    */
   async allHear(moves = (_: Visitor) => false): Promise<Record<'moved' | 'stayed', number>> {
     const slowest = { moved: 0, stayed: 0 };

@@ -1,6 +1,7 @@
 /**
- * `npm run bench:distance`: lets this build and another take turns in the network of `bench:hosts`, and prints the medians.
- * Each turn has a new installation, because the leader and the servers of the gateways are chosen when it starts.
+ * `npm run bench:distance`: measures latency over long network distances. This build and another take turns in the network of
+ * `bench:hosts`, and the medians are printed. Each turn uses a new installation, because the leader and each gateway's server are chosen at
+ * startup.
  */
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';

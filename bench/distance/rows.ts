@@ -20,9 +20,9 @@ export const FIGURES_FILE = 'figures.json';
 
 export interface Settings {
   readonly rows: readonly Row[];
-  /** The host to which the chat's name leads first. */
+  /** The host whose address comes first when the chat's name is resolved. */
   readonly host: string;
-  /** Round-trip times. */
+  /** The round-trip times between the user and the hosts, and between two hosts. */
   readonly userMs: number;
   readonly hostsMs: number;
 }

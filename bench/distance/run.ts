@@ -11,13 +11,13 @@ import { FIGURES_FILE, type Figures, type Row, type Settings } from './rows';
 import { slowestDuring, timed } from './timing';
 import { measureWebApp } from './web-app';
 
-/** The user's line, in Mbit/s. */
+/** The bandwidth of the user's connection, in Mbit/s. */
 const [UP_MBITS, DOWN_MBITS] = [20, 50];
 const SETTLE_MS = 4000;
-/** Idle hosts do some things only once a minute. */
+/** How long to measure idle hosts. Some of their work happens only once a minute. */
 const IDLE_MS = 60_000;
 const GONE_MS = 3000;
-/** The gateway of a host that was gone uses another host's server for a few more seconds, and would be hit by the next fault. */
+/** The pause after a host returns. Its gateway keeps using another host's server for a few seconds, and the next fault would hit it. */
 const RETURN_MS = 8000;
 const MONTH_MS = 30 * 24 * 3600_000;
 const MAX_RUN_MS = 5 * 60_000;
@@ -64,7 +64,7 @@ async function postByCommand({ home, identity }: Terminal): Promise<void> {
   if (status !== 0) throw new Error(`synod post exited with ${status}`);
 }
 
-/** Lets each follower vanish in turn. @returns the longest wait of a webhook at another host, without the user's distance */
+/** Cuts off each follower in turn. @returns the longest wait of a webhook at another host, without the user's network latency */
 async function waitWithoutFollower(admin: Terminal): Promise<number> {
   const url = await admin.addWebhook('probe');
   const ca = readFileSync(ROOT_CERTIFICATE);
@@ -77,7 +77,7 @@ async function waitWithoutFollower(admin: Terminal): Promise<number> {
   for (const follower of peersOf(await untilHealthy())) {
     const postAtOthers = () => Promise.all(peersOf(follower).map(post));
     if (waits.length > 0) await sleep(RETURN_MS);
-    // A leader that has changed meanwhile must not vanish.
+    // Skip this host if it has become the leader meanwhile.
     if (follower === (await untilHealthy())) continue;
     await postAtOthers();
     await filter(FAULTS.gone?.(follower) ?? []);

@@ -1,4 +1,4 @@
-/** Times are in milliseconds. */
+/** Timing helpers. All times are in milliseconds. */
 
 export async function timed(act: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();

@@ -17,7 +17,7 @@ const FILE_BYTES = 10_000_000;
 const SAVE_MS = 5000;
 /** Lets the machine finish one step before the next is timed. */
 const PAUSE_MS = 1000;
-/** The pace of each person who posts during a transfer. */
+/** The interval between the posts of each user during a file transfer. */
 const POST_EVERY_MS = 1000;
 const MESSAGE = '.room article.message';
 
@@ -48,7 +48,7 @@ const WATCH = `
 
 export async function measureWebApp(bystander: Terminal, wants: (...rows: Row[]) => boolean): Promise<Figures> {
   let lastId = 0;
-  /** @returns how long the bystander waited for the confirmation */
+  /** Posts as another user, the bystander. @returns how long the confirmation took */
   const say = async (text: string) => {
     const [id, sentMs] = [++lastId, Date.now()];
     bystander.send(id, text);
@@ -75,7 +75,7 @@ export async function measureWebApp(bystander: Terminal, wants: (...rows: Row[])
     figures.post = figure(times).median;
   }
   if (wants('wake')) {
-    // In a sleep, connections end without the browser's hearing of it. Then the device reports its network.
+    // Simulate sleep: the connections die without the browser noticing. On waking, the device reports that it is online.
     await page.evaluate('for (const socket of sockets) socket.isDead = true');
     await say('written during the sleep');
     figures.wake = await timeUntilShown(page, `dispatchEvent(new Event('online'))`, MESSAGE, 'during the sleep');
@@ -85,7 +85,7 @@ export async function measureWebApp(bystander: Terminal, wants: (...rows: Row[])
   return figures;
 }
 
-/** Starts the browser, so that no connection is open. */
+/** Starts a new browser, so that no connection is open yet. */
 async function open(url: string): Promise<Page> {
   const page = await startChromium(path.resolve('homes', 'browser'));
   await page.addInitScript(WATCH);

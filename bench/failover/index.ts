@@ -1,4 +1,4 @@
-/** How long people wait when the leader or a balancer is lost. */
+/** Measures how long users wait when the leader or a balancer is lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterReport } from '../../src/tools/monitor/checks';
 import { figure } from '../../test/support/harness/figures';
@@ -7,7 +7,7 @@ import { Load } from '../lib/load';
 import { verified } from '../lib/verify';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 
-/** Takes the leader away again and again under load, and measures how long nothing was acknowledged. */
+/** Repeatedly kills or freezes the leader under load, and measures how long no post is acknowledged. */
 export async function failover(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
   load.start(settings.window);
@@ -34,7 +34,7 @@ export async function failover(cluster: BenchCluster, settings: WorkloadSettings
   };
 }
 
-/** Like `failover`, but takes away the busier of two balancers. */
+/** Like `failover`, but the fault hits the busier of two balancers. */
 export async function balancers(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
   load.start(settings.window);
@@ -46,7 +46,7 @@ export async function balancers(cluster: BenchCluster, settings: WorkloadSetting
       take: (id) => cluster.signal(cluster.nameOf('balancer', id), signal),
       giveBack: (id) =>
         signal === 'SIGSTOP' ? cluster.signal(cluster.nameOf('balancer', id), 'SIGCONT') : cluster.startBalancer(id),
-      // Only once, because clients use a longer timeout for a while after a silent balancer.
+      // Freeze a balancer only once, because clients use a longer timeout for a while after one was silent.
       ...(signal === 'SIGSTOP' && { times: 1 }),
     });
     return figure(ofClients);
@@ -64,7 +64,7 @@ export async function balancers(cluster: BenchCluster, settings: WorkloadSetting
 /** How a process is stopped and brought back. */
 interface Loss {
   readonly name: string;
-  /** By default the leader, as often as the settings say. */
+  /** Chooses the victim, by default the leader. `times` defaults to the number of kills in the settings. */
   readonly whom?: (report: ClusterReport) => number;
   readonly times?: number;
   readonly take: (id: number) => void;
@@ -89,7 +89,7 @@ async function gapsWithout(cluster: BenchCluster, load: Load, settings: Workload
     const takenAt = performance.now();
     loss.take(id);
     await acknowledgedBy(load, takenAt);
-    // The gap may begin at once, before anything more is acknowledged.
+    // Count from the time of the fault, because the gap may begin before any further acknowledgement.
     const times = load.posters.map((poster) => [takenAt, ...poster.ackTimesMs]);
     ofAll.push(longestGap(times.flat().sort((a, b) => a - b)));
     ofClients.push(Math.max(...times.map(longestGap)));
@@ -98,7 +98,7 @@ async function gapsWithout(cluster: BenchCluster, load: Load, settings: Workload
   return { ofAll, ofClients };
 }
 
-/** Every server is there, has caught up, and is in the same ballot. Every balancer serves. */
+/** Whether every server is up, has caught up and is in the same ballot, and every balancer serves. */
 function isWhole({ servers, balancers }: ClusterReport): boolean {
   if (balancers.some(({ phase }) => phase !== 'serving')) return false;
   const ballots = servers.map((server) => {

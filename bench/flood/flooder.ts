@@ -37,7 +37,7 @@ const codec = createClientCodec(config.cluster);
 const security = clientSecurity(config);
 const { transport: limits, client: clientLimits } = config.limits;
 const sockets = createZeroMqTransport({
-  // A flooder that does not read must not let ZeroMQ buffer for it either.
+  // A flooder that does not read must not let ZeroMQ buffer its messages either, or the balancer would never see backpressure.
   limits: {
     ...limits,
     receiveHighWaterMark: kind === 'unread' ? 1 : limits.receiveHighWaterMark,
@@ -58,7 +58,7 @@ let session = '';
 let acked = 0;
 let flooding = false;
 let sent = 0;
-/** The socket does not take more at present. */
+/** Whether the socket's send queue is full. */
 let isFull = false;
 
 const transport: Transport = {
@@ -95,7 +95,7 @@ process.on('message', begin);
 // Runs until its parent exits.
 process.on('disconnect', () => process.exit(0));
 
-/** @returns a promise while nothing more is to be read */
+/** Handles a received message. @returns a promise if reading must pause until it resolves */
 function heard([route, payload]: Frames): Promise<void> | undefined {
   const frame = route && decodeToClient(route);
   if (frame?.type === 'assigned') assignment = frame.assignment;
@@ -175,7 +175,7 @@ function compute(): void {
   for (const end = performance.now() + 0.1; performance.now() < end; );
 }
 
-/** Each frame as large as the port takes. */
+/** Sends random bytes, in frames of the largest size that the port accepts. */
 function garbage(): () => void {
   const payload = randomBytes(config.limits.clientIntake.frameBytes);
   return () => send(encodeClient({ type: 'data', assignment }), payload);

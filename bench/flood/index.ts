@@ -1,4 +1,4 @@
-/** What a flood of one client with a valid key costs the others, who each post a few messages a second. */
+/** Measures how a flood from one client with a valid key affects other clients, who each post a few messages a second. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -58,12 +58,12 @@ export async function flood(cluster: BenchCluster, settings: WorkloadSettings): 
 /** The measurements of one period. */
 interface Seen {
   readonly p99Ms: number;
-  /** Percent of one processor; of the servers together. */
+  /** CPU usage in percent of one core. The servers' figure is their sum. */
   readonly balancerCpu: number;
   readonly serversCpu: number;
   /** The balancer's memory at the end of the period. */
   readonly balancerMb: number;
-  /** Sent by the flooder. */
+  /** The frames per second that the flooder sent. */
   readonly framesPerSec: number;
 }
 

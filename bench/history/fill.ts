@@ -1,4 +1,4 @@
-/** Fills the data folders of a cluster that does not run with the files that `Filling` has written. */
+/** Fills the data folders of a stopped cluster with the files that `Filling` has written. */
 
 import { linkSync, readdirSync } from 'node:fs';
 import { identityOf } from '../../src/cli/common/folders';
@@ -16,7 +16,7 @@ export async function fill(config: ClusterConfig, { folder }: { readonly folder:
   for (const server of config.servers) {
     const storage = await openStorage(server.dataDir, identityOf(config, server));
     await storage.load();
-    // All servers have the same files, which never change.
+    // Hard links are enough, because all servers have the same files and never change them.
     for (const kind of KINDS) {
       for (const name of readdirSync(`${folder}/${kind}`)) {
         linkSync(`${folder}/${kind}/${name}`, `${server.dataDir}/${kind}/${name}`);

@@ -6,7 +6,7 @@ import type { History } from '../../src/store/history/history';
 import type { Storage } from '../../src/store/journal/storage';
 import type { Modules } from '../against/modules';
 
-/** About what a group of commands takes in the log, besides its texts. */
+/** The approximate overhead of a group of commands in the log, without its texts. */
 const GROUP_BYTES = 60;
 
 export class Filling {
@@ -81,7 +81,7 @@ export class Filling {
     };
   }
 
-  /** Applies a round, and further rounds for what that one had no capacity for. @throws if a command is refused */
+  /** Applies a round, and further rounds for the commands that exceeded its work budget. @throws if a command is refused */
   apply(...entries: readonly Entry[]): void {
     const time = this.startMs + this.round;
     const { runs, outcomes, deferred } = this.chat.apply(this.round, { time, monotonicTime: time, entries });
@@ -103,7 +103,7 @@ export class Filling {
     if (events) this.history.onKept(await this.build.finish(this.build.writeSegment(events), this.storage));
   }
 
-  /** Writes a snapshot of it all. @returns its round */
+  /** Writes the last segment and a snapshot. @returns the snapshot's round */
   async end(): Promise<number> {
     await this.writeSegment();
     const { round } = this;
@@ -111,7 +111,7 @@ export class Filling {
     const { finish, snapshotChunks, writeParts } = this.build;
     const [walk, partBytes] = [this.chat.beginSnapshot(), this.config.limits.server.snapshotPartBytes];
     const write = (copy: number) => finish(writeParts(walk.image, { partBytes, copy, earlier: [] }), this.storage);
-    // A server that has run for a while has both copies of the parts.
+    // Write both copies of the snapshot's parts, as a server has after running for a while.
     await write(1);
     await this.storage.keep('snapshots', round, snapshotChunks(head, walk, await write(0)));
     await this.storage.close();

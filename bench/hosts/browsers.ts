@@ -1,4 +1,4 @@
-/** One tab of Chromium or Firefox in the office, with a profile of its own that trusts the CA. */
+/** A Chromium or Firefox tab at the "office" site of network.ts, with its own profile that trusts the test CA. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { WebSocket } from 'ws';
@@ -43,7 +43,7 @@ export const launchChromium: Launch = async (_, home) => {
 /** Playwright needs its own build of Firefox, so this speaks WebDriver BiDi. */
 export const launchFirefox: Launch = async (name, home) => {
   await trustCa(`${home}/profile`);
-  // Without a DNS cache, the tab's origin leads to the host that is about to fail.
+  // Turn off the DNS cache, so that the tab's origin resolves to the host that is about to fail.
   const preferences = ['network.dnsCacheExpiration', 'network.dnsCacheExpirationGracePeriod'];
   writeFileSync(`${home}/profile/user.js`, preferences.map((one) => `user_pref("${one}", 0);\n`).join(''));
   const flags = ['--headless', '--window-size=800,600', '--remote-debugging-port=0', '--profile', `${home}/profile`];

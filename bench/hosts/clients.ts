@@ -11,18 +11,18 @@ import type { Site } from './network';
 
 /** How often a client sends, and so the resolution of all figures. */
 export const TICK_MS = 250;
-/** The room of the bystander, and of all who only read. Each other client has a room with its own name. */
+/** The room of the bystander (a client that no fault hits) and of all read-only clients. Every other client has its own room. */
 export const LOBBY = 'lobby';
 
 export interface Client {
   readonly name: string;
-  /** By number: when the client confirmed its own message, or showed that of the bystander. Times are those of `Date.now`. */
+  /** By message number: when the client confirmed its own message or showed the bystander's, according to `Date.now`. */
   readonly doneMs: Map<number, number>;
   /** Absent if the client only reads. */
   readonly send?: (number: number, text: string) => void;
-  /** Absent if the client makes a new connection for each message. Else the folder that its command line names. */
+  /** The home folder that the client's command line names. Absent if the client makes a new connection for each message. */
   readonly home?: string;
-  /** Set for a browser. A tab that `opens` is closed before each fault, and opened as that begins. */
+  /** Set for a browser. A tab with the role `opens` is closed before each fault, and opened when the fault begins. */
   readonly tab?: { readonly page: Tab; readonly role: Role; readonly screen: Screen };
 }
 
@@ -46,7 +46,7 @@ export const CLIENTS: Readonly<Record<string, Create>> = {
 
 export type Terminal = Awaited<ReturnType<typeof openTerminal>>;
 
-/** The admin's terminal, at home. */
+/** Opens the bystander: the admin's terminal at the "home" site, which is kept away from the failing host. */
 export async function openBystander(): Promise<Terminal> {
   const [link = ''] = /https:\S+/.exec(await synod('people', 'recover', 'ann', '--server-key')) ?? [];
   return openTerminal('bystander', 'home', link, LOBBY);
@@ -102,7 +102,7 @@ async function addWebhook(name: string, admin: Terminal): Promise<Client> {
   return { name, doneMs, send };
 }
 
-/** Scrolls to the end, and evaluates to what has appeared since the last time: rows of kind, value and time, as JSON. */
+/** A script that scrolls to the end, and returns what has appeared since its last run, as JSON rows of kind, value and time. */
 const TAKE_NEWS = `if (!window.news) {
     window.news = [];
     const note = (kind, value) => news.push([kind, value, Date.now()]);

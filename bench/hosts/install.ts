@@ -1,4 +1,4 @@
-/** Name server, CA and three hosts, each with the files that `synod init` wrote. The working directory is the run's folder. */
+/** Sets up a name server, a CA and three hosts with the files that `synod init` wrote. The working directory is the run's folder. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createWriteStream, readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
@@ -12,7 +12,7 @@ export const CHAT_URL = `https://${CHAT}`;
 export const SYNOD = 'package/node_modules/.bin/synod';
 /** The root of the hosts' certificates. */
 export const ROOT_CERTIFICATE = 'root.pem';
-/** Caddy asks the first, and after a failure the second. Here both lead to pebble. */
+/** Caddy tries the first CA, and after a failure the second. Here both names resolve to the test CA, pebble. */
 const CA_NAMES = ['acme-v02.api.letsencrypt.org', 'acme-staging-v02.api.letsencrypt.org'];
 const PEBBLE = {
   listenAddress: ':14000',
@@ -50,10 +50,10 @@ export async function until<Result>(what: string, attempt: () => Result): Promis
   throw new Error(`waited ${PATIENCE_S} s for ${what}${reason}`);
 }
 
-/** Runs a command of the operator. @returns what it printed */
+/** Runs a synod command as the operator. @returns its output */
 export const synod = (...args: string[]) => run(SYNOD, [...args, '--config', 'chat']);
 
-/** Waits until all servers are well. @returns the host of the leader */
+/** Waits until all servers are healthy. @returns the host of the leader */
 export function untilHealthy(): Promise<string> {
   return until(
     'a healthy cluster',
@@ -61,7 +61,7 @@ export function untilHealthy(): Promise<string> {
   );
 }
 
-/** Makes this host's address the first of the chat's name. */
+/** Makes the chat's name resolve to this host's address first. */
 export function putFirst(host: string): Promise<void> {
   return setAddresses(CHAT, [host, ...peersOf(host)]);
 }
@@ -71,7 +71,7 @@ async function setAddresses(host: string, places: readonly string[]): Promise<vo
   for (const action of ['clear-a', 'add-a']) await fetch(`http://127.0.0.1:8055/${action}`, { method: 'POST', body });
 }
 
-/** @returns how many milliseconds after Caddy's start every host had both of its certificates */
+/** Installs and starts everything. @returns the milliseconds from Caddy's start until every host had both of its certificates */
 export async function install(): Promise<number> {
   await startNameServer();
   await startCa();

@@ -1,6 +1,7 @@
 /**
- * Three hosts and three sites with clients, each a network namespace behind one router. No route leads anywhere else.
- * Faults are in the router, so that no sender learns of them. This process is in the office. Only for use below `OWN_NAMESPACES`.
+ * The test network: three hosts and three client sites, each a network namespace behind one router, with no route to anywhere else. Faults
+ * are injected in the router, so that no sender is told of them. This process runs at the "office" site. Use this only in a process that
+ * was started with `OWN_NAMESPACES`.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { run } from '../../test/faults/chaos/tools';
 
 export const HOSTS = ['node1', 'node2', 'node3'];
-/** From the hotel only port 443 can be reached. Clients at home are kept away from the host that will fail. */
+/** The client sites. From the hotel, only port 443 is reachable. Clients at home are kept away from the host that will fail. */
 const SITES = ['office', 'hotel', 'home'] as const;
 export type Site = (typeof SITES)[number];
 const PLACES = [...HOSTS, ...SITES];
@@ -30,7 +31,7 @@ export const FAULTS: Readonly<Record<string, (host: string) => string[]>> = {
   mtu: (host) => wholeLink(host, 'meta length > 1400 drop'),
 };
 
-/** Rules that reset connections, so that those at home leave this host and all others move to it. */
+/** Firewall rules that reset connections, so that clients at home leave this host and all other clients move to it. */
 export function steerTo(host: string): string[] {
   return [`iifname home oifname ${host}`, `iifname { office, hotel } oifname { ${peersOf(host)} }`].map(
     (packets) => `${packets} meta l4proto tcp reject with tcp reset`,
@@ -94,13 +95,13 @@ export async function delayPackets(...lines: readonly Line[]): Promise<() => voi
       ip -n router route add default dev ${name} table ${table}
       ${from.flatMap(divert).join('\n')}`);
   }
-  // A device ends with its program, and its route with the device.
+  // When the program exits, its device disappears, and the route with it.
   return () => {
     for (const link of links) link.stdin.end();
   };
 }
 
-/** The bytes of all IP packets that have entered a line. */
+/** The total size of all IP packets that were sent into a line. */
 export async function bytesOn({ name }: Line): Promise<number> {
   return JSON.parse(await shell(`ip -n router -json -statistics link show ${name}`))[0].stats64.tx.bytes;
 }
@@ -110,7 +111,7 @@ export interface Connection {
   readonly id: string;
   readonly host: string;
   readonly receivedBytes: number;
-  /** The command line of the program that has it, or that started the process that has it. */
+  /** The command line of the process that owns the connection, or of the program that started that process. */
   readonly owner: string;
 }
 

@@ -1,4 +1,4 @@
-/** The measurement, as the first process of its namespaces: all that it starts ends with it. Arguments: a folder, and `Settings`. */
+/** Runs the measurement as the first process of its namespaces, so that its children end with it. Arguments: a folder and `Settings`. */
 import { copyFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,15 +13,15 @@ export type Settings = Readonly<Record<'faults' | 'hosts' | 'clients', readonly 
 
 /** A fault ends after this long even if a client has not recovered. */
 const MAX_FAULT_MS = 20_000;
-/** Enough for curl's first retry. Where that fails, so do the others, because they dial the same address. */
+/** Long enough for curl's first retry. If that fails, later ones do too, because they connect to the same address. */
 const MAX_WEBHOOK_MS = 13_000;
 const MAX_RUN_MS = 30 * 60_000;
 const MAX_PICTURE_MS = 10_000;
-/** The slow network: who has it, the delay in each direction, and for how long moves are counted. */
+/** The slow network: the affected sites, the delay in each direction, and how long reconnections are counted. */
 const SLOW = { sites: ['office', 'hotel'], delayMs: 600, forMs: 30_000 };
 const PICTURE = path.join(__dirname, '../../src/web/static/icon.png');
 
-/** In milliseconds; infinite for a client that was not served again while the fault lasted. */
+/** The outage of each client in milliseconds; infinite if it was not served again while the fault lasted. */
 type Outages = ReadonlyMap<Client, number>;
 
 const [folder = '', json = ''] = process.argv.slice(2);
@@ -65,7 +65,7 @@ async function measure(): Promise<void> {
   if (problems.length > 0) throw new Error(problems.join('; '));
 }
 
-/** Takes a follower first and then the leader, so that both kinds are hit. */
+/** Injects the fault at each chosen host, starting with a follower and then the leader, so that both kinds are hit. */
 async function atEachHost(fault: string, traffic: Traffic, bystander: Terminal): Promise<Outages[]> {
   const rounds: Outages[] = [];
   for (let left = settings.hosts; left.length > 0; ) {
@@ -87,7 +87,7 @@ async function gatherAt(host: string, traffic: Traffic, bystander: Client): Prom
   await putFirst(host);
   await until(`all clients to be at ${host}`, async () => {
     await filter(steerTo(host));
-    // A tab may use this host by its own name. The connection to its origin has to lead there too.
+    // A tab may reach this host by the host's own name. Make its connection to the chat's origin lead there too.
     for (const { tab } of traffic.clients) await tab?.page.evaluate(`void fetch('version')`);
     await sleep(1000);
     await filter([]);
@@ -121,7 +121,7 @@ async function inflict(fault: string, host: string, traffic: Traffic, bystander:
   await untilDone(clients, messages);
   const outageOf = (client: Client) => {
     const wasServed = messages.some(({ number }) => Number(client.doneMs.get(number)) < endMs);
-    // Only a webhook chooses its address for each message, so nothing can move it to another host.
+    // Only a webhook may stay down: it resolves the address for each message, and nothing can move it to another host.
     if (!wasServed && client.home) problems.push(`${client.name} was down while ${host} was ${fault}`);
     return wasServed ? longestWaitMs(client, messages) : Number.POSITIVE_INFINITY;
   };
@@ -137,7 +137,7 @@ async function checkPicture(host: string, clients: readonly Client[], bystander:
   for (const { name } of without()) problems.push(`${name} loaded no picture while ${host} was gone`);
 }
 
-/** Ends the traffic on a slow network. @returns the longest waits, and how often each client gave up its connection */
+/** Runs the last part of the traffic on a slow network. @returns the longest waits, and how often each client dropped its connection */
 async function slowDown(traffic: Traffic): Promise<{ waits: Outages; moves: Map<Client, number> }> {
   await untilHealthy();
   const used = await traffic.busiestConnections();
@@ -159,7 +159,7 @@ async function slowDown(traffic: Traffic): Promise<{ waits: Outages; moves: Map<
       used.set(client, next?.id === connection?.id ? undefined : next);
     }
   }
-  // Healing drops the packets that are on their way.
+  // Let the traffic finish first, because removing the delay drops the packets that are in flight.
   traffic.stop();
   const messages = traffic.between(startMs);
   await untilDone(traffic.clients, messages);
@@ -178,7 +178,7 @@ async function countErrors({ name, send, home, doneMs, tab }: Client, { sent }: 
     for (const number of history.match(/(?<="text":"m)\d+/g)?.map(Number) ?? []) {
       (logged.has(number) ? doubled : logged).add(number);
     }
-    // If curl gives up, it says so, and the message is not lost.
+    // A message on which curl gave up does not count as lost, because curl reported the failure.
     for (const { number } of sent) if (!logged.has(number) && (home || doneMs.has(number))) lost.add(number);
   }
   return { lost: lost.size, doubled: doubled.size };

@@ -1,11 +1,11 @@
-/** Lets all clients talk without a pause, and tells how long their messages waited, and at which hosts the clients are. */
+/** Lets all clients post continuously, and reports how long their messages waited and which host each client uses. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, TICK_MS } from './clients';
 import { type Connection, connections } from './network';
 
 /** A client has recovered once it has been served for this long. */
 const STEADY_MS = 3000;
-/** Longer than any packet. */
+/** Padding that makes a message longer than one packet. */
 const LARGE = ' and so on'.repeat(200);
 
 export interface Sent {
@@ -15,7 +15,7 @@ export interface Sent {
 
 export class Traffic {
   isLarge = false;
-  /** In each tick, all who write send the same number, each to their own room. */
+  /** The messages sent so far. In each tick, every writing client sends the same number to its own room. */
   readonly sent: Sent[] = [];
   private readonly timer: NodeJS.Timeout;
 
@@ -35,7 +35,7 @@ export class Traffic {
     return this.sent.filter(({ sentMs }) => sentMs >= fromMs && sentMs <= toMs);
   }
 
-  /** Whether the client is done with the first message after `fromMs`, and with all of the `STEADY_MS` that followed. */
+  /** Whether the client has confirmed or shown the first message after `fromMs`, and all messages of the following `STEADY_MS`. */
   hasRecovered({ doneMs }: Client, fromMs: number): boolean {
     const backMs = doneMs.get(this.between(fromMs)[0]?.number ?? -1) ?? Number.POSITIVE_INFINITY;
     const steadyMs = backMs + STEADY_MS;

@@ -51,7 +51,7 @@ function addBot(cluster: BenchCluster): Promise<string> {
       if (event.type === 'error') reject(new Error(`cannot add a bot: ${event.message}`));
       if (event.type !== 'invited') return;
       resolve(event.token ?? '');
-      // Nobody reads the room, as nobody watches the peer's keys.
+      // Disconnect the owner, so that nobody reads the room. In the compared system, nobody watches the keys either.
       owner.dispose();
     });
     owner.post({ type: 'join', room: ROOM });
@@ -59,7 +59,7 @@ function addBot(cluster: BenchCluster): Promise<string> {
   });
 }
 
-/** @returns how many posts @throws unless the log has each confirmed post once, where it was said to be, and no other */
+/** Checks that the log has exactly the confirmed posts, each at its confirmed position. @returns their number @throws if it does not */
 async function verified(cluster: BenchCluster, { sum: confirmed }: Tally): Promise<number> {
   await cluster.untilEqual();
   const found = new Tally();

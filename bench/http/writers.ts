@@ -1,6 +1,6 @@
 /**
- * Connections that write by HTTP without pause, each with one request under way. They are bare sockets: Node's client for HTTP would
- * need more of the processors than what is measured.
+ * HTTP connections that write continuously, each with one request in flight. They use bare sockets, because Node's HTTP client would use
+ * more CPU than the system being measured.
  */
 import { connect } from 'node:net';
 import { measureSustained } from '../lib/sustained';
@@ -9,7 +9,7 @@ import type { Figures, WorkloadSettings } from '../lib/workload';
 export interface Endpoint {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
-  /** JSON in ASCII. Writes are numbered from 1. */
+  /** Returns the JSON body of a write, in ASCII. Writes are numbered from 1. */
   bodyOf(write: number): string;
   /** Gets the body of each answer. */
   onConfirmed?(write: number, answer: string): void;

@@ -1,4 +1,4 @@
-/** A cluster of its own for a measurement: real processes, fresh data folders, gone at the end. */
+/** A private cluster for a measurement, with real processes and fresh data folders. All is removed at the end. */
 
 import { statusKeys } from '../../src/cli/common/security';
 import { fetchReport } from '../../src/cli/maintain/status';
@@ -39,7 +39,7 @@ export class BenchCluster extends RealCluster {
   // `create` sets these four.
   config!: ClusterConfig;
   private transport!: Transport;
-  /** Creates a client in this process, each time as the next person. They have no rate limit. */
+  /** Creates a client in this process. Each call uses the next test account, and these accounts have no rate limit. */
   client!: NewClient;
   /** The key of the first client's person. */
   firstKey!: string;
@@ -63,7 +63,7 @@ export class BenchCluster extends RealCluster {
     return cluster;
   }
 
-  /** Only the configuration; nothing runs yet. */
+  /** Writes the configuration, without starting any process. */
   static async create({
     servers,
     balancers = 1,
@@ -141,7 +141,7 @@ export class BenchCluster extends RealCluster {
     return fetchReport(this.config, this.transport);
   }
 
-  /** Asks for the status until it is as wanted. */
+  /** Polls the cluster's status until it satisfies `wanted`. */
   async until(wanted: (report: ClusterReport) => boolean, lookMs = LOOK_MS): Promise<ClusterReport> {
     const deadline = performance.now() + START_MS;
     for (;;) {

@@ -1,4 +1,4 @@
-/** Folders for the time of a measurement. */
+/** Temporary folders for a measurement. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -5,7 +5,7 @@ import type { Acknowledged } from './verify';
 
 export interface LoadSettings {
   readonly clients: number;
-  /** Bytes of a post. */
+  /** The size of a post, in bytes. */
   readonly size: number;
   /** The total number of rooms, divided among the clients. Clients share rooms if there are too few. */
   readonly rooms: number;
@@ -24,7 +24,7 @@ export class Load {
 
   private constructor(private readonly settings: LoadSettings) {}
 
-  /** @returns once all of them are in their rooms */
+  /** Connects the clients, and resolves once all of them are in their rooms. */
   static async online(newClient: NewClient, settings: LoadSettings): Promise<Load> {
     const load = new Load(settings);
     while (load.posters.length < settings.clients) {
@@ -79,7 +79,7 @@ export class Load {
     };
   }
 
-  /** @param window posts of each client that are sent and not acknowledged */
+  /** Starts posting. @param window how many unacknowledged posts each client keeps in flight */
   start(window: number): void {
     for (const poster of this.posters) poster.start(window);
   }

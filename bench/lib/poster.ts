@@ -10,7 +10,7 @@ export interface PosterSettings {
   readonly nick: string;
   /** The client posts to each room in turn. */
   readonly rooms: readonly string[];
-  /** Bytes of a post. */
+  /** The size of a post, in bytes. */
   readonly size: number;
   /** Called when a command is refused. */
   readonly fail: (reason: string) => void;
@@ -27,7 +27,7 @@ export class Poster {
   /** All acknowledged posts, regardless of `reset`. */
   private readonly tally = new Tally();
   private readonly sentAt = new Map<string, number>();
-  /** Every post that was acknowledged and not seen in the room, or the other way round. */
+  /** The posts that were acknowledged but not yet seen in the room, or seen but not yet acknowledged. */
   private readonly unmatched = new Set<number>();
   private readonly client: Client;
   private readonly text: string;

@@ -1,6 +1,6 @@
 /** Texts that carry a timestamp, so that a reader in the same process can measure the delivery latency. */
 
-/** No other text of a benchmark begins with it. */
+/** The prefix of a timestamped text. No other text of a benchmark begins with it. */
 const MARK = '@';
 const RADIX = 36;
 

@@ -1,4 +1,4 @@
-/** Every event that a stopped server has on its disk: those of its history, and those of its log that come after. */
+/** Reads every event on a stopped server's disk: first those in its history, and then the later ones in its log. */
 
 import { ChatMachine } from '../../src/chat/machine';
 import { type ChatEvent, eventsOf } from '../../src/chat/values/events';

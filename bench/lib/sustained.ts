@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Figure, figure, quantile } from '../../test/support/harness/figures';
 
 export interface SustainedSettings {
-  /** Bytes of a post. */
+  /** The size of a post, in bytes. */
   readonly size: number;
   readonly seconds: number;
   readonly warmUpSeconds: number;
@@ -65,7 +65,7 @@ async function watch(posting: Posting, { seconds: forSeconds, size }: SustainedS
   const seconds = (performance.now() - startedAt) / 1000;
   const cpuMs = posting.serverCpuMs() - cpuBefore;
   const writtenBytes = written() - writtenBefore;
-  // A typed array sorts millions of values quickly, and the clients are blocked meanwhile.
+  // Use a typed array, which sorts millions of values quickly, because the clients are blocked during the sort.
   const latencies = Float64Array.from(posting.latenciesMs()).sort();
   return {
     posts: latencies.length / seconds,

@@ -1,4 +1,4 @@
-/** Rows of a table in Markdown, as wide as their columns' names. */
+/** Formats the rows of a Markdown table, with each column as wide as its heading. */
 
 export function tableHead(columns: readonly string[]): string {
   const rule = columns.map((name) => `${'-'.repeat(Math.max(1, name.length - 1))}:`);

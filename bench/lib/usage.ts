@@ -3,13 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { cpus } from 'node:os';
 
-/** Processor time of all its threads, milliseconds; the kernel counts hundredths of a second. */
+/** The CPU time of all threads of a process, in milliseconds. The kernel counts in hundredths of a second. */
 export function cpuMsOf(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
   return 10 * (Number(fields[11]) + Number(fields[12]));
 }
 
-/** Processor time that the host of this virtual machine has kept from it so far ("steal"), milliseconds for each core. */
+/** The CPU time that the hypervisor has taken from this virtual machine so far ("steal"), in milliseconds per core. */
 export function stolenMs(): number {
   const total = readFileSync('/proc/stat', 'utf8').split(/\s+/);
   return (10 * Number(total[8])) / cpus().length;
@@ -22,9 +22,8 @@ export function residentMbOf(pid: number): number {
 }
 
 /**
- * Bytes that were written so far to the disk on which a folder lies, by all processes; NaN where the kernel does not say.
- * What it says of each process is many times too much: kernels from 6.16 on count up to 2 MiB for each small write into a
- * file that was written before.
+ * The bytes that all processes have written so far to the disk that holds this folder; NaN if the kernel does not report it. The kernel's
+ * per-process figure is far too high: from 6.16 on, it counts up to 2 MiB for each small write to an existing file.
  */
 export function writtenBytesOn(folder: string): number {
   const { dev } = statSync(folder);
@@ -48,7 +47,7 @@ export function familyOf(pid: number): readonly number[] {
   return [pid, ...children.flatMap((child) => familyOf(Number(child)))];
 }
 
-/** Bytes that a process has passed to `write` so far. What ZeroMQ sends does not count, nor what the file system adds. */
+/** The bytes that a process has passed to `write` so far. This excludes what ZeroMQ sends, and the file system's overhead. */
 export function writtenBytesOf(pid: number): number {
   return Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
 }
@@ -64,7 +63,7 @@ export function isBusy(pid: number): boolean {
   });
 }
 
-/** What a folder takes on the disk, megabytes. */
+/** The disk usage of a folder, in megabytes. */
 export function sizeMbOf(folder: string): number {
   return Number(execFileSync('du', ['-sk', folder]).toString().split('\t')[0]) / 1024;
 }

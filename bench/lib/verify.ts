@@ -1,4 +1,4 @@
-/** Checks that the log has each acknowledged post once, at its acknowledged position, and no other of its client. */
+/** Checks that the log has each acknowledged post once, at its acknowledged position, and no other posts from the same clients. */
 
 import { type Figure, figure } from '../../test/support/harness/figures';
 import type { BenchCluster } from './cluster';
@@ -48,7 +48,7 @@ interface Message {
   readonly text: string;
 }
 
-/** Stops the servers if their log is on disk. */
+/** Yields the messages of these rooms. If the log is on disk, stops the servers and reads it from there. */
 export async function* messagesOf(
   cluster: BenchCluster,
   rooms: readonly string[],

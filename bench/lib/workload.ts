@@ -1,4 +1,4 @@
-/** A workload runs on a cluster of its own, and gives figures. */
+/** The types of a workload, which runs on its own cluster and returns figures. */
 
 import type { Figure } from '../../test/support/harness/figures';
 import type { BenchCluster } from './cluster';
@@ -6,9 +6,9 @@ import type { LoadSettings } from './load';
 import type { SustainedSettings } from './sustained';
 
 export interface WorkloadSettings extends Omit<LoadSettings, 'name'>, SustainedSettings {
-  /** Servers to kill, for `failover`. */
+  /** How often the `failover` workload kills a server. */
   readonly kills: number;
-  /** Posts of each client that are sent and not acknowledged. */
+  /** How many unacknowledged posts each client keeps in flight. */
   readonly window: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:operations`: what people notice of an operator's work. Eight clients post while a cluster is upgraded to the
- * next version, backed up, grown and shrunk. Prints the longest time that any of them waited for an acknowledgement.
+ * `npm run bench:operations`: measures how an operator's work affects users. Eight clients post while a cluster is upgraded to the next
+ * version, backed up, grown and shrunk. Prints the longest time that any of them waited for an acknowledgement.
  */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
@@ -17,7 +17,7 @@ import { Load } from '../lib/load';
 import { tableHead, tableLine } from '../lib/table';
 
 const RUNS = 5;
-/** How long to go on watching after each piece of work, milliseconds. */
+/** How long to keep measuring after each operation, in milliseconds. */
 const AFTER_MS = 2000;
 /** How long it takes to install the package on the next host, milliseconds. */
 const INSTALL_MS = 1000;

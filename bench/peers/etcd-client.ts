@@ -1,4 +1,4 @@
-/** A client of etcd: gRPC on node's own HTTP/2, which does less for each call than the libraries. */
+/** An etcd client that speaks gRPC directly over Node's HTTP/2, which costs less per call than the gRPC libraries. */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import type { PeerClient } from './peer';
 import { decode, encode, frame, Unframer } from './protobuf';
@@ -64,7 +64,7 @@ export class EtcdConnection {
     stream.write(frame(request));
   }
 
-  /** Whether the node leads. @throws when it knows of no leader */
+  /** Whether the node is the leader. @throws if it knows of no leader */
   async isLeader(): Promise<boolean> {
     const status = await new Promise<Buffer>((resolve, reject) => {
       this.call('Maintenance/Status', Buffer.alloc(0), (error, response) => {

@@ -1,4 +1,4 @@
-/** Takes the leader of a peer away under load, again and again, and measures how long nothing was acknowledged. */
+/** Repeatedly kills the leader of a compared system under load, and measures how long no post is acknowledged. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Figure, figure } from '../../test/support/harness/figures';
 import { longestGap } from '../failover';
@@ -6,7 +6,7 @@ import type { WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';
 import { NODES, type PeerClient, type PeerCluster } from './peer';
 
-/** Nodes of some peers take long to come back. */
+/** Kills are limited, because the nodes of some systems take long to restart. */
 const MAX_KILLS = 5;
 const RETRY_MS = 10;
 /**
@@ -56,7 +56,7 @@ async function acknowledgedBy(posters: readonly Poster[], sinceMs: number): Prom
   await sleep(1000);
 }
 
-/** A client that goes to the next node when it loses its own, and posts again what failed. */
+/** A client that moves to the next node when it loses its own, and retries failed posts. */
 class Poster {
   readonly ackTimesMs: number[] = [];
   private posting = false;

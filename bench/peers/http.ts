@@ -1,4 +1,4 @@
-/** Writes to a peer's gateway for HTTP, with the load that the product's gateway gets. */
+/** Writes to a compared system's HTTP gateway, with the same load that Synod's gateway gets. */
 import { write } from '../http/writers';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';

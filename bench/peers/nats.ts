@@ -1,4 +1,4 @@
-/** NATS JetStream: one stream with three replicas in files, a subject for each client; whoever reads has an ordered consumer. */
+/** NATS JetStream: one file-based stream with three replicas, a subject for each client, and an ordered consumer for each reader. */
 import { execFileSync } from 'node:child_process';
 import type { JetStreamClient, NatsConnection } from 'nats';
 import { freePorts } from '../../test/support/harness/ports';
@@ -61,7 +61,7 @@ async function createStream(connection: NatsConnection): Promise<void> {
   });
 }
 
-/** @returns the name of the node @throws while a replica is not there, or behind */
+/** @returns the name of the stream's leader @throws while a replica is missing or behind */
 async function leaderOf(connection: NatsConnection): Promise<string> {
   const { streams } = await connection.jetstreamManager();
   const { cluster } = await streams.info(STREAM);

@@ -32,7 +32,7 @@ export class PeerNodes {
     this.servers.push(start());
   }
 
-  /** Ends a server, counted from 0, as a power cut would; returns at once. */
+  /** Kills a server, counted from 0, without waiting for it to exit. */
   kill(node: number): void {
     const server = this.servers[node] as ChildProcess;
     server.removeAllListeners('exit');
@@ -55,7 +55,7 @@ export class PeerNodes {
     return this.servers.reduce((sum, { pid }) => sum + cpuMsOf(pid as number), 0);
   }
 
-  /** Tries again and again, until it succeeds. @throws its last error, or why a process ended */
+  /** Retries an attempt until it succeeds. @throws its last error after a timeout, or the reason why a process exited */
   async until<T>(attempt: () => Promise<T>): Promise<T> {
     const deadline = performance.now() + START_MS;
     for (;;) {

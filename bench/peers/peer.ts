@@ -19,7 +19,7 @@ export interface Peer {
 }
 
 export interface PeerSettings {
-  /** Bytes of a post. */
+  /** The size of a post, in bytes. */
   readonly size: number;
   readonly clients: number;
   /** Whether every client receives all posts. */
@@ -28,11 +28,11 @@ export interface PeerSettings {
 
 export interface PeerCluster {
   readonly version: string;
-  /** Which node leads. @throws while not all of them are there */
+  /** The index of the leading node. @throws while any node is missing */
   leader(): Promise<number>;
   /** Connects a client to a node; both are counted from 0. */
   connect(client: number, node: number): Promise<PeerClient>;
-  /** Where a node takes writes by HTTP, if it does. */
+  /** The HTTP endpoint at which a node accepts writes, if the system has one. */
   gateway?(node: number): Endpoint;
 }
 

@@ -1,4 +1,4 @@
-/** Posts to a peer without pause, as the product's load does, and counts by the same code. */
+/** Posts continuously to a compared system, with the same load and the same measuring code as for Synod. */
 import type { Figure } from '../../test/support/harness/figures';
 import { measureSustained } from '../lib/sustained';
 import type { WorkloadSettings } from '../lib/workload';
@@ -34,7 +34,7 @@ export async function posting(
   return settings.deliver ? { ...acknowledged, deliveriesPerSec } : acknowledged;
 }
 
-/** A client that keeps a number of posts outstanding, and what came back since the last `reset`. */
+/** A client that keeps a fixed number of posts in flight, and its measurements since the last `reset`. */
 class Poster {
   latenciesMs: number[] = [];
   deliveries = 0;

@@ -1,4 +1,4 @@
-/** As much of Protocol Buffers, and of gRPC's frames around them, as etcd's puts and watches need. */
+/** The subset of Protocol Buffers and gRPC framing that etcd's puts and watches need. */
 
 /** A field of a message: its number, and its bytes or varint value. */
 export type Field = readonly [number: number, value: Buffer | bigint];
@@ -7,7 +7,7 @@ const VARINT = 0;
 const BYTES = 2;
 const FRAME_HEAD_BYTES = 5;
 
-/** A message of fields that are bytes: strings, or messages in turn. */
+/** Encodes a message whose fields are all length-delimited: strings, bytes or nested messages. */
 export function encode(fields: readonly (readonly [number: number, bytes: Buffer])[]): Buffer {
   return Buffer.concat(fields.flatMap(([number, bytes]) => [varint(8 * number + BYTES), varint(bytes.length), bytes]));
 }
@@ -36,7 +36,7 @@ export function* decode(message: Buffer): Generator<Field> {
   }
 }
 
-/** A message as gRPC sends it. */
+/** Wraps a message in a gRPC frame. */
 export function frame(message: Buffer): Buffer {
   const head = Buffer.alloc(FRAME_HEAD_BYTES);
   head.writeUInt32BE(message.length, 1);

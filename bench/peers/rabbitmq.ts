@@ -32,7 +32,7 @@ export const rabbitStream: Peer = {
 
 const EXCHANGE = 'bench';
 const NODE_NAMES: readonly string[] = Array.from({ length: NODES }, (_, id) => `bench-${id}@localhost`);
-/** Queries the first node. */
+/** The arguments with which the control tool lists the queues on the first node. */
 const LIST_QUEUES = `--node ${NODE_NAMES[0]} --silent --formatter json list_queues leader online`.split(' ');
 /** The limit of unacknowledged messages for a stream's reader. */
 const PREFETCH = 1000;
@@ -54,7 +54,7 @@ async function startRabbit(nodes: PeerNodes, program: string, settings: PeerSett
     const env = { ...shared, ...environmentOf(name, clientPort(basePort, id), nodes.folderOf(name)) };
     nodes.start(name, [path.join(scripts, 'rabbitmq-server')], env);
   }
-  // Since version 4 no node serves before all of them run.
+  // Since RabbitMQ 4, no node serves until all of them are running.
   for (const id of NODE_NAMES.keys()) await (await nodes.until(() => connectTo(id))).close();
   const queues = settings.deliver && type === 'quorum' ? settings.clients : 1;
   for (let queue = 0; queue < queues; queue += 1) {
@@ -99,7 +99,7 @@ function environmentOf(name: string, port: number, folder: string): NodeJS.Proce
     RABBITMQ_ENABLED_PLUGINS_FILE: file('enabled_plugins', '[].\n'),
     RABBITMQ_ADVANCED_CONFIG_FILE: file('advanced.config', '[].\n'),
     RABBITMQ_CONFIG_FILE: file('rabbitmq.conf', `listeners.tcp.1 = 127.0.0.1:${port}\n${known.join('')}`),
-    // The script becomes the server, and does not wait for it as its child.
+    // This makes the start script exec the server instead of running it as a child.
     RABBITMQ_ALLOW_INPUT: '1',
     RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '-noinput -kernel inet_dist_use_interface {127,0,0,1}',
   };

@@ -8,7 +8,7 @@ import { verified } from '../lib/verify';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import { halfLoad } from './half-load';
 
-/** Posts without pause for a while, several times. */
+/** Measures continuous posting, over several runs. */
 export function posting(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   return onLoad(cluster, settings, (load) => full(cluster, load, settings));
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:scrub`: how much the scrubbers delay posts, on three servers with a million messages. A cycle of a day would read
- * nothing during a measurement, so it lasts a minute here.
+ * `npm run bench:scrub`: measures how much the disk scrubbers delay posts, on three servers with a million messages. With the usual cycle
+ * of a day, they would read nothing during a measurement, so the cycle lasts a minute here.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endWith, progress } from '../../test/support/harness/command';

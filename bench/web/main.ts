@@ -20,7 +20,7 @@ const MANY_ROOMS = 256;
 const UNREAD_PER_ROOM = 20;
 const HISTORY_MESSAGES = 20_000;
 const MESSAGES_A_MINUTE = 5000;
-/** Clicks on "Join" at once. Notes when the input and the messages are first there, and how long keys wait. */
+/** A script that clicks "Join" at once. It records when the input and the messages first appear, and how long key presses wait. */
 const WATCH = `window.seen = { waits: [] };
   new MutationObserver(() => {
     document.querySelector('.ending button')?.click();
@@ -87,13 +87,13 @@ async function run(): Promise<void> {
   }
 }
 
-/** A browser that has never seen the web app. */
+/** Opens the web app in a browser with an empty cache. */
 async function open(browser: Browser, link: () => string, slower: number, viewport = { width: 390, height: 844 }) {
   const address = link();
   const page = await browser.newPage({ viewport });
   const devTools = await page.context().newCDPSession(page);
   await page.addInitScript(WATCH);
-  // Until the browser's own processes have started.
+  // Wait until the browser's own processes have started.
   await sleep(2000);
   await devTools.send('Emulation.setCPUThrottlingRate', { rate: slower });
   await page.goto(address, { waitUntil: 'commit' });

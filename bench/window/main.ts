@@ -1,6 +1,6 @@
 /**
- * `npm run bench:window`: types on a window while far more is said in its room than anybody reads, and prints how long a
- * key press waits, how often it draws, and what it keeps in memory. Cluster, clients and window are real.
+ * `npm run bench:window`: types in a terminal window while its room is flooded with messages. Prints how long a key press waits, how often
+ * the window redraws, and how much memory it uses. The cluster, the clients and the window are real.
  */
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -55,7 +55,7 @@ async function run(): Promise<void> {
       return client;
     },
   });
-  // After the window's own listener: by then it has handled what was typed.
+  // This listener runs after the window's own, so the window has already handled the key.
   process.stdin.on('data', () => handled.push(performance.now()));
   while (!seen.isOnline) await sleep(LOOK_MS);
   await sleep(SETTLE_MS);

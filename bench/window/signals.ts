@@ -8,7 +8,7 @@ export interface PhaseReport {
   /** Messages received per second. */
   readonly messagesPerSec: number;
   readonly keys: number;
-  /** Between two handled key presses, milliseconds. */
+  /** The longest time between two handled key presses, in milliseconds. */
   readonly longestGapMs: number;
   readonly p99GapMs: number;
   /** History messages fetched so far. */

@@ -14,7 +14,7 @@ const SIZES = [
   { cols: 20, rows: 5 },
   FIRST_SIZE,
 ];
-/** Keys between two resizes. */
+/** The number of key presses between two resizes. */
 const RESIZE_EACH = 20;
 
 /** Presses a key every few milliseconds. */
@@ -46,7 +46,7 @@ export class Typist {
   private press(typing: Typing): void {
     const { typed } = this;
     if (typing === 'back') return this.pty.write(PAGE_UP);
-    // Three up, one down, and letters between them.
+    // Three PgUp presses for each PgDn, with letters between them.
     const page = typed % 8 === 6 ? PAGE_DOWN : PAGE_UP;
     if (typing !== 'messages') this.pty.write(typed % 2 === 0 ? page : 'x');
     else this.pty.write(MESSAGE[typed % MESSAGE.length] as string);

@@ -26,7 +26,7 @@ const STARTS = 7;
 const QUERY_TURNS = 21;
 const POST_EVERY_MS = 10;
 const USUAL_MS = 3000;
-/** A server has begun to build or check its search index this long after its start. */
+/** By this long after its start, a server has begun to build or check its search index. */
 const INDEX_DELAY_MS = 6000;
 /** An idle server uses less CPU time than this in a second. */
 const IDLE_CPU_MS = 60;
@@ -51,7 +51,7 @@ async function run(): Promise<void> {
       await generate(await Filling.begin(build, cluster.config, unfinished), settings, cluster.firstKey);
       renameSync(unfinished, folder);
     }
-    // The folder has a snapshot already, so `fill` only gives its files to the servers.
+    // The folder already has a snapshot, so `fill` only links its files into the servers' folders.
     await build.fill(cluster.config, { folder });
     await Promise.race([measure(), cluster.broken]);
   } finally {

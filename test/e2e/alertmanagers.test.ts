@@ -1,4 +1,4 @@
-/** Two real Alertmanagers with the configuration in examples/, and three hosts, of which one dies. */
+/** Tests two real Alertmanagers, configured as in examples/, against three hosts of which one dies. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -15,7 +15,7 @@ import { personKey } from '../support/people';
 
 const EXAMPLES = path.resolve(__dirname, '../../examples');
 const HOSTS = [1, 2, 3];
-/** While a host is dead, Alertmanager tries it for 10 s before it sends again to any host. */
+/** Longer than the 10 s for which Alertmanager keeps trying a dead host before it sends to any host again. */
 const HEARTBEAT_SECONDS = 20;
 
 afterEach(closeAll);
@@ -44,7 +44,7 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one call, and a
     cluster.start(`gateway ${id}`, ['gateway', ...own]);
   }
 
-  // Bob is on call, and Carol is not. Both would get a mail.
+  // Bob is on call, and Carol is not. Both have a confirmed mail address, so a wrong page to Carol would be noticed.
   const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
   const [bob, carol] = [cluster.client('bob'), cluster.client('carol')];
   await Promise.all([bob.joined(), carol.joined(), ann.post({ type: 'join', room: 'lobby' })]);
@@ -70,13 +70,13 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one call, and a
     .replace(/(group_wait|group_interval): \w+/g, '$1: 1s')
     .replace(/repeat_interval: \w+/g, 'repeat_interval: 500ms');
   writeFileSync(config, example);
-  // They do not gossip, so each sends everything, as when they cannot reach each other.
+  // The Alertmanagers are not clustered, so each sends every alert, as they would if they could not reach each other.
   const managers = [ports + 6, ports + 7].map((port) => {
     const flags = [`--config.file=${config}`, `--storage.path=${cluster.folder}/${port}`, '--cluster.listen-address='];
     const { child } = startProgram('alertmanager', [...flags, `--web.listen-address=127.0.0.1:${port}`]);
     return { child, url: `http://127.0.0.1:${port}/api/v2/alerts` };
   });
-  /** Does what Prometheus does. */
+  /** Sends alerts to both Alertmanagers, as Prometheus does. */
   const report = async (...sent: readonly object[]) => {
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(sent) };
     for (const { url } of managers)
@@ -109,7 +109,7 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one call, and a
   ]);
   const urgency = carol.events.flatMap(({ event, state }) => (event === 'urgency' ? [state] : []));
   expect(urgency).toEqual(['waiting', 'acknowledged']);
-  // A mail whose sender dies may be sent again, with the same ID.
+  // If a gateway dies while it sends a mail, the mail may be sent again with the same Message-ID, so count distinct IDs.
   const calls = new Map(sink.mails.filter(isCall).map(({ headers, to }) => [headers['message-id'], to]));
   expect([...calls.values()]).toEqual([['bob@example.org']]);
 });

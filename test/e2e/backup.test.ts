@@ -1,4 +1,4 @@
-/** A backup under load, and the clusters that begin from it. */
+/** Tests backups taken under load, and clusters that are restored or imported. */
 
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ function digestOf(messages: readonly Record<string, unknown>[]): string {
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
 }
 
-test('a backup under load has all acknowledged posts, and clients and a stale server continue from its restore', async () => {
+test('a backup taken under load has all acknowledged posts, and after a restore, clients and a stale server continue from it', async () => {
   const [cluster, single] = [await created(3), await created(1)];
   const backup = path.join(cluster.folder, 'backup');
   cluster.startAll();
@@ -59,7 +59,7 @@ test('a backup under load has all acknowledged posts, and clients and a stale se
   const before = alice.transcript();
   expect(await synod(['restore', backup, '--config', cluster.config])).toMatchObject({ status: 65 });
 
-  // Server 3 goes on running, with later messages than the backup has.
+  // Server 3 is not restored. It keeps running, with later messages than the backup has.
   for (const id of [1, 2]) {
     await cluster.signal(`server ${id}`, 'SIGKILL');
     cluster.wipe(id);
@@ -70,12 +70,12 @@ test('a backup under load has all acknowledged posts, and clients and a stale se
   expect(await botEnd).toBe('other-log');
   alice.post('after', 'after the restore');
   await alice.allAcked();
-  // Server 3 has exited if it heard the others before they voted.
+  // Server 3 may have exited already, if it heard from the restored servers before they voted.
   await cluster.untilLogged('server 3', /is not the one that a majority of the cluster has/);
   await cluster.signal('server 3', 'SIGTERM');
   cluster.startServer(3);
   await cluster.untilEqual();
-  // What only server 3 had must outlive erasures.
+  // The messages that only server 3 had are set aside, and marked as the last copy so that no erasure deletes them.
   const incidents = incidentsIn(readFileSync(path.join(cluster.dataDir(3), 'incidents'), 'utf8'));
   expect(incidents.filter(isAboutLastCopy)).toMatchObject([{ text: expect.stringContaining('server-3/damaged') }]);
 
@@ -123,7 +123,7 @@ test('an imported user claims their nick with an invitation, and an export has o
   ]);
 }, 120_000);
 
-test('if one round crashes every server, a backup of a data folder rescues the messages confirmed before it', async () => {
+test('if one log round crashes every server, a backup of a data folder rescues the messages confirmed before that round', async () => {
   const cluster = await created(3);
   const rescued = path.join(cluster.folder, 'rescued');
   const withBug = (FATAL: string, ...args: readonly string[]) => {
@@ -142,14 +142,14 @@ test('if one round crashes every server, a backup of a data folder rescues the m
   await expect(withBug('', 'backup', rescued, '--id', '1')).resolves.toMatchObject({ status: 73 });
   for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
 
-  // A server with the bug names the round, and the command. It may need a peer to learn that the round is committed.
+  // A server that hits the bug names the round and the rescue command. It may need a peer to learn that the round is committed.
   cluster.startServer(2);
   const { status, stderr } = await withBug('throw', 'server', '--id', '1');
   const [, round = ''] = /round (\d+) cannot be applied.* --id 1 --before \1,/.exec(stderr) ?? [];
   expect([status, round]).toEqual([70, expect.stringMatching(/\d/)]);
   await cluster.signal('server 2', 'SIGTERM');
 
-  // If the round leaves no time for an error, the second attempt at a backup names it.
+  // If the round kills the process before it can print an error, the second attempt at a backup names the round.
   await withBug('kill', 'backup', rescued, '--id', '1');
   expect((await withBug('kill', 'backup', rescued, '--id', '1')).stderr).toContain(`add --before ${round} `);
   expect(await withBug('kill', 'backup', rescued, '--id', '1', '--before', round)).toMatchObject({ status: 0 });
@@ -163,7 +163,7 @@ test('if one round crashes every server, a backup of a data folder rescues the m
   expect((await run(cluster, 'history', '--json')).match(/(?<="text":")\w+/g)).toEqual(['before', 'after']);
 }, 120_000);
 
-test('a Slack import overwrites a used cluster only on request; invitations then work, and bots reclaim their names', async () => {
+test('a Slack import overwrites existing data only with --replace; invitations then work, and bots reclaim their names', async () => {
   const cluster = await created(1);
   const at = (name: string) => path.join(cluster.folder, name);
   mkdirSync(at('slack/general'), { recursive: true });
@@ -191,7 +191,7 @@ test('a Slack import overwrites a used cluster only on request; invitations then
   await cluster.signal('server 1', 'SIGTERM');
   await cluster.signal('balancer', 'SIGTERM');
   expect(await synod(command)).toMatchObject({ status: 65, stderr: expect.stringContaining('add --replace') });
-  // After a link, the terminal has a key of its own for this chat. The import has to make that one the admin's.
+  // A terminal that has used a link has a separate key for this chat. The import must make that key the admin's.
   makeIdentityForLink(targetOf({ config: cluster.config }), identityFile(), 'CODE');
   expect(await synod([...command, '--replace'])).toMatchObject({ status: 0 });
   expect(readdirSync(cluster.folder).join()).toContain('.before-import-');

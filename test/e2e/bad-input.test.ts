@@ -1,4 +1,4 @@
-/** What goes wrong before anything runs: one line that says what and where, the documented status, no stack trace. */
+/** Tests errors at startup. Each must print one line that says what is wrong and where, and exit with the documented status. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -42,7 +42,7 @@ test('an unknown command and an unknown flag are usage errors', async () => {
   }
 });
 
-test('a configuration that is missing, broken or wrong names the file, the key and what is allowed', async () => {
+test('the error for a missing, malformed or invalid configuration names the file, the key and the allowed values', async () => {
   const missing = await synod(['server', '--config', '/nowhere/cluster.json', '--id', '1']);
   expect(missing.status).toBe(78);
   expectOneLine(missing.stderr, '/nowhere/cluster.json');
@@ -60,7 +60,7 @@ test('a configuration that is missing, broken or wrong names the file, the key a
   expectOneLine(broken.stderr, cluster.config, 'JSON');
 });
 
-test('each problem of a configuration is a line of its own', async () => {
+test('each problem in a configuration is reported on its own line', async () => {
   const file = path.join(cluster.folder, 'misspelt.json');
   writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(cluster.config, 'utf8')), storge: 1, access: 1 }));
   const { status, stderr } = await synod(['status', '--config', file]);

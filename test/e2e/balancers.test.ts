@@ -26,7 +26,7 @@ test('no message or session is lost when one balancer is killed, and later the o
 
   await cluster.addBalancer(2);
   await cluster.signal('balancer', 'SIGKILL');
-  // The gateway itself and its push sender count as clients too.
+  // The count includes the gateway's own session and that of its push sender.
   await cluster.until(({ balancers }) => balancers[1]?.clients === 5, 'everybody on the second one');
   await load.acks(50);
   await cluster.addBalancer(1);

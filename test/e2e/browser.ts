@@ -1,4 +1,4 @@
-/** What the tests of the page share: a real browser, on a real cluster with a gateway. With PICTURES=FOLDER they leave pictures there. */
+/** Shared setup for the web app's tests: a real browser and a real cluster with a gateway. With PICTURES=FOLDER, they save screenshots. */
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +17,7 @@ export const LAPTOP = { viewport: { width: 1440, height: 900 } };
 const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
 const LATENCY_MS = Number(process.env.LATENCY_MS ?? 0);
 const SLOW_SOCKETS = readFileSync(path.join(__dirname, 'slow-sockets.js'), 'utf8');
-/** The same engine without the browser's own interface. It needs less than half the processor time. */
+/** Chromium without its user interface, which needs less than half the CPU time. */
 const HEADLESS_SHELL = findProgram('chromium-headless-shell');
 
 /** The cluster and ports of the running test. */
@@ -44,7 +44,7 @@ afterEach(async () => {
 
 interface Settings extends ClusterSettings {
   readonly programs?: readonly 'irssi'[];
-  /** The headless shell has no notifications, so such a test gets the whole of Chromium. */
+  /** Set this to use the full Chromium, because the headless shell cannot show notifications. */
   readonly showsNotifications?: boolean;
   /** Runs before the servers start. */
   readonly configure?: () => Promise<void>;
@@ -52,7 +52,7 @@ interface Settings extends ClusterSettings {
   readonly prepare?: () => void;
 }
 
-/** A test with a cluster and a gateway of its own. */
+/** Declares a browser test that gets its own cluster and gateway. */
 export function testPage(name: string, story: () => Promise<void>, settings: Settings = {}): void {
   const { programs = [] } = settings;
   testWith(['chromium', ...programs], name, async () => {
@@ -131,14 +131,14 @@ export async function enter(link: string, options?: BrowserContextOptions): Prom
 
 const isPhone = (page: Page) => page.viewportSize()?.width === PHONE.viewport.width;
 
-/** Chooses from the person's menu at the foot of the sidebar. */
+/** Chooses an item from the user's menu at the bottom of the sidebar. */
 export async function openSettings(page: Page, name: string): Promise<void> {
   if (isPhone(page)) await press(page, /^Rooms/);
   await press(page, /\sSettings$/);
   await press(page.locator('.menu'), name);
 }
 
-/** Reads the link that a dialog shows, and closes all that is open. */
+/** Returns the link that a dialog shows, and closes all dialogs. */
 export async function takeLink(page: Page): Promise<string> {
   const link = await page.getByRole('textbox', { name: 'Link' }).inputValue();
   await press(page, 'Close');
@@ -147,7 +147,7 @@ export async function takeLink(page: Page): Promise<string> {
   return link;
 }
 
-/** @returns the link of a new device */
+/** Adds a device in the settings. @returns its sign-in link */
 export async function addDevice(page: Page): Promise<string> {
   await openSettings(page, 'Devices');
   await press(page, 'Add a device');
@@ -158,7 +158,7 @@ export async function addDevice(page: Page): Promise<string> {
 export async function openMenu(message: Locator): Promise<void> {
   const page = message.page();
   if (!isPhone(page)) {
-    // Only the message under the mouse has the button, and messages that arrive or load may move it away.
+    // The button exists only on the message under the mouse, and new messages may move that away, so retry.
     await until('the menu', async () => {
       const more = message.getByRole('button', { name: 'More', exact: true });
       await message
@@ -190,16 +190,16 @@ export const sees = (page: Page, text: string | RegExp, where = '.room .messages
 export const shown = async (page: Page, where = '.room .message .text') =>
   (await page.locator(where).allTextContents()).join('\n');
 
-/** Waits until the offline copy has a text. Messages are saved only once their retention is known. */
+/** Waits until the web app's offline copy contains a text. Messages are saved only once their retention period is known. */
 export function untilSaved(page: Page, text: string): Promise<void> {
   const saveAndRead = `dispatchEvent(new Event('pagehide')), localStorage['last seen 3'] ?? ''`;
   return until('the offline copy', async () => (await page.evaluate<string>(saveAndRead)).includes(text));
 }
 
-/** Checks the page with axe, in both themes. Nothing may be wider than the screen. */
+/** Checks accessibility with axe in both themes, and that nothing is wider than the screen. */
 export async function inspect(page: Page, name: string): Promise<void> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(AXE);
-  // Only the colours differ.
+  // The themes differ only in their colours, so the dark one needs only the colour rules.
   for (const [colorScheme, rules] of [
     ['dark', "{ runOnly: ['color-contrast', 'link-in-text-block'] }"],
     ['light', '{}'],

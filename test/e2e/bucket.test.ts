@@ -65,7 +65,7 @@ async function backupChecks(config: string): Promise<string> {
   return JSON.stringify(checks.filter(({ subject }: { subject: string }) => subject === 'backup'));
 }
 
-test('the bucket and the recovery file restore a lost host with its keys, and the restored chat continues there', async () => {
+test('a lost host is restored with its keys from the bucket and the recovery file, and keeps backing up to that bucket', async () => {
   await init(1440, '--servers', '1');
   start('mine', s3);
   await until('the first backup', () => bucket.points > 0);
@@ -127,7 +127,7 @@ test('the bucket and the recovery file restore a lost host with its keys, and th
   expect(readdirSync(folder).filter((name) => name.startsWith('synod-backup'))).toEqual([]);
 });
 
-test('objects that an interrupted upload left one byte short are written again, small and large ones', async () => {
+test('small and large objects that an interrupted upload left one byte short are uploaded again', async () => {
   await init(1440, '--servers', '1');
   start('mine', s3);
   await until('the first backup', () => bucket.points > 0);
@@ -142,7 +142,7 @@ test('objects that an interrupted upload left one byte short are written again, 
   expect(await must('mine', ['backup', '--check'])).toContain('restored and verified 1 person');
 });
 
-test('of three hosts one writes to the bucket, and another takes over when it is gone', async () => {
+test('only one of three hosts writes to the bucket, and another takes over when that host is gone', async () => {
   const names = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
   await init(0.05, '--hosts', names.join());
   await must('mine', ['keygen'], s3);

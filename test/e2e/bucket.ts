@@ -1,4 +1,4 @@
-/** As much of S3 as a backup uses: one bucket, addressed by path, without a check of signatures. */
+/** A fake S3 server with just what a backup needs: one bucket with path-style addressing. It does not check signatures. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -20,7 +20,7 @@ export class FakeBucket {
     response.writeHead(status).end(content);
   });
 
-  /** @returns the environment that leads to this bucket */
+  /** Starts the server. @returns the environment variables that point a backup at it */
   async start(): Promise<NodeJS.ProcessEnv> {
     await once(this.server.listen(0, '127.0.0.1'), 'listening');
     const { port } = this.server.address() as AddressInfo;

@@ -1,4 +1,7 @@
-/** A day on which Maya is away: 300 messages in six rooms, three threads and a direct conversation. A few are meant for her. */
+/**
+ * Test data for a user, Maya, who was away for a day: 300 messages in six rooms, three threads and a direct conversation. A few of the
+ * messages are addressed to Maya.
+ */
 import type { Cluster } from '../support/harness/cluster';
 import type { JsonClient } from '../support/harness/json-client';
 

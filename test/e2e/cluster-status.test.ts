@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('/cluster tells which servers are there, and what one more failure would do', async () => {
+test('/cluster reports which servers are up, and what one more failure would cause', async () => {
   const { leader: first } = await cluster.untilServing();
   await cluster.signal(`server ${first}`, 'SIGKILL');
   await cluster.until(({ leader }) => leader !== 0 && leader !== first, 'another leader');

@@ -1,4 +1,7 @@
-/** The commands of a container and of pods, as processes. Folders stand for the volumes and the Secret, and loopback for the network. */
+/**
+ * Runs the commands for containers and Kubernetes pods as ordinary processes. Folders stand in for the volumes and the Secret, and loopback
+ * addresses for the network.
+ */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -77,7 +80,7 @@ test('a container on a volume with fsGroup serves and logs an invitation, and re
   expect([await again.ended, again.log]).toEqual([65, expect.stringContaining('has no data')]);
 });
 
-test('pods found a chat only when told to; one with a new volume goes on if a peer has data, and otherwise waits', async () => {
+test('pods bootstrap a cluster only when told to, and a pod with an empty volume waits unless a peer has data', async () => {
   const secret = at('secret');
   await initPods({ url: CHAT, out: at('mine') });
   cpSync(at('mine/keys'), secret, { recursive: true });

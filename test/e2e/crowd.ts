@@ -13,7 +13,7 @@ export class Crowd {
   private transport: Transport | undefined;
   private readonly clients: Client[] = [];
 
-  /** Connects so many more clients, and waits until they are online. */
+  /** Connects `count` more clients, and waits until they are online. */
   async join(configFile: string, count: number): Promise<void> {
     const config = loadConfig(configFile);
     const { balancers, cluster, limits } = config;

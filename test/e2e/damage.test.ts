@@ -40,7 +40,7 @@ test('a single server whose volume is not mounted exits with 65, and writes noth
   });
 });
 
-test('a single server whose journal is deleted writes it anew, warns, and survives a kill', async () => {
+test('a running single server rewrites its deleted journal, warns about it, and then survives a kill', async () => {
   rmSync(path.join(folder, 'journal'), { recursive: true });
   await cluster.untilLogged('server 1', /written it anew/);
   expect(await run('status', '--check')).toMatchObject({
@@ -51,7 +51,7 @@ test('a single server whose journal is deleted writes it anew, warns, and surviv
   expect(await cluster.history()).toContain('the first message');
 });
 
-test('after a repair of the journal, later messages are there, and the loss fails the checks until it is acknowledged', async () => {
+test('repairing a damaged journal keeps the later messages, and health checks fail until the loss is acknowledged', async () => {
   for (const text of ['the damaged message', 'a later message']) await post(text);
   await restart('SIGTERM', async () => {
     const file = path.join(folder, 'journal', readdirSync(path.join(folder, 'journal'))[0] as string);
@@ -84,7 +84,7 @@ test('a chat that has lost a block of its history can still be backed up, and th
   writeFileSync(file, intact);
 });
 
-test('a client reveals that the disk was reverted, and the checks say so', async () => {
+test("a reconnecting client reveals that the server's disk was reverted, and the health checks report it", async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   await restart('SIGTERM', () => cpSync(folder, `${folder}-copy`, { recursive: true }));

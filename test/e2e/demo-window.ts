@@ -14,7 +14,7 @@ export const KEYS = {
 
 export const WAITING_MESSAGE = 'is anybody there?';
 
-/** What the screen shows, and what the user then types. The first pattern waits for the bots too, so that there is a log to lose. */
+/** Pairs of what the screen shows and what the user then types. The first also waits for the bots to post, so that the log has data. */
 export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/const quorum.*▸ server \d leader .*Press\s+F5\s+to\s+kill\s+it/s, KEYS.kill],
   [/1 firing.*FIRING +server \d is down.*Press Ctrl-O.*URGENT ci/s, KEYS.acknowledge],
@@ -28,7 +28,7 @@ export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/balancer \d up, you.*Nothing was lost.*Next, freeze/s, ''],
 ];
 
-/** @param options `folder` gets the user's home folder and the demo's temporary one */
+/** @param options its `folder` holds the user's home folder and the demo's temporary folder */
 export function openDemo(options: Omit<ChatWindowOptions, 'config' | 'nick'>): ChatWindow {
   return new ChatWindow({ ...options, nick: 'alice', config: undefined });
 }

@@ -39,13 +39,13 @@ async function expectNoLeftovers(): Promise<void> {
   expect(leftovers()).toEqual([]);
 }
 
-test('a user who follows the hints breaks the cluster in each way, loses nothing, and leaves nothing behind', async () => {
+test("following the demo's hints breaks the cluster in every way, but loses no message and leaves no file or process", async () => {
   window = openDemo({ folder, rows: 120 });
   await window.until(/ada \(bot\).*@alice.*1 reply/s);
   for (const [shown, keys] of TOUR) {
     await window.until(shown);
     window.write(keys);
-    // A wipe is rightly refused if a busy machine delays another server's answer.
+    // The demo rightly refuses a wipe if another server answers late, as it may on a busy machine, so retry.
     while (keys === KEYS.wipe && (await window.until(/\d wiped|not wiped/)) === 'not wiped') {
       window.write(keys);
       await sleep(RETRY_MS);
@@ -63,7 +63,7 @@ test('a user who follows the hints breaks the cluster in each way, loses nothing
   await expectNoLeftovers();
 });
 
-test('a wipe is refused beside a frozen server, and killing the demo ends that server too', async () => {
+test('the demo refuses a wipe while another server is frozen, and killing the demo also ends the frozen server', async () => {
   window = openDemo({ folder });
   await window.until(/Bots: [1-9].*Press\s+F5/s);
   window.write(KEYS.hints);
@@ -76,7 +76,7 @@ test('a wipe is refused beside a frozen server, and killing the demo ends that s
   await expectNoLeftovers();
 });
 
-test('the counter shows a message that is withheld from a bot, and one that a bot gets twice', async () => {
+test("the demo's counter detects a message that is withheld from a bot, and one that a bot gets twice", async () => {
   window = openDemo({ folder, program: path.join(__dirname, 'withhold-message.js') });
   await window.until(/confirmed, 1 lost, 1 doubled/);
 });

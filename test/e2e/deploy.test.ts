@@ -24,7 +24,11 @@ const flags = ['--hosts', 'a.example.org,b.example.org,c.example.org', '--url', 
 beforeAll(() => synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('mine')]));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** @param cases branches of a shell `case` on the host's first letter and the script, such as `b*is-active*) exit 3;;` */
+/**
+ * Runs `synod deploy` with the fake ssh.
+ * @param cases branches of a shell `case` that fake a host's behaviour. They match the host's first letter followed by the script, as in
+ * `b*is-active*) exit 3;;`
+ */
 function deploy(cases: string, config = 'mine', ...hosts: string[]) {
   return withSsh(cases, ['deploy', ...hosts, '--config', at(config)]);
 }
@@ -65,7 +69,7 @@ test('each host gets only its own server key, a stopped host starts first, and t
   expect(steps).toEqual(['b server-2.key', 'b no-block', 'a server-1.key', 'a restart', 'c server-3.key', 'c restart']);
 });
 
-test('only the first installation of a host gets the permit to begin a chat', async () => {
+test("only a host's first installation gets the permit to bootstrap a cluster", async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('twice')]);
   const permitsSent = () =>
     deploy("*'[ -e /var/lib/synod/cluster.json ]'*) exit 1;;", 'twice').log.filter((line) =>
@@ -75,14 +79,14 @@ test('only the first installation of a host gets the permit to begin a chat', as
   expect(permitsSent()).toEqual([]);
 });
 
-test('the permit is withdrawn also if the first installation failed after the host had got it', async () => {
+test('the bootstrap permit is deleted locally even if the first installation fails after the host has received it', async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('failed')]);
   expect(deploy("*install.sh* | *'[ -e /var/lib/synod/cluster.json ]'*) exit 1;;", 'failed').status).toBe(1);
   expect(deploy('', 'failed').status).toBe(0);
   expect(existsSync(at('failed/a.example.org/server-1/founding-permit'))).toBe(false);
 });
 
-test('an import is not sent or asked about again if the installation failed after the host had got it', async () => {
+test('imported data are not sent a second time if the installation fails after the host has received them', async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('half')]);
   writeFileSync(at('half/a.example.org/server-1/imported'), '');
   const hasConfig = `*'[ -e /var/lib/synod/cluster.json ]'*) grep -q install.sh ${at('log')}; exit;;`;
@@ -90,7 +94,7 @@ test('an import is not sent or asked about again if the installation failed afte
   expect(existsSync(at('half/a.example.org/server-1'))).toBe(false);
 });
 
-test('data that were imported after a host was installed are refused, and not ignored', async () => {
+test('a deploy fails, instead of ignoring the data, if they were imported after the host was installed', async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('late')]);
   writeFileSync(at('late/b.example.org/server-2/imported'), '');
   const isInstalled = `*boot_id*) exit $(echo "$script" | sed -n 's,^{ \\[ ! -e [a-z/]*cluster.json ]; }.* ,,p');;`;
@@ -119,23 +123,23 @@ test('a port that is in use on the last host stops the deploy before any host ge
   expect(ports).toEqual(['7406', '7407', '7410', '7411', '6667', '6680', '80', '443']);
 });
 
-test('a deploy exits with 75 and names the host if one does not serve over HTTPS in the end', () => {
+test('a deploy exits with 75 and names the host if that host never starts to serve HTTPS', () => {
   const { status, stderr } = deploy(`b*probe*url*) echo '{"problem":"no certificate"}';;`, 'mine', '--timeout', '1');
   expect([status, stderr]).toEqual([75, 'synod: b.example.org: does not serve after 1 s: no certificate\n']);
 });
 
-test('no further host restarts if a server that worked does not come back', () => {
+test('a deploy stops restarting hosts if a server that was healthy does not come back', () => {
   const afterRestart = `grep -q restart ${at('log')} && echo '{"problem":"not ready: server 1"}' || echo {}`;
   const { status, log } = deploy(`a*probe*{}*) ${afterRestart};;`, 'mine', '--timeout', '1');
   expect([status, restarted(log)]).toEqual([75, ['a']]);
 });
 
-test('a host whose server does not work restarts first, and does not hold up the others', () => {
+test('a deploy restarts a host with a broken server first, and does not wait for it before the others', () => {
   const { status, log } = deploy(`c*probe*{}*) echo '{"problem":"not ready: server 3"}';;`);
   expect([status, restarted(log)]).toEqual([0, ['c', 'a', 'b']]);
 });
 
-test('a user that init or deploy was given logs in with sudo, also in later deploys', async () => {
+test('an SSH user that was given to init or deploy is used with sudo, also in later deploys', async () => {
   const hosts = 'ubuntu@a.example.org,b.example.org,c.example.org';
   await synod(['init', '--hosts', hosts, '--admin', 'A'.repeat(43), '--out', at('users')]);
   deploy('*) exit 255;;', 'users', 'debian@b.example.org');
@@ -172,7 +176,7 @@ testWith(['openssl'], "a host whose Caddy has another local CA than the operator
 
 testWith(
   ['openssl'],
-  "one's own certificate is refused before any login unless it has its key and all names",
+  "a deploy refuses the operator's own certificate before any SSH login if its key or a host name is missing",
   async () => {
     await synod(['init', ...flags, '--certificates', 'own', '--admin', 'A'.repeat(43), '--out', at('own')]);
     const withCertificate = (names: string, key: string) => {
@@ -214,7 +218,7 @@ testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {
   expect([status, String(stdout)]).toEqual([0, expect.stringContaining('{"dial":"c.example.org:80"}')]);
 });
 
-test('each host gets the recovery file of a bucket, and the unit may write to a backup folder unless it is hidden', async () => {
+test("each host gets the bucket's recovery file, and the systemd unit may write to a backup folder unless it is hidden", async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('backed')]);
   const deployWith = (to: string) => {
     setBackup('backed', to);
@@ -236,7 +240,7 @@ test('a deploy fails, and says why, if a host serves but cannot back up', async 
   expect([status, stderr]).toEqual([1, 'synod: b.example.org: serves, but cannot back up: /mnt/chat: is full\n']);
 });
 
-test("a deploy keeps the owner and mode of the unit's copy, so that one with sudo does not block the next", () => {
+test('a deploy keeps the owner and mode of its copy of the systemd unit, so a deploy with sudo does not block the next', () => {
   const unit = at('mine/a.example.org/synod.service');
   chmodSync(unit, 0o600);
   expect([deploy('', 'mine', 'a.example.org').status, statSync(unit).mode & 0o777]).toEqual([0, 0o600]);

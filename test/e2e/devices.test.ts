@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-/** The key of another device. */
+/** The command line flags for using the key of another device. */
 const device = (name: string) => ['--identity', path.join(cluster.folder, `${name}.pem`)];
 
 test('a new device joins with a code, reads and posts as the same person, and can be removed', async () => {

@@ -1,4 +1,4 @@
-/** What members and admins do besides talking, by the buttons of the page alone. web.test.ts has new devices. */
+/** Tests what members and admins do besides chatting, using only the web app's buttons. Adding devices is in web.test.ts. */
 
 import type { Page } from 'playwright-core';
 import { synod } from '../support/harness/cluster';
@@ -33,13 +33,13 @@ async function submit(page: Page, name: string | RegExp, text: string): Promise<
   await page.keyboard.press('Enter');
 }
 
-/** Presses a button, and agrees to what it says will happen. */
+/** Presses a button, and accepts the confirmation prompt that follows. */
 async function confirm(page: Page, name: string, prompt: RegExp): Promise<void> {
   await press(page, name);
   await page.getByRole('alertdialog', { name: prompt }).getByRole('button').last().click();
 }
 
-/** Chooses the private room that is open, which must not be preselected. */
+/** Selects the currently open private room in a list of rooms, and checks that it was not preselected. */
 async function choosePrivateRoom(page: Page, label: string): Promise<void> {
   expect(await page.getByLabel(label).inputValue()).toBe('');
   await page.getByLabel(label).selectOption('launch-plan');
@@ -60,7 +60,7 @@ testPage(
     const olga = await enter(await invite('olga'));
     await ann.command('/people role olga admin');
 
-    // A private room, and a link that leads into it.
+    // The admin creates a private room, and an invitation link for it.
     await press(olga, 'New room');
     await olga.getByRole('radio', { name: /^Private/ }).check();
     await submit(olga, 'Name', 'lobby');
@@ -95,7 +95,7 @@ testPage(
     await says(bob, 'Who can post');
     await close(bob);
 
-    // Addresses and tokens work until they are renewed or removed.
+    // Webhook URLs and bot tokens work until they are renewed or removed.
     await openSettings(olga, 'Bots and webhooks');
     await choosePrivateRoom(olga, 'Room of the webhook');
     await submit(olga, /^New webhook/, 'alerts');
@@ -115,7 +115,7 @@ testPage(
     await close(olga);
     expect(await olga.evaluate('JSON.stringify(localStorage) + document.body.innerHTML')).not.toMatch(/hooks\/|synod_/);
 
-    // The keyboard: Esc ends the prompt and not the dialog, and the focus goes back.
+    // With the keyboard, Esc closes the prompt but not the dialog, and the focus returns to where it was.
     await say(bob, 'the last line');
     await sees(olga, 'the last line');
     await press(olga, 'Room settings');
@@ -139,7 +139,7 @@ testPage(
     await pin.waitFor();
     await bob.keyboard.press('Escape');
 
-    // What an admin does about a person.
+    // The admin manages a member through the member's profile card.
     await press(olga, /^Members/);
     await press(olga, /^bob/);
     await press(bob, /^Rooms/);
@@ -158,7 +158,7 @@ testPage(
     await press(olga, 'Back');
     await press(bob, 'Close');
     await isClosed(bob);
-    // The open card stays with Bob while Ann has his username.
+    // The open profile card stays with the same member after another user has taken that member's username.
     await openSettings(bob, 'Profile');
     await submit(bob, 'Username', 'rob');
     await says(olga, 'rob');
@@ -285,7 +285,7 @@ testPage(
   { showsNotifications: true },
 );
 
-testPage('a changed status keeps its end, and an admin deletes a message without being a moderator', async () => {
+testPage('editing a status keeps its end time, and an admin can delete a message without being a moderator', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   const olga = await enter(await invite('olga'));
@@ -315,7 +315,7 @@ testPage('a changed status keeps its end, and an admin deletes a message without
 });
 
 testPage(
-  'only the older device that did not make a token shows its alarm, until it reads it, and webhooks are only listed',
+  "a new token raises a security notice on the user's other device until it is read; a new webhook is only listed",
   async () => {
     await cluster.client('ann').joined();
     const laptop = await enter(await invite('bob'));
@@ -345,7 +345,7 @@ testPage(
 );
 
 testPage(
-  'removing somebody ends the join links, unless the admin keeps them',
+  'removing a person revokes the join links, unless the admin chooses to keep them',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();

@@ -28,7 +28,7 @@ import { checkTranscripts, Load } from '../support/harness/load';
 
 jest.setTimeout(240_000);
 
-/** Too small for a server's store and a few seconds of posts. */
+/** A disk size that is too small for a server's data and a few seconds of posts. */
 const SMALL = '6m';
 const LARGE = '200m';
 const DISK_FAILED = 74;
@@ -44,7 +44,7 @@ async function stopCluster(): Promise<void> {
 }
 afterAll(stopCluster);
 
-/** Replaces the previous cluster. */
+/** Stops the previous cluster, and creates a new one. */
 async function newCluster(): Promise<void> {
   await stopCluster();
   cluster = await Cluster.create();
@@ -207,7 +207,7 @@ function isIn({ state }: ServerReport): boolean {
   return state === 'leader' || state === 'follower';
 }
 
-/** What may happen to a journal. */
+/** The kinds of journal damage: a description, what the server logs, and a function that causes it. */
 const DAMAGES: readonly (readonly [string, string, (file: string) => void])[] = [
   ['has a torn last write', 'moved it to', (file) => truncateSync(file, endOf(file) - 5)],
   ['has a flipped bit in an old write', 'written it anew', (file) => flip(file, 30)],
@@ -219,7 +219,7 @@ function newestJournal(folder: string): string {
   return path.join(journal, readdirSync(journal).sort().at(-1) ?? 'none');
 }
 
-/** Where the last write ends. There is room for more after it. */
+/** The offset at which the last write ends. The file continues with preallocated zeros. */
 function endOf(file: string): number {
   const bytes = readFileSync(file);
   return bytes.findLastIndex((byte) => byte !== 0) + 1;

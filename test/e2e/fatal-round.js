@@ -1,4 +1,4 @@
-/** Loaded before a command, it plants a bug: a round with the text `poison` throws, or with FATAL=kill ends the process. */
+/** Preloaded into a command to plant a bug: applying a round with the text `poison` throws, or kills the process if FATAL=kill. */
 const { ChatMachine } = require('../support/jest/bundled').fileWith('ChatMachine');
 
 const { apply } = ChatMachine.prototype;

@@ -5,13 +5,13 @@ import { checkTranscripts, Load } from '../support/harness/load';
 
 jest.setTimeout(240_000);
 
-/** Time without a leader that is long beyond any election timeout. */
+/** A time without a leader that is well beyond any election timeout. */
 const THREE_ELECTION_TIMEOUTS_MS = 3 * 800;
 
 let cluster: Cluster;
 let load: Load;
 
-/** The tests of a group have one cluster, and the same clients. Each leaves all processes running. */
+/** Lets the tests of a group share one cluster and its clients. Each test must leave all processes running. */
 function shareCluster(settings: ClusterSettings): void {
   beforeAll(async () => {
     cluster = await Cluster.start(settings);
@@ -94,7 +94,7 @@ describe('with storage on disk,', () => {
     await nothingIsLost();
   });
 
-  test('a server whose data folder was wiped gets everything back and votes again', async () => {
+  test('a server whose data folder was wiped recovers all data from its peers, and votes again', async () => {
     await load.acks(100);
     const leader = await currentLeader();
     const wiped = cluster.serverIds.find((id) => id !== leader) ?? 0;
@@ -114,7 +114,7 @@ describe('with storage on disk,', () => {
     await nothingIsLost();
   });
 
-  test('the whole cluster starts again with everything that was acknowledged', async () => {
+  test('a restart of the whole cluster keeps every acknowledged post', async () => {
     await load.acks(100);
     await Promise.all(
       ['balancer', ...cluster.serverIds.map((id) => `server ${id}`)].map((name) => cluster.signal(name, 'SIGKILL')),

@@ -1,4 +1,4 @@
-/** `npm run test:gamja`. It is not among the other tests, as neither npm nor Debian 12 has gamja. */
+/** `npm run test:gamja`: tests the IRC web client gamja. It runs separately, because neither npm nor Debian 12 packages gamja. */
 import { once } from 'node:events';
 import { readFile } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,6 +1,6 @@
 /**
- * Counts a client's round trips without a clock. The gate holds what the client sends, and lets it pass in flights. If the client
- * reaches its goal after n flights, it has needed at most n round trips. A slow machine only makes the test wait longer.
+ * Counts a client's network round trips without a clock. The gate holds back what the client sends, and releases it in batches, called
+ * flights. If the client reaches its goal after n flights, it needs at most n round trips. A slow machine only makes the test wait longer.
  */
 import type { Frames } from '../../src/protocol/transport/transport';
 import { createClientCodec } from '../../src/protocol/wire/client';
@@ -19,7 +19,7 @@ export class Gate {
     const frame = decodeClient(route);
     const request = frame?.type === 'data' ? this.codec.decodeRequest(payload) : frame;
     const type = request && 'type' in request ? request.type : '';
-    // Without its keepalives, a client on a slow machine would give up the connection.
+    // Keepalives always pass, because a client on a slow machine would otherwise give up the connection.
     if (!this.isHeld(type) || ['ping', 'info-request'].includes(type)) send();
     else this.held.push({ type, send });
   }
@@ -38,7 +38,7 @@ export class Gate {
     });
   }
 
-  /** Passes one flight for each type: all that the client has sent by the time that it has sent such a message. */
+  /** For each type in turn, waits until the client has sent such a message, and then releases all held messages as one flight. */
   async pass(...types: readonly string[]): Promise<void> {
     for (const type of types) {
       await this.holds(type);
@@ -47,7 +47,7 @@ export class Gate {
     }
   }
 
-  /** @param except a type of message that is still held */
+  /** Stops holding messages back. @param except a type of message that is still held */
   open({ except = 'none' } = {}): void {
     this.isHeld = (type) => type === except;
     for (const one of this.held.splice(0)) {

@@ -1,4 +1,4 @@
-/** `synod history`: a room of a running cluster, read from its store, message for message. */
+/** Tests `synod history`, which prints the stored messages of a room from a running cluster. */
 import { Cluster, synod } from '../support/harness/cluster';
 
 jest.setTimeout(240_000);

@@ -35,7 +35,7 @@ import { greeting } from '../unit/protocol/transport/zmtp';
 jest.setTimeout(120_000);
 
 const NOTHING = Buffer.alloc(0);
-/** Assignments that belong to other clients, or to none. */
+/** Assignment numbers that the balancer has given to other clients, or to nobody. */
 const ASSIGNMENTS = [0, 1, 2, 99, 65_535];
 
 let cluster: Cluster;
@@ -58,7 +58,7 @@ afterAll(() => cluster.stop());
 beforeEach(async () => {
   before = await cluster.untilEqual();
 });
-/** After each attack, processes, leader and ballot are unchanged, and the log gains only the message posted here. */
+/** After each attack, checks that the processes, leader and ballot are unchanged, and that the log gains only the post made here. */
 afterEach(async () => {
   for (const socket of strangers.splice(0)) socket.close();
   client.post(`post-${client.posted.length}`, 'still here');
@@ -80,7 +80,7 @@ function keysOf(holder: string, at: string) {
   return { linger: 0, curvePublicKey: publicKey, curveSecretKey: secretKey, curveServerKey: theirs };
 }
 
-/** A DEALER at one of the balancer's ports, which remembers the frames that it hears. */
+/** A raw DEALER socket that connects to one of the balancer's ports, and records the frames that it receives. */
 class Stranger<Heard extends { readonly type: string }> {
   readonly heard: Heard[] = [];
   readonly payloads: Buffer[] = [];
@@ -101,7 +101,7 @@ class Stranger<Heard extends { readonly type: string }> {
     for (const message of messages) await this.socket.send(message as Buffer[]);
   }
 
-  /** The first frame of a kind. */
+  /** Waits for the first frame of this type. */
   async hears<Type extends Heard['type']>(type: Type): Promise<Extract<Heard, { readonly type: Type }>> {
     const found = () => this.heard.find((frame) => frame.type === type);
     await until(`it hears ${type}`, () => found() !== undefined);
@@ -194,7 +194,7 @@ describe("with a client's key", () => {
   test.each([
     ['version', { version: PROTOCOL_VERSION + 1 }],
     ['cluster', { cluster: 'another' }],
-  ])('a hello of another %s is refused', async (_, fields) => {
+  ])('a hello frame with the wrong %s is refused', async (_, fields) => {
     const stranger = come();
     await stranger.say(hello(fields));
     await stranger.hears('refused');
@@ -212,7 +212,7 @@ describe("with a client's key", () => {
     await until('it is out', () => stranger.isOut);
   });
 
-  test('frames beyond the limit are dropped, and the client is told', async () => {
+  test('frames beyond the rate limit are dropped, and the client is told', async () => {
     const stranger = come();
     await stranger.say(hello());
     const { assignment } = await stranger.hears('assigned');

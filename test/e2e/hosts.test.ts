@@ -1,4 +1,4 @@
-/** Clients find another host when theirs falls silent. One cluster is reached at several addresses, which stand for the hosts. */
+/** Tests that clients move to another host when theirs stops responding. Several addresses of one cluster stand in for the hosts. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -23,7 +23,7 @@ async function configure(): Promise<void> {
 }
 
 testPage(
-  "when a browser's host falls silent, open and new tabs go on at another host, and files load",
+  "when a browser's host stops responding, open and new tabs continue at another host, and files load",
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
@@ -51,7 +51,7 @@ testPage(
 );
 
 testPage(
-  'a tab that was opened before a host was added goes on at that host',
+  'a tab that was opened before a host was added can fail over to that host',
   async () => {
     await cluster.client('ann').joined();
     const page = await enter(await invite('bob', '--url', own.url));
@@ -71,7 +71,7 @@ testPage(
 );
 
 testPage(
-  "a terminal that reaches no balancer uses the chat's URL and learns the balancers, and /readyz follows the cluster",
+  "a terminal that reaches no balancer connects through the chat's URL and learns the balancers; /readyz tracks health",
   async () => {
     await cluster.client('ann').joined();
     const key = JSON.parse(readFileSync(path.join(cluster.folder, 'keys/client.key'), 'utf8'));

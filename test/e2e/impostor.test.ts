@@ -12,7 +12,7 @@ import { Impostor } from './impostor';
 
 jest.setTimeout(120_000);
 
-/** Within so many milliseconds a post is acknowledged, whatever an impostor does. */
+/** The time within which a post must be acknowledged, whatever an impostor does. */
 const ACK_MS = 1000;
 
 /** A server's warning about an impostor. Its text depends on whether the greeting is read before the close. */
@@ -46,7 +46,7 @@ async function postedIn(client: JsonClient, id: string): Promise<number> {
 
 const linesOf = (name: string) => (cluster.logs.get(name) ?? '').split('\n').length;
 
-/** Counts what each process logs until `check`: a line a second at most. */
+/** Counts the lines that each process logs from now on. `check` fails if that is more than one line a second. */
 function logWatch(names: readonly string[]) {
   const startMs = performance.now();
   const before = new Map(names.map((name) => [name, linesOf(name)]));
@@ -145,7 +145,7 @@ test('control case: an impostor with the real key of the process that it replace
   impostor = await Impostor.ofServer(config, 1, own('server-1'));
   await cluster.until(({ servers }) => servers[1]?.ballot === '1000000.1', 'server 2 follows the impostor');
   await impostor.close();
-  // A server's key allows this much. Once the impostor is gone, the cluster recovers fully.
+  // An impostor with a server's real key can disturb the cluster. Once it is gone, the cluster must recover fully.
   cluster.startServer(1);
   await cluster.untilServing();
   await postedIn(client, 'after all');

@@ -20,7 +20,7 @@ interface Stall {
 export class Impostor {
   /** Connections so far, by address. */
   readonly met = new Map<string, number>();
-  /** Connections that came through the handshake. */
+  /** How many connections have completed the handshake. */
   admitted = 0;
   /** Messages received. */
   heard = 0;
@@ -29,7 +29,7 @@ export class Impostor {
 
   private constructor(private readonly stalls: readonly Stall[]) {}
 
-  /** At the addresses of a server. @param keys undefined: in the clear */
+  /** Impersonates a server at its addresses. @param keys undefined for no encryption */
   static async ofServer(config: ClusterConfig, id: number, keys: KeyPair | undefined): Promise<Impostor> {
     const server = config.servers.find((one) => one.id === id);
     if (!server) throw new Error(`no server ${id}`);

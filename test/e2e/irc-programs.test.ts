@@ -1,4 +1,4 @@
-/** The IRC clients that people have, unchanged, at the gateway of a real cluster. */
+/** Tests unmodified third-party IRC clients against the gateway of a real cluster. */
 
 import { synod } from '../support/harness/cluster';
 import { ircAccount } from '../support/harness/irc-account';
@@ -7,7 +7,7 @@ import { until } from '../support/harness/until';
 
 testWithCluster(
   ['irssi', 'weechat-headless'],
-  'WeeChat, irssi and irc-framework notice nothing when the leader and the balancer die, and miss nothing when the gateway restarts',
+  'WeeChat, irssi and irc-framework are unaffected when the leader and the balancer die, and miss nothing after a gateway restart',
   async (cluster) => {
     const port = await cluster.startGateway();
     const logIn = (nick: string) => ircAccount(cluster.config, nick);

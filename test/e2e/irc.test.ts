@@ -1,4 +1,4 @@
-/** IRC clients at the gateways of a real cluster: talking while everything behind and at the gateway fails. */
+/** Tests IRC clients against the gateways of a real cluster, while servers, the balancer and the gateway fail. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
@@ -37,7 +37,7 @@ async function member(port: number, nick: string, ...setup: readonly string[]): 
   return client(nick, `PASS ${await ircAccount(cluster.config, nick)}`, ...setup).enter(port);
 }
 
-/** Lets each of them say so many messages, one after the other, while something happens. */
+/** Lets each client post `count` messages in turn, while a fault happens. */
 async function talk(
   people: readonly IrcClient[],
   room: string,
@@ -82,7 +82,7 @@ test('three clients lose nothing while the leader and the balancer die, and the 
     expect(lines.slice(before[at]).filter((line) => / (?:QUIT|JOIN|PART|NICK|AWAY)\b/.test(line))).toEqual([]);
   }
 
-  // A new gateway, where somebody speaks before the others are back.
+  // Replace the gateway, and let one user post before the others have reconnected.
   for (const person of people) await person.does();
   await cluster.signal('gateway', 'SIGTERM');
   for (const person of people) await person.until(/ ERROR .*reconnect in a moment/);
@@ -136,7 +136,7 @@ test('a nick change is announced once, however many rooms the user is in', async
     if (lines.length > 0 && changes.length > 0)
       expect(changes).toEqual([expect.stringMatching(/^:gina!gina@\w+\.synod NICK gigi$/)]);
   }
-  // The password still works with the name that it was made for.
+  // The password still works with the nick that it was created for.
   gina.send('QUIT');
   await gina.until(/^\*closed/);
   const again = await client('gigi', 'PASS gina:sesame').enter(port);
@@ -204,14 +204,14 @@ test('people log in with a password, and anonymous users leave nothing behind', 
   const kim = await client('kim').enter(port);
   expect((await kim.does('NICK jo', 'WHOIS jo')).join('\n')).toMatch(/ 311 jo jo kim \w+\.synod \* kim/);
 
-  // Whoever has an account stays in their rooms.
+  // A user with an account stays in their rooms after disconnecting.
   dora.send('QUIT');
   await dora.until(/^\*closed/);
   const from = dora.lines.length;
   await dora.enter(port);
   expect(await dora.until(/ JOIN /, from)).toMatch(/^:dora!dora@\w+\.synod JOIN #yard$/);
 
-  // Also when they move to another gateway.
+  // They also stay in their rooms when they move to another gateway.
   const watcher = cluster.client('watcher', '--room', 'yard');
   await watcher.joined('yard');
   await cluster.signal('gateway', 'SIGTERM');

@@ -1,4 +1,4 @@
-/** CI has no irctest. This runs the part of its controller that depends on our code and command line, so that it cannot break unnoticed. */
+/** CI does not run irctest. This runs the part of our irctest controller that depends on Synod, so that it cannot break unnoticed. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';

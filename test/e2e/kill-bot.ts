@@ -1,4 +1,4 @@
-/** Sends commands to `examples/bot.ts`, kills it and the servers meanwhile, and counts the answers that the log has in the end. */
+/** Sends commands to `examples/bot.ts` while killing the bot and the servers, and then counts the bot's replies in the log. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
@@ -61,7 +61,7 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
         while (posts.length < count) posts.push(sender.post(ROOM, '!ping'));
       };
       const total = Math.round((commands * kill) / kills);
-      // Some are kept back, so that the second copy has something to go on with.
+      // Hold a command back, so that the second instance of the bot has work left when it takes over.
       postUpTo(isPair ? total - 1 : total);
       if (killedServers < Math.round((serverKills * kill) / kills)) {
         await servers;
@@ -100,7 +100,7 @@ async function killServer(cluster: Cluster, isLeader: boolean): Promise<void> {
   await cluster.until(({ servers }) => servers.every(({ state }) => /follower|leader/.test(state)), 'all vote');
 }
 
-/** The messages that the answers in the history are for. */
+/** The indexes of the messages that the bot has replied to, according to the history. */
 async function answersIn(chat: Chat): Promise<readonly number[]> {
   const pages: (readonly Message[])[] = [];
   for (let before = 0; before !== 1; before = pages[0]?.[0]?.index ?? 1)

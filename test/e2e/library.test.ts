@@ -1,4 +1,4 @@
-/** The package in somebody else's project: its command, its examples, and what a program can rely on, against a real cluster. */
+/** Tests the npm package as installed in another project: its command, its examples and the client library, against a real cluster. */
 
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -66,7 +66,7 @@ async function bot(): Promise<Chat> {
   return chat;
 }
 
-/** The next event that is wanted. */
+/** Waits for the next event that matches. */
 async function next(chat: Chat, isWanted: (event: ChatEvent) => boolean): Promise<ChatEvent> {
   for await (const event of chat) if (isWanted(event)) return event;
   throw new Error('the connection to the chat is closed');
@@ -148,13 +148,13 @@ test('the example bot answers !ping in rooms and direct messages, ignores notice
   expect(existsSync(asBot().HOME)).toBe(false);
 });
 
-test('the bot answers each command once and in order, while it and the leader are killed', async () => {
+test('the example bot answers each command once and in order, while it and the leader are killed', async () => {
   const plan = { commands: 200, kills: 3, serverKills: 1, seed: 1 };
   const result = await killBot(cluster, path.join(project, 'bot.js'), plan);
   expect(result).toMatchObject({ answers: 200, missing: 0, doubled: 0, disordered: 0 });
 });
 
-test('the deploy bot waits for a second person, even if it is killed meanwhile, and deploys once', async () => {
+test("the example deploy bot waits for a second person's approval, even if it is killed meanwhile, and deploys once", async () => {
   const [alice, bob, twin] = [await person('alice'), await person('bob'), await bot()];
   await twin.send({ type: 'add-consumer', name: 'deploys' });
   const command = ['deploy-bot.js', 'sh', '-c', 'echo "$0 $SYNOD_FENCE"'];
@@ -206,7 +206,7 @@ test("the deploy bot rechecks a request after waiting, and kills a deploy's proc
   await next(alice, (event) => event.type === 'unlocked' && event.lock === 'production' && event.how === 'released');
 });
 
-test("a consumer's reply to a direct message reaches the sender, even if their nick has changed hands", async () => {
+test("a consumer's reply to a direct message reaches the sender, even if somebody else has taken the sender's nick", async () => {
   const [carol, dave, chat] = [await person('carol'), await person('dave'), await bot()];
   await chat.send({ type: 'add-consumer', name: 'private' });
   const { index } = await carol.post('@helper', 'question');
@@ -222,7 +222,7 @@ test("a consumer's reply to a direct message reaches the sender, even if their n
   expect(await carol.history('@helper')).toMatchObject([{ reactions: [{}] }, { text: 'one' }, { text: 'two' }]);
 });
 
-test("a consumer's handler finds each event in the history, although it queries another server", async () => {
+test("a consumer's handler finds each event in the history, even if its query goes to a lagging server", async () => {
   const alice = await person('alice');
   const missing: number[] = [];
   const handle = async (chat: Chat, name: string) => {
@@ -253,7 +253,7 @@ test("a consumer's handler finds each event in the history, although it queries 
   expect(missing).toEqual([]);
 });
 
-test('a consumer commits nothing when its loop breaks, and continues after refused replies', async () => {
+test('a consumer does not advance when its loop breaks, and continues after refused replies', async () => {
   const [alice, chat] = [await person('alice'), await bot()];
   await chat.send({ type: 'add-consumer', name: 'careful' });
   for (const text of ['one', 'two', 'end']) await alice.post('ops', text);
@@ -349,9 +349,9 @@ test("a lock is granted in turn with increasing fencing numbers, and an owner ca
 });
 
 describe('synod lock', () => {
-  /** A command whose processes ignore SIGTERM. One has lost its parent, and one its environment. */
+  /** A command whose processes ignore SIGTERM. One of them is orphaned, and one has an empty environment. */
   const STUBBORN = 'trap "" TERM; (sleep 600 & echo $!); env -i sleep 600 & echo $!; echo $$; wait';
-  /** The guard has a sixth of the lease for killing, and a renewal half. A busy machine delays either by seconds. */
+  /** A long lease, as a busy machine adds seconds of delay. Killing the command may take a sixth of the lease, and a renewal half. */
   const LEASE_S = '24';
   const running = (stdout: string) => allProcesses().filter(({ pid }) => stdout.split('\n').includes(String(pid)));
 
@@ -469,7 +469,7 @@ test('a library client uploads a file, cancels another upload, then finds and do
   expect(printed.split('\n')).toEqual(['cancelled', '[200000,"files",[[4,11]],true]']);
 });
 
-test('a bot posts, edits and answers with cards, and the changes of its alert are its own', async () => {
+test('a bot posts, edits and replies with cards, and sees the changes of its alert as its own messages', async () => {
   const [helper, vic] = [await bot(), await person('vic')];
   const cards = [{ color: 'green', title: 'passed' }] as const;
   const { index, text } = await helper.post('ops', cards);
@@ -490,12 +490,12 @@ test('a bot posts, edits and answers with cards, and the changes of its alert ar
   await helper.send({ type: 'remove-consumer', name: 'cards' });
 });
 
-test('a consumer answers once with an urgent message, and reads its states; a post returns its state', async () => {
+test('a consumer replies once with an urgent message and follows its states, and an urgent post returns its state', async () => {
   const [helper, una] = [await bot(), await person('una')];
   await helper.send({ type: 'add-consumer', name: 'pager' });
   await una.post('ops', '!page');
   const seen: string[] = [];
-  // Each loop is a new instance, which continues after the last event that the one before has handled.
+  // Each loop is a new instance of the consumer, which continues after the last event that the previous one handled.
   for (const last of ['waiting', 'acknowledged']) {
     for await (const event of helper.consume('pager')) {
       if (event.type === 'urgency' && event.state === last) {

@@ -1,4 +1,4 @@
-/** Links in a terminal, with real processes: those of a stranger who relays logins, and those of a chat that moves (ADR 69). */
+/** Tests sign-in links in the terminal (ADR 69): links from an attacker who relays logins, and links of a chat whose URL changes. */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import { installRelease } from './releases/program';
 let cluster: Cluster;
 let port: number;
 let stranger: WebSocketServer | undefined;
-/** The ports after `port`, which is that of the chat's first URL. */
+/** Offsets from `port`, which is the port of the chat's first URL. */
 const [MOVED, STRANGER, CLOSED] = [1, 2, 3];
 const urlAt = (offset: number) => `http://localhost:${port + offset}/`;
 
@@ -57,7 +57,7 @@ async function invite(nick: string, command = ['invite']): Promise<string> {
 const withoutBalancer = (link: string) => link.replace(/at=[^/]+/, `at=127.0.0.1:${port + CLOSED}`);
 const atStranger = (link: string) => link.replace(/^[^#]+/, urlAt(STRANGER));
 
-/** Relays everything to the chat. @returns the logins that have passed */
+/** Starts the attacker's server, which relays everything to the real chat. @returns the logins that have passed through it */
 async function relay(greet = (line: string) => line): Promise<readonly OpenRequest[]> {
   const opens: OpenRequest[] = [];
   stranger = new WebSocketServer({ host: '127.0.0.1', port: port + STRANGER }).on('connection', (victim) => {
@@ -81,7 +81,7 @@ async function relay(greet = (line: string) => line): Promise<readonly OpenReque
   return opens;
 }
 
-test("a stranger's link gets no login from a known chat's key, and leaves no trace in later links", async () => {
+test("an attacker's link gets no login with the key of a known chat, and does not affect links that are created later", async () => {
   await create();
   await serve(0);
   const opens = await relay((line) => line.replace('"url"', '"other"'));
@@ -94,7 +94,7 @@ test("a stranger's link gets no login from a known chat's key, and leaves no tra
   }
   expect(opens).toEqual([]);
 
-  // The admin's terminal has only used the configuration, so nothing tells it that the link is false.
+  // The admin's terminal has only ever used the configuration file, so it cannot tell that the link is forged.
   const admin = (await synod(['identity'])).stdout.trim();
   const relayed = await synod(['chat', withoutBalancer(atStranger(link)), '--json']);
   expect(relayed.status).toBe(69);
@@ -108,7 +108,7 @@ test("a stranger's link gets no login from a known chat's key, and leaves no tra
   expect(bot.stderr).toContain('lacks the address');
 });
 
-test("a newcomer whose link has a former URL, or a relay's, logs in only at the chat's own", async () => {
+test("a new user whose link names an old URL or a relay logs in only at the chat's real URL", async () => {
   await create();
   await serve(0);
   let namesItself = false;
@@ -122,7 +122,7 @@ test("a newcomer whose link has a former URL, or a relay's, logs in only at the 
   expect((await bob.chat(link.replace(/at=[^/]+/, /at=[^/]+/.exec(await invite('cy'))?.[0] ?? ''))).nick).toBe('bob');
 });
 
-test('terminals that reach only a gateway stay in through an upgrade from the previous release', async () => {
+test('terminals that reach only a gateway stay signed in through an upgrade from the previous release', async () => {
   await create();
   const { bin } = installRelease(cluster.folder);
   await serve(0, bin);
@@ -137,7 +137,7 @@ test('terminals that reach only a gateway stay in through an upgrade from the pr
   expect(nicks).toEqual(['ann', 'ann', 'bob']);
 });
 
-test("after the chat's URL has changed, its new link works, and the way back to the former one is kept", async () => {
+test("after the chat's URL has changed, a new link works, and the terminal says how to reach the previous chat", async () => {
   await create();
   await serve(0);
   const ann = terminal();

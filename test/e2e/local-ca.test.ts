@@ -1,4 +1,4 @@
-/** The root that `synod deploy` issues for Caddy's local CA: what a client that trusts it accepts, and what it refuses. */
+/** Tests the root certificate that `synod deploy` issues for Caddy's local CA: what a client that trusts it accepts and refuses. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ function rootFor(...names: string[]): string {
   return localRootOf(config()) as string;
 }
 
-/** Starts Caddy with the newest root. @returns a function that tells `accepted`, or why a client refuses a site */
+/** Starts Caddy with the newest root certificate. @returns a function that returns `accepted`, or why a client refuses a site */
 async function serve(...names: string[]) {
   const port = await freePorts(1);
   cpSync(at('tls'), at('caddy/pki/authorities/local'), { recursive: true });
@@ -56,7 +56,7 @@ async function serve(...names: string[]) {
 
 testWith(
   ['caddy', 'openssl'],
-  'a client with the root from before a host was added refuses only that host',
+  'a client with the root certificate from before a host was added refuses only the new host',
   async () => {
     const before = rootFor('chat.corp.internal', 'a.corp.internal');
     await serve('chat.corp.internal');
@@ -76,7 +76,7 @@ testWith(['openssl'], "the root stays the same when a host leaves, or one below 
   expect(print).not.toHaveBeenCalled();
 });
 
-/** Signs a certificate with the root's key, as somebody could who has taken over a host. @returns whether it is valid */
+/** Signs a certificate with the root's key, as an attacker on a host could. @returns whether the certificate is valid */
 function isValid(altName: string): boolean {
   const openssl = (words: string) => execFileSync('openssl', words.split(' '), { cwd: at('tls'), stdio: 'pipe' });
   writeFileSync(at('tls/site.cnf'), `subjectAltName = ${altName}\n`);

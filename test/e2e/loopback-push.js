@@ -1,4 +1,7 @@
-/** Loaded before a gateway (`node --require`), it gives every name a public address, and leads all TLS to the port PUSH_PORT on loopback. */
+/**
+ * Preloaded into a gateway (`node --require`) to fake the push services. Every host name resolves to a public address, and all TLS
+ * connections go to the loopback port PUSH_PORT.
+ */
 const { Resolver } = require('node:dns/promises');
 const tls = require('node:tls');
 

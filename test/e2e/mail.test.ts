@@ -10,7 +10,7 @@ afterEach(closeAll);
 
 const password = 'correct horse';
 
-test('a gateway with a mail server takes over, mails a code, an invitation and a test, and reports an outage', async () => {
+test('a gateway with a mail server becomes the sender, mails a code, an invitation and a test, and reports an outage', async () => {
   const sink = closedLater(await MailSink.start({ password }));
   const cluster = await Cluster.create({ servers: 1, closed: true });
   closedLater({ close: () => cluster.stop() });
@@ -42,7 +42,7 @@ test('a gateway with a mail server takes over, mails a code, an invitation and a
   expect(cluster.showLogs() + stdout).not.toContain(password);
 });
 
-test('an urgent mail that two hosts may not relay is shown as a problem, and sent by a third', async () => {
+test('an urgent mail that the relay refuses from two hosts is reported as a problem, and sent by the third host', async () => {
   const [denying, allowing] = [closedLater(await MailSink.start()), closedLater(await MailSink.start())];
   const cluster = await Cluster.create({ servers: 1, closed: true });
   closedLater({ close: () => cluster.stop() });

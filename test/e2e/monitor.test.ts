@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('posts show in status --watch and in the metrics', async () => {
+test('posts are counted in synod status --watch and in the metrics', async () => {
   const watch = spawn(process.execPath, [BIN, 'status', '--config', cluster.config, '--watch', '--json']);
   const rounds: number[] = [];
   createInterface(watch.stdout).on('line', (line) => rounds.push(JSON.parse(line).servers[0].committed ?? 0));
@@ -51,7 +51,7 @@ test('posts show in status --watch and in the metrics', async () => {
   await untilAnswer('server 1', 'metrics', counted);
 });
 
-test('the alerts and the dashboard use only metrics that exist', async () => {
+test('the shipped Prometheus alerts and dashboard use only metrics that exist', async () => {
   await untilAnswer('server 1', 'metrics', /^synod_check\{/m);
   const served = (await Promise.all(WATCHED.map((name) => get(name, 'metrics')))).join('');
   const queries = ops('prometheus/alerts.yml') + ops('grafana/dashboard.json');

@@ -1,4 +1,4 @@
-/** One host as `synod init --url` and `synod run` make it, behind Caddy and nginx with the files that we write and ship. */
+/** Tests a single host set up by `synod init --url` and `synod run`, behind Caddy and nginx with our configuration files. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -64,7 +64,7 @@ class Program {
 
 const run = () => new Program(process.execPath, BIN, 'run', '--config', config, '--metrics', String(ports.metrics));
 const children = () => allProcesses().flatMap(({ pid, parent }) => (parent === host.child.pid ? pid : []));
-/** A busy machine may log a warning after the link. */
+/** Matches the invitation link at the end of the log. A busy machine may log a warning after it. */
 const LAST_LINK = /\n(https:\S+#join=\S+)\n(?:$|.* warn: )/;
 
 function configure(change: (content: { gateway: object; limits?: object }) => void): void {
@@ -74,7 +74,7 @@ function configure(change: (content: { gateway: object; limits?: object }) => vo
 }
 
 beforeAll(async () => {
-  // The workers of nginx have a user of their own.
+  // The worker processes of nginx run as another user, and must be able to read the folder.
   chmodSync(folder, 0o755);
   const base = await freePorts(13);
   Object.assign(ports, {
@@ -114,7 +114,7 @@ test('a second synod run for the same cluster exits with an error', async () => 
   expect([71, 73]).toContain(await run().ended);
 });
 
-/** A client of a proxy, which has to show a certificate of this authority. */
+/** An HTTPS client for the reverse proxy, which must present a certificate from this CA. */
 function clientOf(url: string, ca: Buffer) {
   const secure = { ca, family: 4 };
   const send = (name: string, options: RequestOptions = {}, body?: string | Buffer) =>
@@ -153,7 +153,7 @@ async function expectAllGetsThrough(url: string, ca: () => Buffer, guesser: stri
   stream.destroy();
   irc.close();
 
-  // More than nginx takes by default.
+  // Larger than nginx's default limit for a request body.
   const file = randomBytes(2 * 1024 * 1024);
   const uploaded = JSON.parse(String(await buffer(await send('api/upload?room=lobby&name=large.bin', {}, file))));
   expect((await buffer(await send(uploaded.url.replace(/.*\/files/, 'files')))).equals(file)).toBe(true);
@@ -191,7 +191,7 @@ testWith(['caddy'], 'the chat works through Caddy, and failed logins throttle on
   );
 });
 
-/** The servers probe gateways and certificates every few seconds. */
+/** Polls `synod doctor` until its output matches. The servers probe gateways and certificates only every few seconds. */
 function untilDoctorSays(wanted: RegExp): Promise<void> {
   return until(`the doctor says ${wanted}`, async () =>
     wanted.test((await synod(['doctor', '--config', config])).stdout),
@@ -208,7 +208,7 @@ function certify(name: string, days: number): void {
   execFileSync('openssl', sign, { cwd: folder, input: requested, stdio: 'pipe' });
 }
 
-/** Logs in over IRC with TLS. @returns all that has come so far */
+/** Logs in over IRC with TLS. @returns the socket, and the text received so far */
 function ircAt(options: ConnectionOptions, password = token) {
   const client = { text: '', socket: connect({ ...options, rejectUnauthorized: false }) };
   client.socket.on('data', (part) => (client.text += part)).on('error', () => {});
@@ -296,12 +296,12 @@ testWith(
     await host.says(/(?:gateway is ready.*){3}/s);
     expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
     for (const { socket } of [irc, back]) socket.destroy();
-    // The admin has joined, so the log, which others may read, has no invitation link.
+    // Once the admin has joined, the log must not contain an invitation link, because others may read it.
     expect(host.log).not.toMatch(/join=|cannot invite/);
   },
 );
 
-test('synod members add needs --this-host to grow a single host, and each host then runs its own parts', async () => {
+test('synod members add needs --this-host to grow a single-host cluster, and each host then runs only its own processes', async () => {
   withOneServer = readFileSync(config, 'utf8');
   const add = ['members', 'add', '2=192.0.2.202:7402', '3=192.0.2.203:7402', '--config', config, '--timeout', '1'];
   const [nameless, mistyped] = await Promise.all([synod(add), synod([...add, '--this-host', '192.0.2.201'])]);
@@ -320,7 +320,7 @@ test('synod members add needs --this-host to grow a single host, and each host t
     'server 2,balancer 2,gateway',
     'server 3,balancer 3,gateway',
   ]);
-  // With several servers, a fault of the gateway must not take one of them with it.
+  // With several servers, each part gets its own process, so that a crash of the gateway cannot take a server down.
   host.child.kill('SIGHUP');
   await until('each part has a process of its own', () => children().length === 3);
 });

@@ -42,7 +42,7 @@ function expectDescribed(what: string, schema: Json, value: unknown): void {
   expect(error && { what, value, issues: error.issues }).toBeUndefined();
 }
 
-/** @returns a function that calls an operation, and expects a result that the document describes */
+/** @returns a function that calls an API operation, and checks the result against the OpenAPI document */
 function callerOf(token: string) {
   return async (name: string, fields: Json = {}, file?: string): Promise<Json> => {
     const { get, post } = document.paths[`/api/${name}`];

@@ -19,7 +19,7 @@ afterEach(async () => {
   rmSync(state, { recursive: true, force: true });
 });
 
-/** Files of windows, each called after its process. */
+/** The state files of this kind. Each is named after the process of its window. */
 function outboxes(kind = 'outbox'): readonly string[] {
   return readdirSync(path.join(state, 'synod')).filter((file) => file.startsWith(kind) && file.endsWith('.json'));
 }
@@ -56,7 +56,7 @@ test('messages typed while no server runs survive a killed window, and are poste
   await shell.until(/half a tho/, true);
   shell.write('\u0015/quit\r');
   await shell.until(/prompt\$\s*$/, false);
-  // Only the list of rooms is left of a session that was closed.
+  // After a clean exit, only the file with the list of rooms is left.
   const [rooms = '', ...others] = outboxes('');
   expect([rooms.split('-')[0], others]).toEqual(['rooms', []]);
   expect(readFileSync(path.join(state, 'synod', rooms), 'utf8')).toMatch(/alice.*lobby/);

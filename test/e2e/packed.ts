@@ -7,7 +7,7 @@ import path from 'node:path';
 const ROOT = path.resolve(__dirname, '../..');
 const TSC = path.join(ROOT, 'node_modules/typescript-native/bin/tsc');
 
-/** With the certificates that `own-data.ts` has put aside. */
+/** The environment for npm, with the extra CA certificates that `own-data.ts` removed from the tests' environment. */
 const NPM_ENV = { NODE_EXTRA_CA_CERTS: process.env.NPM_EXTRA_CA_CERTS, ...process.env };
 
 /** The strictest compiler options that a user of the package is likely to have. */

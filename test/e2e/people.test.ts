@@ -1,4 +1,4 @@
-/** People on a cluster from a plain `synod init`: how they come in, lose a device and leave, and what admins do. */
+/** Tests accounts on an invitation-only cluster: joining, losing a device, being removed, and what admins can do. */
 
 import { copyFileSync, cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -23,7 +23,7 @@ beforeAll(async () => {
   cluster = await Cluster.create({ servers: 1, closed: true, limited: true });
   setAhead = cluster.fastClock(1);
   cluster.startAll();
-  // A refused link must not hide the key of the first admin, who has no account yet.
+  // A refused link must not replace the key of the first admin, who has no account yet.
   expect(await attempt('chat', '--plain', '--join', 'AAAAAAAAAAAAAAAAAAAAAAAAAA')).toMatchObject({
     status: 1,
     stderr: expect.stringContaining('the link or code is wrong'),
@@ -37,7 +37,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** The key of another device than Ann's. */
+/** The command line flags for using another device's key than Ann's. */
 const device = (name: string) => ['--identity', path.join(cluster.folder, `${name}.pem`)];
 const attempt = (...args: string[]) => synod([...args, '--config', cluster.config]);
 
@@ -74,7 +74,7 @@ async function newcomer(nick: string, room = 'lobby'): Promise<JsonClient> {
   return client;
 }
 
-/** @returns the error with which a client has ended */
+/** Waits until the client exits with an error. @returns that error */
 async function refusalOf(client: JsonClient) {
   expect(await client.exited).toBe(1);
   return client.events.findLast(({ type }) => type === 'error');
@@ -92,7 +92,7 @@ function logIn(nick: string, password: string): Promise<IrcClient> {
 }
 const isLoggedIn = ({ lines }: IrcClient) => lines.some((line) => line.includes(' 903 '));
 
-/** What the audit room says about somebody, each message with its author. */
+/** The audit room's messages about a person, each with its author. */
 async function audited(nick: string): Promise<readonly string[]> {
   const { messages } = await does(ann, '/audit 500');
   const all = (messages as { nick: string; text: string }[]).map((message) => `${message.nick}: ${message.text}`);
@@ -116,7 +116,7 @@ test("the cluster's client key file without an invitation lets nobody read or wr
 
 test('an invitation link is all that a new machine needs, and works only once', async () => {
   const home = path.join(cluster.folder, 'home');
-  // Not this checkout, whose own cluster may have been started.
+  // Use a copy of the package, because this checkout may have a cluster of its own.
   const [checkout, installed] = [path.join(__dirname, '../..'), path.join(cluster.folder, 'package')];
   for (const part of ['package.json', 'src/bin.js', 'dist/program'])
     cpSync(path.join(checkout, part), path.join(installed, part), { recursive: true });
@@ -241,7 +241,7 @@ test('an admin silences, kicks and assigns roles, and only admins can read the a
   await mallory.end();
 });
 
-test('a room with a typo in its name is renamed, and its messages come along', async () => {
+test('a renamed room keeps its messages', async () => {
   await does(ann, '/create markting');
   await says(ann, 'the plan', 'markting');
   await does(ann, '/rename marketing', 'markting');
@@ -280,8 +280,8 @@ test('a restore warns that removed people regain access, and revokes open invita
   await rex.end();
 });
 
-// This test gives a time by its own clock, so it comes before the one that moves the server's.
-test("the recovery of an admin names and suspends the thief's second admin, and one command undoes that", async () => {
+// This test passes a time from its own clock, so it must run before the test that moves the server's clock.
+test('recovering a stolen admin account suspends the admin that the thief created, and synod people confirm undoes that', async () => {
   const stolen = await newcomer('ada');
   await run('people', 'role', 'ada', 'admin');
   const { link } = await does(stolen, '/people invite ops');
@@ -358,7 +358,7 @@ test('erasing a person needs confirmation, and then leaves nothing that they wro
   expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 messages');
 });
 
-test('an admin who has lost everything gets back in with the key of a server', async () => {
+test("an admin who has lost all devices gets back in with a server's key", async () => {
   const link = await run('people', 'recover', 'ann', '--server-key', ...device('new laptop'));
   expect(await refusalOf(ann)).toMatchObject({ code: 'device-removed' });
   ann = cluster.client('ann', link, ...device('new laptop'));
@@ -378,7 +378,7 @@ test("on a server's host, admin commands work with the server's key, without cre
   expect(await attempt('people', 'list', ...device('ida'))).toMatchObject({ status: 1, stdout: '' });
 });
 
-test('a member exports their own messages and files, and after their removal the key of a server does', async () => {
+test("a member can export their own messages and files, and after their removal an operator can with a server's key", async () => {
   const eva = await newcomer('eva', 'board');
   const [sent, zip] = [path.join(cluster.folder, 'plan.bin'), path.join(cluster.folder, 'eva.zip')];
   const content = 'more than one part '.repeat(30_000);

@@ -1,4 +1,4 @@
-/** The program that gives the histories of `npm run chaos` to Porcupine. */
+/** Tests the Go program that checks the histories of `npm run chaos` with the linearizability checker Porcupine. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,28 +30,28 @@ function statusOf(history: readonly object[], what = 'posts'): number | null {
 (lack ? describe.skip : describe)('the Porcupine linearizability checker', () => {
   afterAll(removeFolder);
 
-  test.each(RIGHT)('accepts a chat history with %s', (_, steps, kept) =>
+  test.each(RIGHT)('Porcupine accepts a chat history with %s', (_, steps, kept) =>
     expect(statusOf(historyOf(steps, kept))).toBe(0),
   );
 
   test.each(NOT_LINEARIZABLE)(
-    'rejects a history with the fault "%s": the steps %s (a1: post, a1!: ack) and the log %s',
+    'Porcupine rejects a history with the fault "%s": the steps %s (a1: post, a1!: ack) and the log %s',
     (_, steps, kept) => {
       expect(statusOf(historyOf(steps, kept))).toBe(1);
     },
   );
 
-  test.each(RIGHT_LOCKS)('accepts a correct lock history with %s', (_, steps) =>
+  test.each(RIGHT_LOCKS)('Porcupine accepts a correct lock history with %s', (_, steps) =>
     expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(0),
   );
 
-  test.each(WRONG_LOCKS)('rejects a lock history with %s', (_, steps) =>
+  test.each(WRONG_LOCKS)('Porcupine rejects a lock history with %s', (_, steps) =>
     expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1),
   );
 
-  test.each(['posts', 'locks'])('refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
+  test.each(['posts', 'locks'])('the Porcupine checker refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
 
-  test("and our own checker both accept an hour's history, and reject it with two messages swapped", () => {
+  test("Porcupine and our own checker both accept an hour's history, and reject it with two messages swapped", () => {
     const verdicts = (history: History) => [statusOf(history), violationsOf(history).length];
     expect(verdicts(longHistory())).toEqual([0, 0]);
     expect(verdicts(longHistory(57_999))).toEqual([1, 1]);

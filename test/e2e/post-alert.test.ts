@@ -1,4 +1,4 @@
-/** Alerts and cards from a shell, with a real server, and what their erasure leaves on its disk. */
+/** Tests posting alerts and cards from a shell to a real server, and that erasing them leaves nothing on its disk. */
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, synod } from '../support/harness/cluster';
@@ -36,7 +36,7 @@ function send(request: object): Promise<Json> {
   return ann.next((event) => event.id === id && event.type !== 'sent', JSON.stringify(request));
 }
 
-test('--alert posts one card, also for a webhook, and --resolve says so only if the alert is open', async () => {
+test('synod post --alert creates one card, also as a webhook, and --resolve posts a reply only if the alert is firing', async () => {
   const results = [
     await run(['post', '--resolve', 'backup'], secret),
     await run(['post', '--alert', 'backup', '--severity', 'warning', '--code'], secret, '\nIt failed\ndisk full\n'),
@@ -51,11 +51,11 @@ test('--alert posts one card, also for a webhook, and --resolve says so only if 
   ]);
 });
 
-test('--wait exits with 0 once the alert is resolved, and with 67 if a repetition calls nobody', async () => {
+test('synod post --alert --wait exits with 0 once the alert is resolved, and with 67 if a repeated alert pages nobody', async () => {
   const fire = (...flags: string[]) => run(['post', '--alert', 'db', '@ann db is down', ...flags], token);
   const [called, waiting] = [ann.next(({ state }: Json) => state === 'waiting', 'a call'), fire('--urgent', '--wait')];
   const { index } = await called;
-  // A repetition follows the same call.
+  // A repeated report joins the escalation that is already running.
   expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });
   await send({ type: 'resolve-alert', room: 'lobby', index });
   expect(await waiting).toMatchObject({ status: 0, stdout: expect.stringContaining('resolved') });
@@ -79,7 +79,7 @@ test('webhook set changes only the settings that its options name', async () => 
   });
 });
 
-test('no file has the words of a card after it is deleted, edited or expired, or its author is erased', async () => {
+test('no file keeps the words of a card after it is deleted, edited or expired, or its author is erased', async () => {
   await send({ type: 'join', room: 'brief' });
   const eraser = await ann.add('webhook', 'leaky');
   const lines = (...all: object[]) => all.map((one) => `${JSON.stringify(one)}\n`).join('');
@@ -88,7 +88,7 @@ test('no file has the words of a card after it is deleted, edited or expired, or
     url: `https://example.org/${word}`,
     fields: [{ name: 'a', value: word }],
   });
-  /** Three states of one card. The replies repeat only its title and labels. */
+  /** Three reports that update one card. The replies in its thread repeat only its title and labels. */
   const reports = (room: string, word: string) =>
     ['info', 'warning', 'error'].map((severity) => ({
       type: 'alert',
@@ -108,12 +108,12 @@ test('no file has the words of a card after it is deleted, edited or expired, or
     await run(['post', '--alert', 'qerased', ...flags], path.basename(eraser), 'qerased\nqerased');
   const indexOf = (word: string) => ann.transcript().find(({ text }) => text.includes(word))?.index;
   const words = ['xdeleted', 'yexpired', 'zedited', 'qerased'];
-  /** The kinds of file that have a word. */
+  /** The kinds of data files that contain a word. */
   const holders = (word: string) =>
     filesWith(path.join(cluster.folder, 'server-1'), word).map((file) => path.basename(path.dirname(file)));
 
   await index();
-  // Any erasure writes a snapshot and segments.
+  // Any erasure makes the server write a snapshot and history segments.
   await send({ type: 'delete', room: 'lobby', index: 1 });
   const isStored = (word: string) => ['history', 'search'].every((kind) => holders(word).includes(kind));
   await until(

@@ -47,10 +47,10 @@ const postAsBob = (text: string, more = {}) =>
     ...more,
   });
 
-test('synod post takes two round trips, and does not wait for the outcome of its close', async () => {
+test('synod post takes two round trips, and does not wait for the reply to closing its session', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
-  // No timeout may end the wait for the third round trip, which the gate never passes.
+  // Disable long timers, so that no timeout could end a wait for a third round trip, which the gate never allows.
   const { after } = thisMachine.timers;
   jest.spyOn(thisMachine.timers, 'after').mockImplementation((ms, act) => (ms > 1000 ? () => {} : after(ms, act)));
   await Promise.all([postAsBob('hello'), mockGate.pass('hello', 'login')]);
@@ -59,7 +59,7 @@ test('synod post takes two round trips, and does not wait for the outcome of its
   await ann.until(({ text }) => text === 'hello', 'the post');
 });
 
-test('a post to a room that cannot be joined fails with the reason of the join', async () => {
+test('a post to a room that cannot be joined fails with the reason why the join was refused', async () => {
   mockGate.open();
   await expect(postAsBob('hello', { room: 'no spaces' })).rejects.toMatchObject({
     status: 1,
@@ -71,7 +71,7 @@ test.each([
   [69, 'before its login is sent', 'hello', {}],
   [75, 'after its login is sent with the post', 'login', {}],
   [69, 'after its login is sent, but before its file is', 'login', { file: __filename }],
-])('synod post exits with %i if the cluster falls silent %s', async (status, _, last, flags) => {
+])('synod post exits with %i if the cluster stops responding %s', async (status, _, last, flags) => {
   const { after } = thisMachine.timers;
   let expire = () => {};
   jest.spyOn(thisMachine.timers, 'after').mockImplementation((ms, act) => {

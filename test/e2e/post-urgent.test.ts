@@ -19,7 +19,7 @@ const post = (input: string, ...flags: string[]) =>
 const nextCall = () =>
   bob.next((event) => 'state' in event && event.state === 'waiting' && 'called' in event, 'a call');
 
-test('a message that calls nobody is posted, and the command exits with 67', async () => {
+test('synod post --urgent posts a message that pages nobody, and exits with 67', async () => {
   const { status, stderr } = await post('@nobody it failed', '--wait');
   expect([status, stderr]).toEqual([
     67,
@@ -27,7 +27,7 @@ test('a message that calls nobody is posted, and the command exits with 67', asy
   ]);
 });
 
-test('--wait exits with 68 if the message is deleted', async () => {
+test('synod post --urgent --wait exits with 68 if the message is deleted', async () => {
   await bob.command('/pause 1h');
   await bob.command('/allow-urgent off');
   const [called, posted] = [nextCall(), post('@bob it failed', '--wait')];
@@ -35,7 +35,7 @@ test('--wait exits with 68 if the message is deleted', async () => {
   expect(await posted).toMatchObject({ status: 68, stderr: expect.stringContaining('was deleted') });
 });
 
-test('--wait outlives the leader, and prints who has acknowledged', async () => {
+test('synod post --urgent --wait survives the loss of the leader, and prints who has acknowledged', async () => {
   const [called, posted] = [nextCall(), post('@bob it failed\nlog 1\nlog 2\n', '--wait', '--code')];
   await called;
   await cluster.signal(`server ${(await cluster.status()).leader}`, 'SIGKILL');

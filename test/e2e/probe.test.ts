@@ -12,7 +12,7 @@ import { ROOT } from '../../src/lib/version';
 const SCRIPT = readFileSync(path.join(ROOT, 'ops/probe.js'), 'utf8');
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-probe-'));
 const children: ChildProcess[] = [];
-/** Keeps its port from other tests, while the probes use the same number at other addresses. */
+/** Reserves a port number against other tests, while the probes use the same number on other addresses. */
 const other = createServer();
 let port = 0;
 
@@ -41,11 +41,11 @@ async function probe(name: string, address = name, chat?: string) {
   return { first: await read(), reach, child };
 }
 
-test('a port that another program has is reported', async () => {
+test('the deploy probe reports a port that another program is using', async () => {
   expect((await probe('127.0.0.1')).first.problem).toMatch(`port ${port} is in use by `);
 });
 
-test('a host reaches another one, but not a closed port, nor a name that leads to the wrong host', async () => {
+test('the deploy probe reaches another host, but reports a closed port and a name that resolves to the wrong host', async () => {
   const [a, b] = await Promise.all([probe('127.0.0.2'), probe('127.0.0.3'), probe('c.example.org', '127.0.0.4')]);
   expect(b.first).toEqual({ targets: [{ host: '127.0.0.3', port, isProbe: true }] });
   expect(await a.reach('127.0.0.3')).toEqual({});
@@ -56,7 +56,7 @@ test('a host reaches another one, but not a closed port, nor a name that leads t
 test.each([
   ['192.0.2.1', expect.stringContaining('leads to 192.0.2.1; correct its DNS record')],
   ['127.0.0.7', ''],
-])("a warning appears only if the chat's name leads to no host (here to %s)", async (chat, warning) => {
+])("the deploy probe warns only if the chat's name resolves to none of the hosts (here to %s)", async (chat, warning) => {
   const { reach, child } = await probe('127.0.0.7', '127.0.0.7', chat);
   expect(await reach('127.0.0.7')).toEqual({});
   child.stdin.end();
@@ -75,7 +75,7 @@ test.each([
   ['active', 'serving', undefined],
   ['active', 'not ready: server 1', 'not ready: server 1; see journalctl -u synod there'],
   ['activating', 'serving', 'auto-restart; see journalctl -u synod there'],
-])('a unit that is %s and last said "%s" has the problem: %s', (state, status, problem) => {
+])('a systemd unit that is %s with the last status "%s" is reported as: %s', (state, status, problem) => {
   const systemctl = `case $4 in ActiveState) echo ${state};; StatusText) echo ${status};; *) echo auto-restart;; esac`;
   writeFileSync(path.join(folder, 'systemctl'), `#!/bin/sh\n${systemctl}\n`, { mode: 0o755 });
   const { stdout } = spawnSync(process.execPath, ['-e', SCRIPT, '{}'], { env: { PATH: folder }, encoding: 'utf8' });

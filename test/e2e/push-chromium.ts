@@ -1,6 +1,7 @@
 /**
- * A Chromium that takes real pushes without the internet. It checks in and registers over HTTP, and then keeps one connection with TLS
- * for its messages. All of them are protocol buffers, and three switches lead them here.
+ * A Chromium that receives real pushes without the internet. Chromium checks in and registers with its push service over HTTP, and then
+ * keeps one TLS connection for the messages. Three command line switches redirect all this to a fake service here, which speaks the same
+ * protocol buffers.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -35,7 +36,7 @@ async function portOf(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** @returns the browser, and a function that hands it the body of a push for its latest subscription */
+/** @returns the browser, and a function that delivers the body of a push to its latest subscription */
 export async function pushChromium(profile: string, pem: string) {
   let [registered, tokens, pushes] = [new URLSearchParams(), 0, 0];
   let connection: tls.TLSSocket | undefined;

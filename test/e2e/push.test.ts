@@ -12,8 +12,8 @@ import { pushChromium } from './push-chromium';
 afterEach(closeAll);
 
 /**
- * Notes in the worker what notifies, and what is shown silently. It also keeps notifications on the screen: on a busy machine,
- * Chromium could close them before another gateway has taken over.
+ * A script for the service worker that records which notifications alert the user and which are shown silently. It also keeps them on
+ * screen, because on a busy machine Chromium could close them before another gateway has taken over.
  */
 const LISTEN = `
   self.notified = []; self.silent = [];
@@ -27,7 +27,7 @@ const CLICK = `registration.getNotifications().then((all) =>
 
 testWith(
   ['chromium', 'openssl'],
-  'a push notifies once with the web app closed, although its gateway is killed',
+  'a push shows one notification while the web app is closed, even if the sending gateway is killed',
   async () => {
     const pem = certificate();
     const cluster = await Cluster.create({ closed: true });
@@ -51,7 +51,7 @@ testWith(
     };
     const { leader } = await cluster.untilServing();
 
-    // The first gateway sends, and the second one serves Bob.
+    // The first gateway sends the pushes, and the second one serves the recipient's browser.
     await startGateway('first gateway', '--port', String(web + 1));
     await cluster.untilLogged('first gateway', /sends the pushes/);
     await startGateway('second gateway', '--port', String(web + 2), '--web-port', String(web));
@@ -68,7 +68,7 @@ testWith(
     await page.goto(link.trim());
     await page.getByRole('button', { name: 'Join', exact: true }).click();
     await ann.until((event) => event.type === 'room-event' && event.nick === 'bob' && event.event === 'join', 'Bob');
-    // The password comes first, or the notice about it would be pushed too.
+    // Create the password before subscribing, or the security notice about it would be pushed too.
     await enter('/devices password --full');
     const password = /(?:[2-9A-Z]{4}-){6}[2-9A-Z]{4}/;
     const [secret = ''] = password.exec(await page.getByText(password).first().innerText()) ?? [];
@@ -99,7 +99,7 @@ testWith(
       expect.stringMatching(/^:\S+ WEBPUSH REGISTER https:\S+$/),
     ]);
 
-    // The service hands the push on, and the gateway dies before it hears so. So does the leader.
+    // The push service delivers the push, but the gateway is killed before it gets the response. The leader is killed too.
     respond = () => {};
     ann.post('1', 'bob: are you there?');
     const [first, second] = ['ann in #lobby: bob: are you there?', 'ann in #lobby: and now, @bob?'];
@@ -136,11 +136,11 @@ testWith(
     await page.getByText('and now, @bob?').first().waitFor();
     await has(ON_SCREEN, []);
 
-    // A message that has left the screen does not come back with a late copy of its push.
+    // A late duplicate of a push does not bring back a notification that was closed.
     await push(bodies[0] as Buffer);
     await comesSilently('Nothing new: undefined');
 
-    // An open page notifies by itself. The push that follows when he leaves it does not notify again.
+    // An open web app shows the notification itself. The push that follows when the user leaves the app must be silent.
     ann.write(JSON.stringify({ type: 'post', room: '@bob', text: 'psst' }));
     await has('notified', [first, second, 'ann: psst']);
     await has(ON_SCREEN, ['psst']);
@@ -150,7 +150,7 @@ testWith(
     await worker.evaluate(CLICK);
     await page.getByText('psst', { exact: true }).first().waitFor();
 
-    // A browser that was signed out gets no further push that could close its notifications.
+    // Signing a browser out closes its notifications at once, because it will get no further push that could close them.
     await worker.evaluate(`registration.showNotification('', { body: 'unread', data: { room: 'dev', index: 1 } })`);
     await has(ON_SCREEN, ['unread']);
     await enter('/devices unused Chrome on Linux');

@@ -1,4 +1,4 @@
-/** The file of `npm run release`, and how the program in it starts and ends. */
+/** Tests the archive that `npm run release` builds, and how the program in it starts and exits. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,20 +20,20 @@ function write(name: string, content: string): string {
 
 const node = (...words: string[]) => spawnSync(process.execPath, words, { cwd: folder, env: {}, encoding: 'utf8' });
 
-test('an unpacked release runs with only Node, and has all the files that a deploy from it copies', () => {
+test('an unpacked release needs only Node to run, and contains every file that a deploy copies', () => {
   const file = execFileSync(process.execPath, [path.join(ROOT, 'scripts/release.js'), folder], { encoding: 'utf8' });
   execFileSync('tar', ['-xzf', file.trim(), '-C', folder]);
   const root = path.join(folder, `synod-${VERSION}`);
   const bin = path.join(root, 'src/bin.js');
   expect(releaseFiles(root)).toEqual(releaseFiles(ROOT));
   expect(releaseFiles(root)).not.toContain('node_modules/jest');
-  // npx would fetch a stranger's package here.
+  // The hint must name this executable, because `npx synod` would fetch an unrelated package.
   expect(node(bin, 'init', '--url', 'https://chat.example.org').stdout).toContain(`\n  ${bin} deploy --config`);
   const loadAll = `for (const name in require('./package.json').dependencies) import(name)`;
   expect(spawnSync(process.execPath, ['-e', loadAll], { cwd: root }).status).toBe(0);
 });
 
-test('a library that differs from the lock file is refused, and an optional one may be missing', () => {
+test('building a release refuses a dependency that differs from the lock file, but allows a missing optional one', () => {
   const packages = { 'node_modules/a': { version: '1.0.0' }, 'node_modules/b': { version: '1.0.0', optional: true } };
   const root = path.dirname(write('checkout/package-lock.json', JSON.stringify({ packages })));
   expect(() => releaseFiles(root)).toThrow('node_modules/a is missing');
@@ -51,7 +51,7 @@ test.each([
   ['22.11.0', false],
   ['22.12.0', true],
   ['24.0.0', true],
-])('the program and deploy agree that Node %s is new enough: %s', (version, isEnough) => {
+])('the program and synod deploy agree on whether Node %s is new enough (%s)', (version, isEnough) => {
   const preload = write('version.js', `Object.defineProperty(process.versions, 'node', { value: '${version}' });`);
   const { status, stderr } = node('-r', preload, BIN, '--version');
   expect([status === 0, !stderr.includes('too old'), NODE_VERSIONS.test(`v${version}`)]).toEqual([

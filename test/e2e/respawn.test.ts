@@ -1,4 +1,4 @@
-/** Which processes a supervisor starts again: after an abort or too much memory, but not to begin an empty chat. */
+/** Tests that a supervisor restarts a process after an abort or excess memory use, but never so that it starts an empty chat. */
 
 import { renameSync } from 'node:fs';
 import path from 'node:path';
@@ -22,7 +22,7 @@ test('the balancer and the leader are restarted after an abort or excess memory 
     for (const victim of ['balancer', 'leader']) {
       const { balancer, servers, leader } = await cluster.untilServing();
       const pid = victim === 'balancer' ? balancer.pid : (servers.find(({ id }) => id === leader)?.pid ?? 0);
-      // A signal to 0 would reach this process, too.
+      // Guard against a PID of 0, which would send the signal to this test process too.
       expect(pid).toBeGreaterThan(0);
       process.kill(pid, signal);
       await cluster.until((status) => {

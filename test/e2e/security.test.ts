@@ -1,4 +1,4 @@
-/** Who gets in, and who does not, with real processes: every port of a running cluster, keys that change, wrong keys. */
+/** Tests key-based access with real processes: every port of a running cluster, key rotation, and wrong keys. */
 
 import { chmodSync, copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -22,7 +22,7 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-/** What becomes of a connection: `handshake`, or the name of the error. */
+/** Connects a socket. @returns `handshake` on success, or the name of the error */
 async function outcomeOf(socket: zmq.Dealer | zmq.Request | zmq.Subscriber, address: string): Promise<string> {
   const outcome = new Promise<string>((resolve) => {
     void readMonitor(socket, (type) => {
@@ -105,7 +105,7 @@ test('the key of a server, and then of the balancer, is replaced under load, and
     ({ servers }) => servers.every(({ state }) => state === 'leader' || state === 'follower'),
     'all vote',
   );
-  // Only with the new key of server 2 is there a majority now.
+  // With server 3 down, a majority needs server 2 and its new key.
   await cluster.signal('server 3', 'SIGKILL');
   await load.acks(50);
   cluster.startServer(3);
@@ -141,7 +141,7 @@ test('a server whose key was replaced logs that it needs a restart, and rejoins 
   ]);
 });
 
-test('a client whose key was replaced, or who has none, is told so', async () => {
+test('a client with a replaced key, or with no key, gets an error that says so', async () => {
   cluster = await Cluster.start();
   const config = loadConfig(cluster.config);
   const again = await synod(['keygen', '--config', cluster.config]);
@@ -172,7 +172,7 @@ test('replacing a key closes only the connections that use it', async () => {
   const bob = cluster.client('bob');
   bob.post('still-here', 'still here');
   await bob.allAcked();
-  // Somebody with the key of server 2, at all ports of server 1.
+  // An attacker connects to all ports of server 1 with the key of server 2.
   const theirs = readPublicKeys(config).get('server-1');
   const { publicKey, secretKey } = readKeyFile(keyFileOf(config, 'server-2'));
   const thief = { linger: 0, curvePublicKey: publicKey, curveSecretKey: secretKey, curveServerKey: theirs ?? null };
@@ -224,7 +224,7 @@ test('a server that starts during a change of its key waits for the new list of 
   const list = readFileSync(publicKeysFile(config), 'utf8');
   expect((await synod(['keygen', '--config', cluster.config, '--for', 'server-2'])).status).toBe(0);
   const changed = readFileSync(publicKeysFile(config), 'utf8');
-  // The state between the two writes of a key change.
+  // Recreate the state between the two file writes of a key change.
   writeFileSync(publicKeysFile(config), list);
   writeFileSync(changeLock(config), '1');
   cluster.startAll();

@@ -1,4 +1,4 @@
-/** Real programs of other people at the gateway for HTTP, and the examples that are written for them. All share one cluster. */
+/** Tests third-party programs, and our examples for them, against the HTTP gateway. All tests share one cluster. */
 import { type ExecFileOptions, execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, realpathSync } from 'node:fs';
@@ -193,17 +193,17 @@ testWith(
   },
 );
 
-/** The Python beside schemathesis has all of requirements.txt. */
+/** The Python in schemathesis's environment, which has all packages of requirements.txt. */
 function python(): string {
   return path.join(realpathSync(findProgram('schemathesis') as string), '../python3');
 }
 
-/** @returns the path of its address */
+/** Adds a webhook. @returns the path of its URL */
 async function addWebhook(nick: string): Promise<string> {
   return new URL(await alice.add('webhook', nick)).pathname;
 }
 
-/** All that somebody has posted so far. */
+/** The texts of all messages that this nick has posted so far. */
 async function textsOf(nick: string): Promise<string[]> {
   const mark = `all of ${nick}`;
   alice.post(mark, mark);
@@ -226,7 +226,7 @@ async function openGate(): Promise<{ host: string; waiting: readonly Socket[]; o
   return { host: `127.0.0.1:${own}`, waiting, open };
 }
 
-/** @returns what it printed. @throws Error with that, unless it ends with 0 */
+/** Runs a program. @returns its output @throws Error with its output, unless it exits with 0 */
 async function run(program: string, words: readonly string[], options: ExecFileOptions = {}): Promise<string> {
   const running = promisify(execFile)(program, words, { ...options, encoding: 'utf8' });
   closedLater({ close: () => running.child.kill('SIGKILL') });

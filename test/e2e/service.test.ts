@@ -48,7 +48,7 @@ test("a client that joins later gets the room's recent messages", async () => {
   expect(late.transcript('late-show').map(({ text }) => text)).toEqual(['early-3', 'early-4', 'early-5']);
 });
 
-test('direct messages reach the one they are for, and nobody else', async () => {
+test('a direct message reaches its recipient, and nobody else', async () => {
   const carol = cluster.client('carol');
   const dave = cluster.client('dave');
   const eve = cluster.client('eve');
@@ -91,7 +91,7 @@ test('thirty clients are spread evenly over three servers', async () => {
     await crowd.join(fresh.config, 30);
     const { servers } = await fresh.until(({ balancer }) => balancer.clients === 30, 'thirty clients');
     expect(servers.map(({ clients }) => clients)).toEqual([10, 10, 10]);
-    // One server dies, its clients go to the others; it comes back, and whoever is new goes there first.
+    // When a server dies, its clients move to the others. When it comes back, new clients are assigned to it first.
     await fresh.signal('server 2', 'SIGKILL');
     await fresh.until(({ servers: [first, , third] }) => (first?.clients ?? 0) + (third?.clients ?? 0) === 30, 'moves');
     fresh.startServer(2);
@@ -107,7 +107,7 @@ test('thirty clients are spread evenly over three servers', async () => {
   }
 });
 
-test('a pipe of lines is posted in order, and the client ends when all is confirmed', async () => {
+test('piped lines are posted in order, and the client exits once all are confirmed', async () => {
   const reader = cluster.client('reader', '--room', 'pipe');
   await reader.joined('pipe');
   const lines = ['/retain 1m', '/quit', ...Array.from({ length: 100 }, (_, number) => `line ${number}`)];

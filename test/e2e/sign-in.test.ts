@@ -67,7 +67,7 @@ async function enterCode(page: Page, code: string): Promise<void> {
   await press(page, 'Continue');
 }
 
-testSignIn('a stolen phone ends with the token that it made, but not with the one that is kept', async () => {
+testSignIn('reporting a phone as stolen revokes the tokens that it created, except those that the user keeps', async () => {
   const laptop = await enter(await invite('stella', '--url', first));
   const phone = await enter(await addDevice(laptop), PHONE);
   await openSettings(phone, 'Devices');
@@ -89,7 +89,7 @@ testSignIn('a stolen phone ends with the token that it made, but not with the on
 });
 
 testSignIn(
-  'a passkey signs in a cleared browser at another gateway, and one that signed out, until it is removed',
+  'a passkey signs in a cleared browser at another gateway, and a signed-out one, until the passkey is removed',
   async () => {
     const page = await enter(await invite('paula', '--url', first));
     const devTools = await page.context().newCDPSession(page);
@@ -228,7 +228,7 @@ async function passProvider(page: Page, login?: string): Promise<void> {
 }
 
 testSignIn(
-  'single sign-on survives the leader, the gateway and the provider, refuses bad answers, and ends when a person is disabled',
+  'single sign-on survives failures of leader, gateway and provider, refuses bad responses, and ends for a disabled user',
   async () => {
     const [provider, maria, { leader }, link] = await Promise.all([
       startProvider(),
@@ -336,13 +336,13 @@ testSignIn("a photo needs a login, and the chat's name and icon reach the tab an
   expect(await page.title()).toMatch(/– Example Team$/);
   await inspect(page, 'branding');
   const stranger = await visit(second);
-  // The gateway does not wait long for the name, so a busy machine may need another load.
+  // The gateway waits only briefly for the chat's name, so a busy machine may need a reload.
   while ((await stranger.title()) !== 'Example Team') await stranger.reload();
   await sees(stranger, 'Example Team', 'main');
   expect(await sizeOf(stranger, 'icon.svg')).toEqual([512, 512]);
 });
 
-testSignIn('an invitation in a browser of another account offers to sign out, and then works', async () => {
+testSignIn('opening an invitation while signed in to another account offers to sign out, and then works', async () => {
   const page = await enter(await invite('otto', '--url', first));
   await press(page, 'Get a recovery code');
   await press(page, 'I have written it down');

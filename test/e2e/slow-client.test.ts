@@ -1,4 +1,4 @@
-/** A client that does not read for a minute, while much is said: it costs no more than its queue, and misses nothing. */
+/** Tests a client that stops reading for a minute under heavy traffic. It may cost only its queue's memory, and must miss nothing. */
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,9 +9,9 @@ import { TIMES } from '../support/seeds';
 
 jest.setTimeout(240_000);
 
-/** Only one server has a queue for the client, and each further one stores and indexes everything. `npm run search` takes three. */
+/** One server is enough, as only one has a queue for the client, and more would only slow the test. `npm run search` uses three. */
 const SERVERS = TIMES > 1 ? 3 : 1;
-/** 120 megabytes: far more than all queues on the way may hold. */
+/** 120 megabytes in total, which is far more than all queues on the way may hold. */
 const POSTS = 30_000;
 const TEXT_BYTES = 4_000;
 /** How long the client stays frozen. Occasional posts fill the time after the bulk posts. */
@@ -25,7 +25,7 @@ afterEach(async () => {
   await cluster?.stop();
 });
 
-/** Megabytes that the processes have, the balancer first. */
+/** The resident memory of each process in megabytes, starting with the balancer. */
 function residentMb({ balancer, servers }: StatusReport): readonly number[] {
   return [balancer, ...servers].map(({ pid }) => {
     return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;

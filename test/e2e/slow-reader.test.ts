@@ -22,21 +22,21 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(out, { recursive: true }));
 
-/** Pipes more than a pipe holds to a reader that pauses after the first line. Rejects unless the command exits with 0. */
+/** Pipes more output than a pipe can buffer to a reader that pauses after the first line. Rejects unless the command exits with 0. */
 async function afterPause(reader: string): Promise<string> {
   const line = `"${process.execPath}" "${BIN}" log --config "${out}" --id 1 --json | (read first; sleep 0.5; ${reader})`;
   return (await promisify(execFile)('bash', ['-o', 'pipefail', '-c', line])).stdout;
 }
 
-test('a reader that pauses gets all lines of a long output', async () => {
+test("a pipe reader that pauses gets all lines of a command's long output", async () => {
   expect(Number(await afterPause('wc -l'))).toBe(ROUNDS - 1);
 });
 
-test('a command that waits for its reader exits with 0 when the reader leaves', async () => {
+test('a command that is blocked on a full pipe exits with 0 when the reader closes it', async () => {
   expect(await afterPause('true')).toBe('');
 });
 
-test('a command that fails keeps its exit status when the reader has left', async () => {
+test('a command that fails keeps its exit status when the reader of its output has closed the pipe', async () => {
   const line = `"${process.execPath}" "${BIN}" status --config "${out}" | true`;
   await expect(promisify(execFile)('bash', ['-o', 'pipefail', '-c', line])).rejects.toMatchObject({ code: 69 });
 });

@@ -5,7 +5,7 @@ import type { JsonClient } from '../support/harness/json-client';
 
 jest.setTimeout(240_000);
 
-/** So that a few thousand messages make several snapshots. */
+/** Small enough that a few thousand messages cause several snapshots. */
 const SNAPSHOT_BYTES = 65_536;
 const MESSAGES = 3000;
 
@@ -29,7 +29,7 @@ async function started(): Promise<Cluster> {
   return cluster;
 }
 
-/** Says so many messages, and waits until they are acknowledged. */
+/** Posts `count` messages, and waits until they are acknowledged. */
 async function say(client: JsonClient, count: number): Promise<void> {
   const from = client.posted.length;
   for (let number = from + 1; number <= from + count; number += 1) {
@@ -61,7 +61,7 @@ test('the log is truncated after snapshots, and a restart continues from there',
   await client.joined();
   await say(client, MESSAGES);
   await running.untilEqual();
-  // Files are written in the background, and the cut after the second snapshot is stored with the next round.
+  // Snapshots are written in the background, and the truncation after the second one is stored only with the next round.
   const snapshotsOf = (id: number) =>
     readdirSync(`${running.folder}/server-${id}/snapshots`).filter((name) => /^\d/.test(name));
   await running.until(() => running.serverIds.every((id) => snapshotsOf(id).length >= 2), 'two snapshots everywhere');
@@ -104,7 +104,7 @@ test('a wiped server gets snapshot and history from its peers, votes, and has th
   await verified(running);
 });
 
-test('a server that was away while the log was cut catches up from a snapshot', async () => {
+test('a server that was down while the log was truncated catches up from a snapshot', async () => {
   const running = await started();
   const client = running.client('alice');
   await client.joined();

@@ -1,4 +1,4 @@
-/** Loaded before a process (`node --require`): after SIGUSR2 it seems to take a gigabyte more than it does. */
+/** Preloaded into a process (`node --require`). After SIGUSR2, the process reports a gigabyte more memory than it uses. */
 const { memoryUsage } = process;
 let more = 0;
 process.on('SIGUSR2', () => {

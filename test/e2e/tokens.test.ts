@@ -1,4 +1,4 @@
-/** Logins with a token, with real processes: what a stranger at a former address gets, and what works beside 0.5.0 (ADR 97). */
+/** Tests token logins (ADR 97): what an attacker at the chat's former address can obtain, and what works together with 0.5.0. */
 import { once } from 'node:events';
 import { WebSocket, WebSocketServer } from 'ws';
 import { hashOfCode } from '../../src/chat/values/codes';
@@ -13,7 +13,7 @@ let cluster: Cluster;
 let port: number;
 let stranger: WebSocketServer | undefined;
 let oldBin: string;
-/** The ports after `port`, which is that of the chat's URL. */
+/** Offsets from `port`, which is the port of the chat's URL. */
 const [STRANGER, CLOSED] = [1, 2];
 
 beforeEach(async () => {
@@ -44,7 +44,7 @@ async function addBot(nick: string, bin = BIN): Promise<string> {
   return (await synod(args, '', process.env, bin)).stdout.trim();
 }
 
-/** The token as it would be if its balancers could not be reached, and its URL had this port. */
+/** Rewrites a token so that its balancers are unreachable and its URL has this port. */
 function onlyAt(token: string, urlPort: number): string {
   const [head, tail = ''] = token.split('.');
   const link = Buffer.from(tail, 'base64url')
@@ -66,14 +66,14 @@ async function statusOverHttp(token: string): Promise<number> {
   return (await fetch(`http://127.0.0.1:${port}/api/me`, { headers: { authorization: `Bearer ${token}` } })).status;
 }
 
-test('unused tokens work before and after an upgrade, whichever release has made them or uses them', async () => {
+test('unused tokens work before and after an upgrade, whichever release created them or uses them', async () => {
   await serve(oldBin, BIN);
   const direct = await addBot('direct');
   const http = await addBot('http');
   const relayed = onlyAt(await addBot('relayed', oldBin), port);
   expect([(await post(direct)).status, await statusOverHttp(http)]).toEqual([0, 200]);
   expect((await post(onlyAt(direct, port))).status).toBe(0);
-  // The one exception: a server of 0.5.0 needs the secret, which no gateway gets.
+  // The one exception: a 0.5.0 server needs the token's secret, which a client never sends through a gateway.
   expect((await post(relayed)).stderr).toContain('use it once with the HTTP API');
 
   await serve(BIN, oldBin);
@@ -82,7 +82,7 @@ test('unused tokens work before and after an upgrade, whichever release has made
   expect(await statusOverHttp(await addBot('old-gateway'))).toBe(200);
 });
 
-test('a stranger who relays the first login of a token, and claims to be old, gets neither its secret nor a session', async () => {
+test("an attacker who relays a token's first login and poses as an old gateway gets neither the secret nor a session", async () => {
   await serve(BIN, BIN);
   const tokens = [await addBot('with-key'), await addBot('with-hash', oldBin)];
   const hasHash = (token: string) => filesWith(cluster.folder, hashOfCode(secretOf(token))).length > 0;

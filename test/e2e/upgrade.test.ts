@@ -51,10 +51,10 @@ testWith(
     const cluster = await Cluster.create();
     closedLater({ close: () => cluster.stop() });
     cluster.configure(({ people }) => Object.assign(people, { firstAdmin: personKey(1) }));
-    // Snapshots of both versions have to be the same bytes.
+    // Take snapshots often, because both versions must write byte-identical ones.
     cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
     const release = installRelease(cluster.folder);
-    // Until this build has a protocol of its own, a renumbered copy of it shows the switch.
+    // If this build has the same protocol version as the release, a copy with a higher number stands in to test the version switch.
     const next = PROTOCOL_VERSION > release.protocol ? BIN : installNextVersion(cluster.folder);
     cluster.bin = release.bin;
     cluster.startAll();
@@ -84,9 +84,9 @@ testWith(
     await restart(1, next);
     await restart(2, next);
     expect(await version()).toBe(release.protocol);
-    // An old server gets everything from new ones, and reads what a new one wrote.
+    // A wiped old server fetches all data from upgraded ones, and must be able to read what they wrote.
     await restart(3, release.bin, true);
-    // That has moved the admin to a new server.
+    // That restart has moved the admin to an upgraded server.
     await expectNewCommandRefused();
     await restart(2, release.bin);
     await restart(3, next);
@@ -98,7 +98,7 @@ testWith(
 
     expect(await admin.post(NEW_COMMAND)).toMatchObject({ type: 'error', message: expect.stringContaining('nobody') });
 
-    // The gateway and the poster are still those of the release.
+    // The gateway and the posting client still run the previous release.
     await admin.post({ type: 'set-group', group: 'oncall', nicks: ['sleeper', 'poster1'] });
     await Promise.all([admin.post(MENTION), admin.post(URGENT)]);
     await until('the call is pushed', () => pushed.includes('@oncall wake up'));
@@ -120,7 +120,7 @@ testWith(
     await cluster.untilEqual();
     expect([...cluster.logs.values()].join()).not.toMatch(/different history|damaged|PUB of server/);
 
-    // Now it is too late to go back.
+    // Once the new version is active, the previous release refuses the data.
     for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
     cluster.bin = release.bin;
     cluster.startServer(1);

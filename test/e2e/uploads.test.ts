@@ -1,4 +1,4 @@
-/** Files and the search on real clusters: at the command line, in the window, over HTTP and in IRC. */
+/** Tests files and search on real clusters: on the command line, in the terminal window, over HTTP and over IRC. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -24,7 +24,7 @@ const run = (command: string, ...args: string[]) => synod([command, '--config', 
 const bytesAt = async (url: string, headers = {}) => Buffer.from(await (await fetch(url, { headers })).arrayBuffer());
 const dataOf = (id: number) => cluster.dataDir(id);
 
-/** Random bytes, with a mark in each chunk. */
+/** Writes a file of random bytes, with a searchable marker in each chunk. */
 function fileWith(name: string, bytes: number): { readonly file: string; readonly content: Buffer } {
   const [file, content] = [path.join(cluster.folder, name), randomBytes(bytes)];
   for (let at = 100; at + 100 < bytes; at += 30_000) content.write(MARK, at);
@@ -32,7 +32,7 @@ function fileWith(name: string, bytes: number): { readonly file: string; readonl
   return { file, content };
 }
 
-test('a file is sent while the leader is killed, comes back to a wiped server, is exported, and is erased with its message', async () => {
+test('a file sent while the leader is killed is restored to a wiped server, exported, and erased with its message', async () => {
   cluster = await Cluster.start();
   const web = await freePorts(1);
   cluster.configure((config) => Object.assign(config, { url: `http://127.0.0.1:${web}` }));
@@ -51,7 +51,7 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
   // Now each of the other two servers has a client.
   const bob = cluster.client('bob');
   await bob.joined();
-  // Without a search, the index waits for 256 events.
+  // Unless somebody searches, the index is updated only every 256 events.
   for (let count = 1; count <= 256; count += 1) bob.post(`${count}`, `filler ${count}`);
   await ann.until((event) => event.type === 'message' && event.text === 'filler 256', 'the last filler');
   rmSync(dataOf(leader), { recursive: true });
@@ -62,7 +62,7 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
     [1, 2, 3].every((id) => filesWith(path.join(dataOf(id)), WORD).some((one) => one.includes('search'))),
   );
   expect((await run('status')).stdout).toContain('files 1   11.4 MB of 10 GB');
-  // The gateway gets the server that was wiped, and keeps it when that loses its majority.
+  // The gateway is assigned to the server that was wiped, and stays with it when the majority is lost.
   await cluster.startGateway('--web-port', String(web));
   expect((await fetch(url, { method: 'HEAD' })).status).toBe(200);
   await cluster.signal(`server ${others[0]}`, 'SIGKILL');
@@ -146,7 +146,7 @@ test('files can be sent and saved in the terminal, downloaded safely by link, an
   await window.until(/cat.gif 293 KB/);
   expect((await fetch(location, { method: 'HEAD' })).headers.get('content-type')).toBe('image/gif');
   expect((await bytesAt(location)).equals(picture)).toBe(true);
-  // Carol gets links of her own, even for the one that Bob has posted.
+  // Each IRC user gets personal download links, even for a link that another user has posted.
   for (const [ofBob, line] of [
     [link, /:my page.html \(293 KB\) \S+$/],
     [location, /:Réunion \S+$/],

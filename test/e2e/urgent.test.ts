@@ -22,7 +22,7 @@ const LISTEN = `
 
 testWith(['chromium', 'openssl'], 'an urgent message arrives although its sending host vanishes or dies', async () => {
   const pem = certificate();
-  // The gateways lead all TLS to the push service.
+  // The mail server has no TLS, because the test redirects all of the gateways' TLS connections to the fake push service.
   const sink = closedLater(await MailSink.start({ withoutTls: true }));
   const cluster = await Cluster.create({ closed: true, balancers: 2 });
   closedLater({ close: () => cluster.stop() });
@@ -45,7 +45,7 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
     cluster.start(`gateway ${host}`, ['gateway', ...own]);
     await cluster.untilLogged(`gateway ${host}`, /gateway is ready/);
   };
-  /** The parts of a host, whose server is the one with the gateway's sessions. Only one gateway may be connected. */
+  /** The processes that count as one host: a gateway, its balancer, and the server with its sessions. Only one gateway may be connected. */
   const partsOf = async (host: number) => {
     const { servers, leader } = await cluster.until(({ servers }) => servers.some(({ clients }) => clients > 1), 'it');
     const [{ id = 0 } = {}] = servers.filter(({ clients }) => clients > 1).sort((a, b) => b.clients - a.clients);
@@ -53,14 +53,14 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
   };
   await cluster.until(({ balancers }) => balancers.every(({ phase }) => phase === 'serving'), 'both balancers serve');
 
-  // A balancer's first client gets the leader.
+  // A balancer assigns its first client to the leader.
   await startGateway(1);
   await cluster.untilLogged('gateway 1', /sends the pushes/);
   const first = await partsOf(1);
   const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
   await Promise.all([ann.post({ type: 'join', room: 'lobby' }), startGateway(2)]);
 
-  // Carol gets mail, and Bob pushes.
+  // One recipient is paged by mail, and the other by push.
   const linkFor = async (nick: string) =>
     ((await ann.invite({ type: 'invite-person', nick })) as InvitedEvent).link ?? '';
   const carol = cluster.client('carol', await linkFor('carol'));
@@ -81,7 +81,7 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
   const callDuring = async ({ names, leads }: typeof first, signal: NodeJS.Signals, successor: string) => {
     const text = `wake up after ${signal}`;
     cluster.logs.delete(successor);
-    // Both services refuse for now, so that the failing host cannot deliver the message just in time.
+    // The mail and push services refuse for now, so that the host cannot deliver the message just before it fails.
     sink.refusal = 451;
     expect(await ann.post({ type: 'say', room: '@bob,carol', text, kind: 'urgent' })).toMatchObject({ type: 'ack' });
     const startMs = performance.now();
@@ -97,7 +97,7 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
     process.stderr.write(`${signal} to the sending host, a ${leads ? 'leader' : 'follower'}: ${delays.join(', ')}\n`);
   };
 
-  // A stopped process keeps its sockets open.
+  // A frozen process keeps its sockets open, so only timeouts can reveal the failure.
   await callDuring(first, 'SIGSTOP', 'gateway 2');
   const second = await partsOf(2);
   for (const name of first.names) await cluster.signal(name, 'SIGCONT');

@@ -9,7 +9,7 @@ import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say
 const AT_END = `(({ scrollHeight, scrollTop, clientHeight }) => scrollHeight - scrollTop - clientHeight < 8)(
   document.querySelector('.room .messages'))`;
 
-testPage('an alert is one card that counts repetitions, calls a group, and shrinks when it is resolved', async () => {
+testPage('an alert is shown as one card that counts repetitions, pages a group, and shrinks when it is resolved', async () => {
   const ann = await enter(await invite('ann'), PHONE);
   await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
   await say(ann, '/group oncall add ann');

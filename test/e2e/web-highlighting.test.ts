@@ -9,7 +9,7 @@ const ENDLESS = `addEventListener('message', ({ data }) => {
   for (;;);
 });`;
 
-testPage('a block whose highlighting never ends stays plain, and the next one is highlighted', async () => {
+testPage('a code block whose highlighting never finishes stays plain, and the next one is highlighted', async () => {
   const page = await visit(await invite('ann'), { ...LAPTOP, serviceWorkers: 'block' });
   let workers = 0;
   await page.context().route('**/syntax-worker.js', async (route) => {

@@ -10,7 +10,7 @@ import { until } from '../support/harness/until';
 import { cluster, enter, invite, ports, say, sees, sharedCluster, shown, untilSaved } from './browser';
 import { Gate } from './gate';
 
-/** TCP, TLS and the upgrade to a WebSocket. */
+/** The round trips for TCP, TLS and the upgrade to a WebSocket. */
 const CONNECTING = 3;
 const OUTBOXES = `Object.keys(localStorage).filter((key) => key.startsWith('outbox'))`;
 
@@ -36,22 +36,22 @@ function forward(change = (page: string) => page): RequestListener {
 }
 
 /**
- * A person who has used the web app before, behind a proxy whose behaviour the test sets. Their tab is closed.
- * @param unsent a message that they wrote last, and that did not reach the gateway. The next start then resumes the session.
+ * Sets up a user who has used the web app before and has closed the tab. The test controls the proxy in front of the gateway.
+ * @param unsent a last message that did not reach the gateway. With one, the next start resumes the session
  */
 async function returningUser(unsent?: string) {
   const proxy = { onRequest: forward(), gate: new Gate() };
   proxy.gate.open();
   const server = createServer((request, response) => proxy.onRequest(request, response));
   const sockets = new WebSocketServer({ server }).on('connection', (near, { url }) => {
-    // A client that is kept waiting dials again. On a slow machine it would move to that socket, and need more round trips.
+    // Ignore the extra connection that a waiting client opens. On a slow machine it would switch to that, and need more round trips.
     if (!url?.endsWith('first=hello')) return void near.on('error', () => {});
     const { gate } = proxy;
     const far = new WebSocket(`ws://127.0.0.1:${ports.web}${url}`, 'synod').on('error', () => {});
     near.on('message', (line) => gate.onSent(framesOf(line), () => far.send(String(line))));
     far.on('message', (line) => {
       gate.onReceived(framesOf(line));
-      // A socket from before the last change of the gate is dead, as after sleep.
+      // A socket that was opened before the gate was replaced is dead, as after the device has slept.
       if (gate === proxy.gate) near.send(String(line));
     });
     near.on('error', () => {}).on('close', () => far.terminate());
@@ -81,7 +81,7 @@ async function returningUser(unsent?: string) {
     await sees(page, `after ${unsent}`);
   }
   await page.goto(`${url}version`);
-  // Whether a closing tab saves its session once more depends on whether a read marker is on its way.
+  // A closing tab saves its session again only if a read marker is in flight, so restore a known state.
   await page.evaluate(`for (const key of ${OUTBOXES}) delete localStorage[key]`);
   await page.evaluate(`void Object.assign(localStorage, ${JSON.stringify(outboxes)})`);
   await page.goto('about:blank');
@@ -101,7 +101,7 @@ async function postMany(text: string): Promise<void> {
 const draftIn = (page: Page) => page.inputValue('.room textarea');
 
 testPage(
-  'a start shows saved messages without the network, and the newest after five round trips; waking takes four',
+  'at startup, saved messages show without the network and new ones after five round trips; waking from sleep takes four',
   async () => {
     const { page, proxy, start } = await returningUser();
     await post('newest');
@@ -192,10 +192,10 @@ for (const { situation, unsent, live } of [
   });
 
 testPage(
-  "a start from the cache goes on to a new version and to a proxy's login page by itself, and keeps the draft",
+  "a start from the cache moves on by itself to a new version or a proxy's login page, and keeps the draft",
   async () => {
     const { page, proxy, start } = await returningUser();
-    /** Starts, and types before the network answers. */
+    /** Starts the web app, and types a draft before the network answers. */
     const startBehind = async (listener: RequestListener, typed: string) => {
       const waiting: (() => void)[] = [];
       proxy.onRequest = (request, response) => void waiting.push(() => listener(request, response));
@@ -224,7 +224,7 @@ testPage(
 );
 
 testPage(
-  "an invitation that has started from the cache goes on to a proxy's login page that is slow to load",
+  "an invitation link that starts from the cache moves on to a proxy's login page, even if that is slow to load",
   async () => {
     const { page, proxy, start } = await returningUser();
     const askToLogIn = (response: ServerResponse) =>
@@ -233,7 +233,7 @@ testPage(
     proxy.onRequest = (_, response) => void waiting.push(response);
     await start('#join=secret&nick=carol');
     await sees(page, 'Join', 'button');
-    // This is longer than the service worker waits when the user reloads.
+    // The delay is longer than the service worker waits for the network on a reload.
     proxy.onRequest = (_, response) => void setTimeout(askToLogIn, 3300, response);
     for (const response of waiting) askToLogIn(response);
     await sees(page, 'Company login', 'body');

@@ -1,4 +1,4 @@
-/** What the web app does without being asked: it follows a room's end, takes over from a closed tab, keeps the focus, and follows the clock. */
+/** Tests what the web app does by itself: following new messages, taking over from a closed tab, keeping the focus, and updating times. */
 
 import type { Page } from 'playwright-core';
 import { synod } from '../support/harness/cluster';
@@ -42,7 +42,7 @@ async function scrollUp(page: Page, pixels: number): Promise<void> {
 }
 
 testPage(
-  'a view that reaches the end follows it, a sent file comes into view, and an open tab gets the caption of a closed one',
+  "a view at the bottom follows new messages, a sent file scrolls into view, and an open tab takes over a closed tab's caption",
   async () => {
     const net = await network();
     const page = await enter(await invite('bob', '--url', net.url), { viewport: { width: 1440, height: 500 } });
@@ -97,13 +97,13 @@ async function activate(page: Page, name: string | RegExp): Promise<void> {
 
 const hasFocus = (page: Page, selector: string) => page.locator(selector).and(page.locator(':focus')).waitFor();
 
-testPage('when the focused element goes, the focus moves to a neighbour, the opener or the input', async () => {
+testPage('when the focused element is removed, the focus moves to a neighbour, the button that opened it, or the input', async () => {
   const page = await enter(await invite('cat'));
   await say(page, '/join focus');
   await activate(page, /^Create the public room/);
   await hasFocus(page, '.room textarea[aria-label$=focus]');
 
-  // The opener is a button that exists only under the mouse.
+  // The button that opens the menu exists only while the mouse is over the message.
   await say(page, 'a note');
   await page.locator('.message').hover();
   await press(page, 'More');
@@ -197,7 +197,7 @@ testPage('times follow the locale, and labels such as Today change overnight wit
   await press(other, /^Inbox/);
   await sees(other, /Today, /, '.inbox .where');
 
-  // A jump of the clock makes the web app reconnect, and the servers' answers would redraw everything.
+  // Cut the network, because a clock jump makes the web app reconnect, and the responses would redraw everything anyway.
   net.set('down');
   await page.clock.setFixedTime(Date.now() + DAY_MS - 3_600_000);
   for (const where of ['.room .day > h2', '.thread .day > h2', '.room .message']) await sees(page, /^Yesterday/, where);
@@ -215,7 +215,7 @@ testPage('the offline copy has the history of a room in which nothing was posted
   await until('the copy', () => page.evaluate(`localStorage['last seen 3']?.includes('before the reload')`));
 });
 
-testPage("without a network, the offline copy loses what the room's or the chat's retention has ended", async () => {
+testPage("without a network, the offline copy drops messages that have expired under the room's or the chat's retention", async () => {
   const net = await network();
   const page = await enter(await invite('gus', '--url', net.url));
   await synod(['people', 'role', 'gus', 'admin', '--config', cluster.config]);

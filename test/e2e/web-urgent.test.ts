@@ -5,12 +5,12 @@ import { synod } from '../support/harness/cluster';
 import { until } from '../support/harness/until';
 import { cluster, enter, inspect, invite, openSettings, PHONE, press, say, sees, testPage } from './browser';
 
-/** It takes the lock as a tab does. */
+/** A script that lists the notifications on screen. It takes the same lock as a tab does. */
 const TITLES = `navigator.locks.request('${SHOWING_LOCK}', () => registration.getNotifications())
   .then((all) => all.map(({ title, actions }) => [title, actions[0]?.title]), () => 'stolen')`;
 const COUNT_BEEPS =
   'self.beeps = 0; OscillatorNode.prototype.start = new Proxy(OscillatorNode.prototype.start, { apply: (...all) => (Reflect.apply(...all), self.beeps++) }); 0';
-/** A simulated press may not open a window, so the test opens it. */
+/** A script that presses a notification's Acknowledge button. A simulated press may not open a window, so the test opens it. */
 const PRESS_ACKNOWLEDGE = `registration.getNotifications().then(([notification]) => {
   clients.openWindow = (url) => (self.opened = url);
   NotificationEvent.prototype.waitUntil = () => {};
@@ -18,7 +18,7 @@ const PRESS_ACKNOWLEDGE = `registration.getNotifications().then(([notification])
 })`;
 
 testPage(
-  'an urgent message calls a new group, and a key or the notification acknowledges it, but a link does not',
+  'an urgent message pages a new group, and is acknowledged by a key or its notification, but not by opening a link',
   async () => {
     const ann = await enter(await invite('ann'), PHONE);
     await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
@@ -52,7 +52,7 @@ testPage(
       until(`the notifications are "${titles}"`, async () => String(await worker.evaluate(TITLES)) === titles);
     await notifies('');
 
-    // A file cannot be urgent, so it follows the text.
+    // A file cannot be urgent, so it is posted separately after the urgent text.
     await press(ann, 'Urgent');
     await ann.setInputFiles('[type=file]', { name: 'df.txt', mimeType: 'text/plain', buffer: Buffer.from('100%') });
     await say(ann, '@oncall now the database is down');

@@ -1,4 +1,4 @@
-/** The page in a real browser, on a real cluster. */
+/** Tests the web app in a real browser, against a real cluster. */
 
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -58,7 +58,7 @@ async function widthOf(page: Page, picture: string): Promise<number> {
 }
 
 testPage(
-  'on a phone and on a laptop, people get in, talk, edit, search and add a device by buttons alone, while leaders are killed',
+  'on a phone and a laptop, users join, post, edit, search and add a device using only buttons, while leaders are killed',
   async () => {
     let host = await enter(await invite('ann'));
     const picture = {
@@ -126,7 +126,7 @@ testPage(
 );
 
 testPage(
-  'a phone, a laptop and the window talk while the leader, the balancer and the gateway die',
+  'a phone, a laptop and a terminal keep chatting while the leader, the balancer and the gateway die',
   async () => {
     const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'win', rows: 120 });
     closedLater({ close: () => window.dispose() });
@@ -252,7 +252,7 @@ testPage('no message is lost to a dead network, closed tabs or full browser stor
   const all = ['both tabs', 'into the void', 'while offline', 'meanwhile'];
   for (const text of all) await sees(three, text, '.message');
 
-  // An outbox that is still there would make room for the next one.
+  // Wait until no outbox is stored, because a leftover one would free enough space for the next.
   await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
 
   // The storage is cleared first, because the page deletes an offline copy that it cannot update, which also makes room.
@@ -272,7 +272,7 @@ testPage('no message is lost to a dead network, closed tabs or full browser stor
 });
 
 testPage(
-  'without a network a phone opens with its rooms and last lines, and sends later; it says when WebSockets are refused',
+  'offline, a phone shows its rooms and last messages and sends posts later; the app reports blocked WebSockets',
   async () => {
     const [net, ann] = [await network(), cluster.client('ann')];
     await ann.joined();
@@ -378,7 +378,7 @@ testPage(
   },
 );
 
-testPage('a page whose session ended while it was offline reconnects', async () => {
+testPage('a browser tab whose session ended while it was offline reconnects', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   const net = await network();
@@ -388,13 +388,13 @@ testPage('a page whose session ended while it was offline reconnects', async () 
   net.reset();
   await say(page, 'before sleep');
   await ann.until(({ nick, event }) => nick === 'bob' && event === 'offline', 'bob is offline');
-  // With one session for each person, another device ends that of the page.
+  // Allow only one session per person, so that another device ends the browser's session.
   cluster.configure(({ limits }) => Object.assign(limits, { sessionsPerPerson: 1 }));
   for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
   for (const id of cluster.serverIds) cluster.startServer(id);
   await cluster.untilServing();
   const identity = path.join(cluster.folder, 'bob.pem');
-  // The link of a page is enough for a terminal.
+  // A device link from the web app is all that a terminal needs.
   const env = { ...process.env, XDG_DATA_HOME: cluster.folder };
   const other = await synod(['chat', link, '--identity', identity], 'during sleep\n', env);
   expect(other.status).toBe(0);
@@ -450,7 +450,7 @@ testPage(
     cluster.startServer(leader);
     await backUp();
     await until('the secret is in no file of a server', () => withSecret().length === 0);
-    // The backup keeps its earlier point for a day, but the new one must not need a file with the secret.
+    // The backup keeps its earlier restore point for a day, but the new one must not depend on a file with the secret.
     const { file, segments } = await withBackup(backup, 'read', (latest) => latest.load());
     const needed = [file, ...segments].map(({ name }) => path.join(backup, name));
     expect(filesWith(backup, SECRET).filter((one) => needed.includes(one))).toEqual([]);
@@ -522,7 +522,7 @@ testPage('Markdown and long messages are rendered; notification levels, the inbo
 });
 
 testPage(
-  'history loads as one scrolls, and search and links lead to a line, also in a room that one is not in',
+  'scrolling loads history, and search results and links jump to a message, even in a room that the user has not joined',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
@@ -617,14 +617,14 @@ testPage(
     await page.fill('textarea', 'without a break '.repeat(30));
     expect(await heightOfInput()).toBeGreaterThan(1.5 * oneLine);
 
-    // The Enter that chooses a word of an input method.
+    // The Enter key that picks a word in an input method editor must not send the message.
     await page.fill('textarea', '日本');
     await page.dispatchEvent('textarea', 'keydown', { key: 'Enter', keyCode: 229 });
     await page.keyboard.type('語\n');
     await message(page, '語').waitFor();
     expect([await shown(page), await heightOfInput()]).toEqual(['日本語', oneLine]);
 
-    // The event of a pasted picture is empty. The picture is noise on a transparent background, too large for a PNG preview.
+    // The paste event of a picture has no data. The picture is noise on a transparent background, too large for a PNG preview.
     await page.evaluate(`{
       const context = new OffscreenCanvas(400, 400).getContext('2d'), noise = context.createImageData(200, 200);
       noise.data.forEach((_, at) => (noise.data[at] = at % 4 === 3 ? 255 : 256 * Math.abs(Math.sin(at) * 1e4 % 1)));
@@ -738,7 +738,7 @@ testPage(
 );
 
 testPage(
-  'on a phone, Back undoes each step, the input stays above the keyboard, and covered lines stay unread',
+  'on a phone, Back undoes each step, the input stays above the keyboard, and covered messages stay unread',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
@@ -768,7 +768,7 @@ testPage(
       await page.locator(`body:not(:has(dialog)) ${top}`).waitFor();
     }
 
-    // Android makes the window smaller. iOS leaves it as it is, and tells what part of it is in view.
+    // For the on-screen keyboard, Android shrinks the window. iOS keeps its size, and reports which part is visible.
     const endsAt = (bottom: number) =>
       until(`the input ends at ${bottom}`, async () => {
         const { y = 0, height = 0 } = (await page.locator('.composer').boundingBox()) ?? {};
@@ -825,7 +825,7 @@ testPage(
 );
 
 testPage(
-  'creating a room needs confirmation, and the page explains a recovered or removed account',
+  'creating a room needs confirmation, and the web app explains that an account was recovered or removed',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
@@ -835,7 +835,7 @@ testPage(
     await inspect(lost, 'missing-room');
     await press(lost, '@ann');
     await sees(lost, '@ann', 'h1');
-    // Any site could have such a link.
+    // Any website could link here, so opening such a link must not create a room.
     await lost.goto('about:blank');
     await lost.goto(`http://127.0.0.1:${ports.web}/#room=trap`);
     await sees(lost, '#lobby', 'h1');
@@ -901,7 +901,7 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
     { name: 'wrong.txt', mimeType: 'text/plain', buffer: sound },
   ]);
   await press(page, 'Remove wrong.txt');
-  // A command is no caption, so the files keep waiting.
+  // A command is not used as a caption, so the attached files keep waiting.
   await say(page, '/join lobby');
   await say(page, 'listen');
   await sees(page, 'logo.png');
@@ -1037,7 +1037,7 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await sees(page, 'the phone on Friday', '.highlighted .text');
 });
 
-testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits and collapsed sections', async () => {
+testPage('a long sidebar points to unread rooms out of view, and tabs keep drafts, edits and collapsed sections', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 440 } });
@@ -1061,7 +1061,7 @@ testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits an
   await press(page, 'Section Rooms');
   await sees(page, '1 unread', 'nav h2');
   expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');
-  // Without the focus, showing a room does not read it.
+  // While the tab has no focus, showing a room does not mark it as read.
   await page.evaluate(`document.hasFocus = () => false; dispatchEvent(new Event('blur'))`);
   await keyboard.press('Alt+Shift+ArrowDown');
   await sees(page, '#unjoined', '.text a');
@@ -1103,7 +1103,7 @@ testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits an
   await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
   expect(await shown(page, '.offer')).not.toContain('recovery code');
 
-  // Reply keeps an unfinished edit in that thread.
+  // Choosing Reply keeps an unfinished edit in that thread.
   for (const action of ['Reply', 'Edit', 'Reply']) {
     await openMenu(message(page, 'plan').first());
     await press(page.locator('.menu'), action);

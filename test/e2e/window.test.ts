@@ -11,7 +11,7 @@ const BEAT_MS = 250;
 const ROUNDING_MS = 10;
 const PAGE_UP = '\u001b[5~';
 
-/** Matches a message without a mark, in a run whose heading has this name and a time. */
+/** Matches a confirmed message (one without a pending mark) below a heading with this nick and a time. */
 const confirmed = (nick: string, text: string) =>
   new RegExp(`(?:\\d:\\d\\d +${nick}|${nick} +\\d\\d:\\d\\d)(?:.*\n(?= {3}))*? {3,}${text}`);
 
@@ -42,7 +42,7 @@ function timesOf(window: ChatWindow, text: string): number {
 
 test('two users keep chatting when the server of one is killed, and the outage is reported', async () => {
   const running = await started();
-  // So wide that the outage has one row.
+  // Wide enough that the outage notice fits into one row.
   const alice = await at(running, 'alice', 24, 150);
   const bob = await at(running, 'bob');
   alice.say('good morning');
@@ -113,7 +113,7 @@ test(`PgUp scrolls back through all ${EARLIER} earlier messages, and shows each 
   const seen = new Set<number>();
   await alice.until(new RegExp(`line ${EARLIER}\\.`));
   while (!seen.has(1)) {
-    // Earlier messages take the rows of this notice and of the heading below it.
+    // Wait until loading has finished, because the loaded messages replace this notice and the heading below it.
     await alice.until(/^(?!.*loading earlier)/s);
     const before = Math.min(...note(alice, seen));
     if (before === 1) break;

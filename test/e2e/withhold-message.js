@@ -1,4 +1,4 @@
-/** Runs Synod from its source, with a bug: the demo's first message is withheld from one bot, and given twice to another. */
+/** Runs Synod from source with a planted bug: the demo's first message is withheld from one bot, and delivered twice to another. */
 require('../faults/simulator/loader');
 const { EventQueue } = require('../../src/client/library/event-queue');
 

@@ -44,7 +44,7 @@ test('the client has no import cycle, not even one of types', () => {
   expect(cyclesAmong(SOURCES.filter((file) => /^(client|ui|terminal)\//.test(file.path)))).toEqual([]);
 });
 
-test('no folders of src import each other in a circle, except the IRC connection and its commands', () => {
+test('no folders of src form an import cycle, except the IRC connection and its commands', () => {
   expect(folderCyclesAmong(SOURCES)).toEqual(['gateway/irc/* → gateway/irc/commands → gateway/irc/*']);
 });
 
@@ -53,7 +53,7 @@ test.each([
   ['chat/features/rooms/new.ts', '../accounts/bots', 'chat/features/rooms'],
   ['terminal/view/new.ts', '../window', 'terminal/view → terminal/*'],
   ['web/core/new.ts', '../view/menu', 'web/view'],
-])('a file %s that imports a type from %s makes a circle of folders', (name, from, expected) => {
+])('a file %s that imports a type from %s creates an import cycle between folders', (name, from, expected) => {
   const added = { path: name, text: `import type { Some } from '${from}';` };
   expect(folderCyclesAmong([...SOURCES, added]).join('\n')).toContain(expected);
 });
@@ -168,7 +168,7 @@ describe('the import rules allow', () => {
   });
 });
 
-/** A file, a line in it, and the rule of the linter that it breaks; '' for none. */
+/** Each case is a file, a line in it, and the lint rule that the line breaks, or '' for none. */
 const LINTED: readonly (readonly [string, string, string])[] = [
   ['paxos/replica.ts', `import { randomBytes } from 'node:crypto';`, 'noRestrictedImports'],
   ['server/core.ts', `import type { Socket } from 'node:net';`, 'noRestrictedImports'],

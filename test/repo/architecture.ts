@@ -1,11 +1,11 @@
 /**
- * Who may import what in src/. The linter cannot check this, because it does not tell an import of types from one that runs. It has the
- * other rules (biome.jsonc).
+ * The rules for which parts of src/ may import which. The linter cannot check them, because it does not distinguish type imports from
+ * runtime imports. The remaining architecture rules are in biome.jsonc.
  */
 import path from 'node:path';
 import ts from 'typescript';
 
-/** A file of src/: its path below it, with slashes, and its text. */
+/** A source file: its path relative to src/, with slashes, and its text. */
 export interface SourceFile {
   readonly path: string;
   readonly text: string;
@@ -26,7 +26,7 @@ const WHAT_IS_SAID: readonly string[] = [
 
 /** The parts of the client that also run in a browser. */
 const SHARED_CLIENT: readonly string[] = ['session/', 'commands/', 'text/'];
-/** Other parts may import the types of any file of a part of which they may import some files. */
+/** The parts for which type imports are restricted too. Any other part may import all types from a part that it has some access to. */
 const TYPES_COUNT: readonly string[] = ['balancer', 'web'];
 
 /** The folders of src/, from the bottom. No import runs upward. */
@@ -49,7 +49,7 @@ export const LAYERS: readonly string[] = [
   'main.ts',
 ];
 
-/** A client may not know how the state machine works, but what a name and a text may be. */
+/** What clients may import. They must not depend on the state machine, but may use the rules for valid names and texts. */
 const FOR_CLIENTS: Readonly<Record<string, Grant>> = {
   'lib/generated': 'all',
   lib: 'all',
@@ -75,7 +75,7 @@ const FOR_HTTP: Readonly<Record<string, Grant>> = {
   'gateway/http': 'all',
 };
 
-/** What each part may import of those below it. Anything else is not allowed; a part may always import itself. */
+/** What each part may import from the layers below it. Everything else is forbidden, except imports within a part. */
 const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   lib: {},
   paxos: { lib: 'all' },
@@ -89,7 +89,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'store/search': { lib: 'all', chat: WHAT_IS_SAID, 'store/history': ['block'] },
   'protocol/transport': { lib: 'all' },
   'store/journal': { lib: 'all', paxos: ['ballot', 'messages'] },
-  // The limits of every part are made in one place, from one file.
+  // The configuration builds the limits of every part in one place, so it imports their definitions.
   config: {
     lib: 'all',
     'protocol/wire': ['limits'],
@@ -128,7 +128,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   client: FOR_CLIENTS,
   ui: { ...FOR_CLIENTS, client: SHARED_CLIENT },
   terminal: { ...FOR_CLIENTS, client: 'all', ui: 'all' },
-  // Each of a gateway's people is a client. What gateways share knows no protocol, and IRC and the web do not know each other.
+  // A gateway runs a client for each user. Its shared code knows neither IRC nor the web, and those two do not import each other.
   'gateway/net': { lib: 'all', config: 'types' },
   'gateway/sessions': {
     lib: 'all',
@@ -196,7 +196,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'lib/generated': ['emoji-names', 'emoji-groups'],
     'protocol/transport': 'types',
   },
-  // Looks at the other parts from outside.
+  // Monitoring observes the other parts from outside.
   'tools/monitor': {
     lib: 'all',
     'protocol/wire': ['client', 'frames'],
@@ -288,7 +288,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'client/library': ['transport', 'connect', 'chat'],
     chat: WHAT_IS_SAID,
   },
-  // What other programs import.
+  // The public library, which other programs import.
   'client/library': {
     lib: 'all',
     config: ['limits', 'client-limits', 'problems'],
@@ -300,7 +300,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'main.ts': { cli: 'all', lib: 'all' },
 };
 
-/** Each third-party package has one home. */
+/** The only places that may import each third-party package. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['protocol/transport/'],
   uqr: ['cli/chat/invite.ts', 'web/dialogs/secret.tsx'],
@@ -396,12 +396,12 @@ function importsTypes(clause: ts.ImportClause | undefined): boolean {
   return !clause.name && !!names && ts.isNamedImports(names) && names.elements.every((name) => name.isTypeOnly);
 }
 
-/** The path below src/ of what a relative import names, without its ending. */
+/** Resolves a relative import to a path relative to src/, without the file extension. */
 function target(file: SourceFile, from: string): string {
   return path.posix.join(path.posix.dirname(file.path), from);
 }
 
-/** The part that a path is in, and the path below it. A folder inside of a part is a part of its own if it has rules. */
+/** Splits a path into its part and the rest. A subfolder counts as a separate part if it has its own rules. */
 function partOf(name: string): readonly [string, string] {
   const names = name.split('/');
   const depth = names.slice(0, 2).join('/') in MAY_IMPORT ? 2 : 1;
@@ -429,7 +429,7 @@ function packages(file: SourceFile, { from }: Import): readonly string[] {
   return isIn(file, homes) ? [] : [`${from} lives in ${homes.join(' and ')}`];
 }
 
-/** The packages that are loaded with a file, by itself or by what it imports. */
+/** The packages that loading a file pulls in, directly or through its imports. */
 export function packagesBehind(start: string, files: readonly SourceFile[]): ReadonlySet<string> {
   const byPath = new Map(files.map((file) => [file.path, file]));
   const found = new Set<string>();
@@ -453,7 +453,7 @@ export function cyclesAmong(files: readonly SourceFile[]): readonly string[] {
   return cyclesOf(importGraphOf(files));
 }
 
-/** The import cycles among folders that lie side by side. The files beside them count as one more folder, such as `chat/*`. */
+/** The import cycles among sibling folders. The files next to those folders count as one more folder, such as `chat/*`. */
 export function folderCyclesAmong(files: readonly SourceFile[]): readonly string[] {
   const graph = new Map<string, readonly string[]>();
   for (const [importer, imports] of importGraphOf(files)) {
@@ -473,7 +473,7 @@ function siblingOf(file: string, other: string): string {
 
 type Graph = ReadonlyMap<string, readonly string[]>;
 
-/** For each file, those among the others that it imports. */
+/** For each file, which of the other files it imports. */
 function importGraphOf(files: readonly SourceFile[]): Graph {
   const paths = new Set(files.map((file) => file.path));
   const importedBy = (file: SourceFile) =>

@@ -76,7 +76,7 @@ function parsed(args: readonly string[] = []): { name: string; flags: Record<str
   return found;
 }
 
-test('the manifests match the schema of Kubernetes 1.30, which a misspelt field and a wrong type do not', () => {
+test('the manifests match the schema of Kubernetes 1.30, and a misspelt field or a wrong type would be detected', () => {
   expect(schemaErrors(objectsOf(manifests))).toEqual([]);
   const broken = manifests.replace('readinessProbe', 'readynessProbe').replace('port: 80', 'port: "80"');
   expect(schemaErrors(objectsOf(broken))).toEqual([
@@ -85,7 +85,7 @@ test('the manifests match the schema of Kubernetes 1.30, which a misspelt field 
   ]);
 });
 
-test('the pods start together, have the names in the configuration before they are ready, and keep a majority', () => {
+test('the pods start in parallel, resolve by their configured names before they are ready, and keep a majority', () => {
   const { replicas = 0, serviceName, podManagementPolicy, selector, template } = set.spec ?? {};
   const host = parsed(prepare.args).flags.host ?? '';
   const hosts = Array.from({ length: replicas }, (_, at) => host.replace('$(POD)', `${set.metadata?.name}-${at}`));
@@ -101,7 +101,7 @@ test('the pods start together, have the names in the configuration before they a
     expect(labels).toEqual(template?.metadata?.labels);
 });
 
-test('the data are on the claimed volume, and only the init container sees the whole Secret', () => {
+test('the data are on the persistent volume, and only the init container sees the whole Secret', () => {
   const claim = set.spec?.volumeClaimTemplates?.[0]?.metadata?.name;
   for (const container of [prepare, main]) {
     expect(mountOf(container, 'home')).toBe(HOME);
@@ -121,7 +121,7 @@ test("each pod's gateway prefers the balancer and the server of that pod", async
   }
 });
 
-test("the probes and the Service use each pod's ports, and readiness is that of its server", async () => {
+test("the probes and the Service use each pod's ports, and a pod is ready when its server is", async () => {
   const { name, flags } = parsed(main.args);
   expect(name).toBe('run');
   expect(statSync(path.join(folder, path.relative(HOME, flags.metricsTokenFile ?? ''))).isFile()).toBe(true);

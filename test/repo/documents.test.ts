@@ -18,13 +18,13 @@ import * as references from './references';
 const { filesIn, read, root } = references;
 const DOCUMENTS = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesIn('docs', '.md')];
 
-/** The payloads with which a client opens a session, posts and reads. The page on the protocol goes no further. */
+/** The messages with which a client opens a session, posts and reads. The protocol reference describes only these. */
 const BASIC_MESSAGES = [
   ...['greet', 'open', 'submit', 'read', 'history', 'query'],
   ...['challenge', 'welcome', 'refused', 'acks', 'failed', 'deliver', 'page', 'answer', 'error', 'state', 'slowed'],
 ];
 
-/** The page, the name in the comment before the table, and a function from the page's present table to the right one. */
+/** Each generated table: its document, the name in the comment before it, and a function from its present text to the correct one. */
 const GENERATED: readonly (readonly [string, string, (present: string) => string])[] = [
   ['reference/commands', 'slash commands', references.slashCommands],
   ['reference/commands', 'keys', references.keys],
@@ -54,7 +54,7 @@ test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 wr
   else expect(present.trim()).toBe(right);
 });
 
-/** Steps of a post, which only the window is told. */
+/** Events that only the terminal window receives, and that `--json` does not print. */
 const NOT_PRINTED = ['sidebar-rows', 'typing', 'upload', 'sent', 'restored', 'cancelled'];
 
 test('docs/reference/json.md says where the types of input differ from the HTTP API', () => {
@@ -93,14 +93,14 @@ describe('docs/reference/settings.md', () => {
     readonly items?: Described;
   }
 
-  /** Such as `servers[].id`. `balancer` has the keys of `balancers`, which the table does not repeat. */
+  /** Lists the setting keys, such as `servers[].id`. `balancer` has the same keys as `balancers`, which the table does not repeat. */
   function keysOf({ properties, items }: Described, key = ''): readonly string[] {
     if (items?.properties) return keysOf(items, `${key}[]`);
     if (!properties || key === 'balancer') return [key];
     return Object.entries(properties).flatMap(([name, inner]) => keysOf(inner, key ? `${key}.${name}` : name));
   }
 
-  test('has each key of a configuration, and no other', () => {
+  test('lists exactly the keys that a configuration can have', () => {
     const tables = read('docs/reference/settings.md').split('## Environment variables')[0] ?? '';
     const listed = (tables.match(/^\| `[^|]*/gm) ?? []).flatMap((cell) => cell.match(/[\w.[\]]+/g) ?? []);
     expect(listed.sort()).toEqual(keysOf(z.toJSONSchema(clusterSchema, { io: 'input' }) as Described).toSorted());
@@ -112,7 +112,7 @@ test('docs/reference/command-line.md has each exit status', () => {
   for (const status of Object.values(EXIT)) expect(part).toContain(`| ${status} |`);
 });
 
-test('the documents have the versions of the protocol and of the data', () => {
+test('the documents state the current protocol and data format versions', () => {
   const upgrade = read('docs/how-to/upgrade.md');
   expect(upgrade).toContain(`protocol (now ${PROTOCOL_VERSION})`);
   expect(upgrade).toContain(`data format (now ${FORMAT})`);
@@ -122,7 +122,7 @@ test('the documents have the versions of the protocol and of the data', () => {
 
 test('every file that the documents name exists', () => {
   const folders = ['.', 'src', 'test'];
-  // The changelog and the decision records also name files of the past.
+  // Skip the changelog and the decision records, which also name files that no longer exist.
   for (const document of DOCUMENTS.filter((file) => !/^CHANGELOG|\/adr\//.test(file))) {
     const named = [...read(document).matchAll(/`([\w./-]+\/[\w.-]+\.[jt]s)`/g)].map(([, file]) => file as string);
     const missing = named.filter((file) => !folders.some((folder) => existsSync(path.join(root, folder, file))));
@@ -149,7 +149,7 @@ describe("the README's claims", () => {
   });
 });
 
-test('the architecture lists the folders in the order of their layers', () => {
+test('the architecture document lists the folders in the order of their layers', () => {
   const listed = read('docs/explanation/architecture.md').match(/(?<=^\| `src\/)\w+/gm);
   expect([...(listed ?? []), 'main.ts']).toEqual(LAYERS);
 });

@@ -66,7 +66,7 @@ function commandsOf(parent: Command, prefix = 'synod'): readonly (readonly [stri
 const CLI_COMMANDS = commandsOf(commandLine(() => {}));
 const optionsOf = (command: Command) => command.options.filter(({ hidden }) => !hidden);
 
-/** The page explains these once, and leaves them out of each command's row. */
+/** The reference explains these options once, and leaves them out of each command's row. */
 const COMMON_OPTIONS = ['--config', '--connect', '--key', '--identity', '--json'];
 
 export function commandLineCommands(): string {
@@ -90,7 +90,7 @@ export function commonOptions(): string {
   return table(['option', 'meaning'], rows);
 }
 
-/** What most programs need. The page only names the other operations, which the OpenAPI document describes. */
+/** The operations that most programs need. The reference only names the others, which the OpenAPI document describes. */
 const MAIN_OPERATIONS = [
   ...['post', 'edit', 'delete', 'react', 'topic', 'join', 'acknowledge', 'set-group', 'alert'],
   ...['add-consumer', 'advance', 'lock', 'renew', 'unlock'],
@@ -126,7 +126,7 @@ export function operations(): string {
   );
 }
 
-/** The meaning of each setting is its doc comment. */
+/** The table of numeric settings. Each description is taken from the setting's doc comment. */
 export function numericSettings(): string {
   const source = read('src/config/limits.ts');
   const rows = Object.entries({ timeouts: TIMEOUT_SETTINGS, limits: LIMIT_SETTINGS }).flatMap(([section, settings]) =>

@@ -1,4 +1,4 @@
-/** An authenticator in software, with one passkey. */
+/** A software WebAuthn authenticator with one passkey. */
 import { createHash } from 'node:crypto';
 import type { CommandOf } from '../../src/chat/api/commands';
 import type { PasskeyProof } from '../../src/protocol/wire/client';

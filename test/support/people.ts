@@ -1,4 +1,4 @@
-/** People for tests, by number: the same ones each time. */
+/** Deterministic test identities: each number always gives the same key. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import type { Seen } from '../../src/chat/values/epochs';
 import type { PersonKey, SessionId } from '../../src/chat/values/ids';
@@ -6,7 +6,7 @@ import { keyText, type Signer, signerOf } from '../../src/lib/signer';
 import type { ClientRequest } from '../../src/protocol/wire/client';
 import { proofOf, SALT_BYTES, sessionOf } from '../../src/protocol/wire/proof';
 
-/** What stands before the 32 bytes of a private Ed25519 key in DER. */
+/** The DER prefix before the 32 bytes of a private Ed25519 key. */
 const DER_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 const known = new Map<number, Signer>();
 
@@ -35,7 +35,7 @@ export function salt(number: number): Uint8Array {
   return new Uint8Array(SALT_BYTES).fill(number);
 }
 
-/** The session of a person with the salt of that number. */
+/** The session ID of a test person, using the salt with the number `salted`. */
 export function sessionId(number: number, salted = number): SessionId {
   return sessionOf(person(number).key, salt(salted));
 }

@@ -1,8 +1,8 @@
 /** Which releases the tests of compatibility use. A release is recorded once, when it is made (CONTRIBUTING.md). */
 import { VERSION } from '../../src/lib/version';
 
-/** The release that this build must upgrade without a stop. */
+/** The release from which this build must be able to upgrade without downtime. */
 export const PREVIOUS_RELEASE = '0.5.0';
 
-/** Between two releases, the version in package.json ends with `-dev`, and nothing of it is recorded. */
+/** The latest recorded release. Between releases, the version in package.json ends with `-dev` and is not recorded. */
 export const LATEST_RELEASE = VERSION.endsWith('-dev') ? PREVIOUS_RELEASE : VERSION;

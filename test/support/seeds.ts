@@ -6,7 +6,7 @@ export const SEED = Number(process.env.SYNOD_SEED ?? 1);
 /** A multiplier for the number of random cases in each test. */
 export const TIMES = Number(process.env.SYNOD_RUNS ?? 1);
 
-/** Seeds for a test that wants so many runs. */
+/** The seeds for a test that needs `count` runs. */
 export function seeds(count: number): readonly number[] {
   return Array.from({ length: TIMES * count }, (_, index) => SEED + index);
 }

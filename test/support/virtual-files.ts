@@ -15,7 +15,7 @@ const ZEROS = Buffer.alloc(SECTOR_BYTES);
 /** The content before a write, which a power loss may bring back. */
 interface Earlier<What> {
   readonly what: What;
-  /** The number of that write; Infinity if its sync failed, because later syncs do not cover it. */
+  /** The number of the write that replaced this content; Infinity if its sync failed, because later syncs do not cover it. */
   readonly until: number;
 }
 
@@ -49,7 +49,7 @@ export class VirtualFile {
     this.bytes.set(content, offset);
   }
 
-  /** A sync begins: what was written so far is on the disk once the function that this returns is called. */
+  /** Starts a sync. @returns a function that completes it, which makes all writes from before its start durable */
   sync(): () => void {
     const through = this.writes;
     return () => {
@@ -137,7 +137,7 @@ interface Renaming {
   readonly number: number;
   /** What each affected path referred to before. */
   readonly before: readonly Named[];
-  /** Folders that have to be synced before it is durable. */
+  /** The folders that must be synced before the change is durable. */
   readonly unsynced: readonly string[];
 }
 
@@ -152,7 +152,7 @@ export const EMPTY_FOLDER: FolderCopy = { files: new Map(), folders: new Set() }
 export class VirtualFiles {
   private readonly files = new Map<string, VirtualFile>();
   private readonly folders = new Set<string>(['']);
-  /** What may be undone by a power loss, the oldest first. */
+  /** The name changes that a power loss may still undo, oldest first. */
   private renamings: readonly Renaming[] = [];
   private renamed = 0;
 
@@ -194,7 +194,7 @@ export class VirtualFiles {
     if (!this.folders.has(folderOf(to))) return fail('ENOENT', to);
     if (this.folders.delete(from)) this.folders.add(to);
     else this.get(from);
-    // A folder takes along all that is below it.
+    // Renaming a folder moves everything below it.
     const files = this.filesAt(from).map((path) => [path, to + path.slice(from.length)] as const);
     const [before, after] = [
       files.map(([path]): Named => [path, undefined]),
@@ -208,7 +208,7 @@ export class VirtualFiles {
     for (const folder of this.folders) if (isBelow(folder, path)) this.folders.delete(folder);
   }
 
-  /** A sync begins: as `sync` of a file, for the names in a folder. */
+  /** Starts a sync of the names in a folder. @returns a function that completes it */
   syncFolder(folder: string): () => void {
     const through = this.renamed;
     return () => {
@@ -279,10 +279,10 @@ export interface DiskCall<Result> {
   readonly breakOff: (random: Random, why: 'killed' | 'failed') => void;
 }
 
-/** Carries out one call after the other. */
+/** Executes a disk call. The simulator uses this to add delays and failures. */
 export type CallRunner = <Result>(call: DiskCall<Result>) => Promise<Result>;
 
-/** @param run decides when a call happens, and whether; by default at once */
+/** @param run decides when and whether each call is executed; by default, at once */
 export function diskOf(files: VirtualFiles, run: CallRunner = async (call) => call.run()): Disk {
   const read = <Result>(path: string, act: () => Result) => run({ type: 'read', path, run: act, breakOff: () => {} });
   const name = <Result>(path: string, act: () => Result) => {

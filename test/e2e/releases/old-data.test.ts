@@ -1,4 +1,4 @@
-/** The data folders and backups of 0.4.0 are refused unchanged, by every command that opens one. */
+/** Tests that every command refuses the data folders and backups of 0.4.0, and leaves them unchanged. */
 import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,4 @@
-/** The program of a release, kept for the upgrade test. It has no web app, and uses the dependencies of this checkout. */
+/** The recorded program of a release, for the upgrade tests. It has no web app, and uses the dependencies of this checkout. */
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';

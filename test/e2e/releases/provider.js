@@ -1,6 +1,6 @@
 /**
- * Preloaded into a gateway, this answers its requests to the identity provider. A real provider would need a free port, which
- * would change the issuer, and with it every link in an export. An authorization code is the claims, as JSON.
+ * Preloaded into a gateway to answer its requests to the identity provider. A real provider would need a free port, which would change the
+ * issuer, and with it every account link in an export. An authorization code is simply the claims, as JSON.
  */
 'use strict';
 const issuer = 'https://id.example.org';

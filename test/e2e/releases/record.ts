@@ -1,4 +1,4 @@
-/** Makes the files of a release in test/e2e/releases/recorded: a team uses the chat, which is then exported and stopped. */
+/** Records a release's test data in test/e2e/releases/recorded: a team uses the chat, which is then exported and stopped. */
 
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -13,7 +13,7 @@ import { KEYS, TeamChat } from './team-chat';
 /** A file of more than one chunk. */
 export const FILE = Buffer.from(Array.from({ length: 70_000 }, (_, at) => at % 251));
 export const GUEST_UNTIL = Date.UTC(2100, 0, 1);
-/** So long that nothing expires, however late a test opens the recorded chat. */
+/** Long enough that nothing expires, however many years later a test opens the recorded chat. */
 export const RETENTION_MS = 36_500 * DAY_MS;
 export const CARD = {
   color: 'green',
@@ -129,7 +129,7 @@ async function talk(ann: Api, bob: Api): Promise<string> {
   return (await bob.post('upload?room=plans&name=numbers.bin&text=Numbers', FILE)).url;
 }
 
-/** A token or URL is stored in another form until its first use, so there is one of each. */
+/** Adds bots and webhooks. A token or URL is stored differently until its first use, so there are used and unused ones. */
 async function addBots(chat: TeamChat, ann: Api, bob: Api) {
   const add = (role: string, nick: string, renew = false) => bob.post(`add-${role}`, { nick, room: 'lobby', renew });
   const made = {
@@ -138,7 +138,7 @@ async function addBots(chat: TeamChat, ann: Api, bob: Api) {
     bot: secretOf(await add('bot', 'builder', true)),
     replacedWebhook: String((await add('webhook', 'alerts')).link),
     webhook: String((await add('webhook', 'alerts', true)).link),
-    // Its owner is the built-in admin for commands on a server's host, who is not exported.
+    // This webhook belongs to the built-in admin that runs commands on a server's host. That account is not exported.
     hostWebhook: (await chat.run('webhook', 'add', 'plans', '--name', 'cron')).stdout.trim(),
     unusedWebhook: String((await ann.post('add-webhook', { nick: 'deploys', room: 'plans' })).link),
   };
@@ -148,7 +148,10 @@ async function addBots(chat: TeamChat, ann: Api, bob: Api) {
   return made;
 }
 
-/** Every call is acknowledged, so that none goes on when a test opens the chat. @returns the token of a bot with a firing alert */
+/**
+ * Sets up on-call groups and pages them. Every page is acknowledged, so that no escalation continues when a test opens the chat.
+ * @returns the token of a bot with a firing alert
+ */
 async function goOnCall(chat: TeamChat, ann: Api, bob: Api, carol: Api): Promise<string> {
   const room = 'incidents';
   for (const one of [ann, bob]) await one.post('join', { room });
@@ -179,7 +182,7 @@ function secretOf(invited: object): string {
   return String(invited.token).replace(/\..*/, '');
 }
 
-/** Only a long list is stored in the folder `parts`. */
+/** Creates rooms until a snapshot uses the folder `parts`, which holds only long lists. */
 async function fillParts({ cluster }: TeamChat, founders: readonly Api[]): Promise<void> {
   const parts = path.join(cluster.dataDir(1), 'parts');
   for (let count = 0; !existsSync(parts) || readdirSync(parts).length === 0; count += 1) {

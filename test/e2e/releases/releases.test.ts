@@ -1,7 +1,9 @@
 /**
- * What each release left in test/e2e/releases/recorded (record.ts). Every later version imports its export and opens its data folder, and then everything is used again.
- * The data folder of 0.4.0 goes through 0.5.0 first, and so stands for a folder of 0.5.0 with rounds from before its switch.
- * SYNOD_REWRITE=1 adds the files of a new version. It never replaces any.
+ * Tests compatibility with the data that each release left in test/e2e/releases/recorded (see record.ts). This build imports each export
+ * and opens each data folder, and then uses every feature again. The data folder of 0.4.0 is opened by 0.5.0 first, and so stands for a
+ * 0.5.0 folder that still has rounds from before its upgrade.
+ *
+ * SYNOD_REWRITE=1 records the files of a new version. It never replaces existing ones.
  */
 
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -17,7 +19,7 @@ import { CARD, type Credentials, FILE, GUEST_UNTIL, RETENTION_MS, recordRelease 
 import { KEYS, TeamChat } from './team-chat';
 
 const RELEASES = path.join(ROOT, 'test/e2e/releases/recorded');
-/** The latest release may be recorded only by this run. */
+/** The latest release is listed even if its folder is missing, because this run may be the one that records it. */
 const VERSIONS = [...new Set([...readdirSync(RELEASES), LATEST_RELEASE])];
 /** Each version, and the file from which the chat starts. */
 const SOURCES = VERSIONS.flatMap((version) =>
@@ -44,7 +46,7 @@ test.each(VERSIONS)('the commands, events and tables of %s keep their numbers an
   expect(released.filter((line) => !present.has(line))).toEqual([]);
 });
 
-/** Lets the previous release switch an older data folder to its version. The rounds from before that switch stay in the journal. */
+/** Lets the previous release upgrade an older data folder. The rounds from before that upgrade stay in the journal. */
 async function openWithPreviousRelease({ cluster }: TeamChat): Promise<void> {
   const release = installRelease(cluster.folder);
   const { bin } = cluster;
@@ -82,11 +84,11 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
   const linesIn = async (room: string, token?: string) =>
     (await messagesIn(room, token)).map(({ nick, text }: Record<string, string>) => `${nick}: ${text}`);
 
-  // This comes before the tests that post.
-  test('a new export has all that the recorded one has', async () => {
+  // This test must run before those that post.
+  test('a new export contains everything that the recorded export does', async () => {
     // An import gives the messages new numbers.
     const ignored = source === 'data-folder' ? {} : { id: 0, target: 0 };
-    // It also rewrites the messages of firing alerts, which a later test checks.
+    // An import also rewrites the messages of firing alerts, which a later test checks.
     const isKept = (line: string) => source === 'data-folder' || !line.includes('[FIRING');
     const recordsOf = (text: string) =>
       linesOf(text)
@@ -97,7 +99,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
   });
 
-  test('rooms and direct messages have their messages', async () => {
+  test('rooms and direct conversations keep their messages', async () => {
     expect(await linesIn('lobby')).toEqual([
       'rita: Goodbye',
       'builder: Build passed',
@@ -111,7 +113,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     await until('the search finds a message', async () => (await search()).messages.length === 1);
   });
 
-  test('a message has its edit, reactions, thread and pin', async () => {
+  test('a message keeps its edit, reactions, thread and pin', async () => {
     const bob = chat.api(kept.bob);
     const [root] = await messagesIn('plans');
     expect(root).toMatchObject({
@@ -129,7 +131,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     await chat.api(kept.ann).post('edit', { room: 'plans', index: root.index, text: 'Shipped' });
   });
 
-  test('people have their roles and profiles, and bots their owners', async () => {
+  test('people keep their roles and profiles, and bots keep their owners', async () => {
     const ann = chat.api(kept.ann);
     const accounts = [
       { name: 'ann', role: 'admin' },
@@ -162,7 +164,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     expect(await chat.signIn(KEYS[key])).toBe(outcome);
   });
 
-  test('a guest posts in their room, and joins no other', async () => {
+  test('a guest can post in their room, and cannot join another', async () => {
     const nick = await chat.signIn(KEYS.gus, {}, async (session) => {
       expect(await session.post({ type: 'say', room: 'plans', text: 'Still here', kind: 'message' })).toMatchObject({
         type: 'ack',
@@ -201,7 +203,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
   });
 
   if (version !== '0.4.0') {
-    test('an urgent message stays acknowledged, and its group can be called again', async () => {
+    test('an urgent message stays acknowledged, and its group can be paged again', async () => {
       const ann = chat.api(kept.ann);
       expect((await messagesIn('incidents'))[0]).toMatchObject({ urgency: { state: 'acknowledged' } });
       expect((await ann.get('groups?group=oncall')).rows).toMatchObject([
@@ -225,7 +227,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       expect(await openAlerts()).toEqual([]);
     });
 
-    test("the chat's retention, a refusal of urgent messages and the group that a bot calls are kept", async () => {
+    test("the chat's retention, a user's opt-out from urgent messages, and the group that a bot pages are kept", async () => {
       const ann = chat.api(kept.ann);
       expect((await ann.get('chat-retention')).rows).toEqual([{ ageMs: RETENTION_MS }]);
       expect((await chat.api(kept.carol).get('urgent-setting')).rows).toMatchObject([{ on: false }]);

@@ -1,4 +1,4 @@
-/** A closed chat with a gateway and single sign-on. Its URL, its gateway secret and its people's keys are the same in every release. */
+/** An invitation-only chat with a gateway and single sign-on. Its URL, gateway secret and users' keys are the same in every release. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ChatSession } from '../../../src/client/session/chat-session';
@@ -10,7 +10,7 @@ import { openSession } from '../../support/harness/session';
 import { ORIGIN } from '../../support/passkey';
 import { person, personKey } from '../../support/people';
 
-/** The numbers of the keys, for `person`. */
+/** The number from which `person` derives each test key. */
 export const KEYS = {
   ann: 1,
   bob: 2,
@@ -90,7 +90,7 @@ export class TeamChat {
     }
   }
 
-  /** Takes the web app's steps of single sign-on for a device. @param claims what the provider says */
+  /** Performs the web app's single sign-on steps for a device. @param claims the claims that the identity provider returns */
   async signOn(key: number, claims: object): Promise<void> {
     const step = (name: string, fields: Record<string, string>) =>
       this.json(`/sign-in/${name}`, {

@@ -46,7 +46,7 @@ describe('the comparison with other systems', () => {
     { name: 'NATS', durable: false, missing: 'is not installed: apt-get install nats-server' },
   ]);
 
-  test("gives the ratio of Synod's result to theirs for each metric", () => {
+  test("gives the ratio of Synod's result to each other system's for each metric", () => {
     expect(peers.map(({ ratios }) => ratios)).toEqual([{ postsPerSec: 6.67, p50Ms: 0.2 }, {}]);
   });
 

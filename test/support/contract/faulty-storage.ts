@@ -23,7 +23,7 @@ export class FaultyStorage implements Storage {
     this.failure = reason;
   }
 
-  /** There is space again. A storage that failed stays as it is: a server opens it anew. */
+  /** Lets writes succeed again. A storage that has already failed stays failed, so a server must open it again. */
   repair(): void {
     this.failure = undefined;
   }

@@ -1,4 +1,4 @@
-/** What every storage must do: run on each implementation. */
+/** The storage contract: tests that run on every storage implementation. */
 import fc from 'fast-check';
 import type { Ballot } from '../../../src/paxos/ballot';
 import type { DurableWrite, HardState, StoredState } from '../../../src/paxos/effects';
@@ -9,7 +9,7 @@ import { CHUNK_EXTRA_BYTES } from '../../../src/store/journal/storage';
 export interface StorageHarness {
   /** A storage that nothing was ever written to. */
   create(): Promise<Storage>;
-  /** The storage as it is after the process that wrote it ended cleanly, or by a kill. */
+  /** Reopens the storage after the process that wrote it has exited cleanly or was killed. */
   again(storage: Storage, ending: 'closed' | 'killed'): Promise<Storage>;
 }
 
@@ -143,7 +143,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
     let storage = await harness.create();
     await storage.load();
     for (const { writes, ending } of steps) {
-      // Paxos never accepts before it has a state.
+      // Paxos never accepts a value before it has written its state.
       const all = model.state ? writes : [{ state: hardState(0) }, ...writes];
       await storage.write(all);
       for (const write of all) model.apply(write);
@@ -170,7 +170,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
     });
     afterEach(() => storage.close());
 
-    /** Sends a file as a peer does, in chunks of some bytes, or with the last one first. */
+    /** Transfers a file in small chunks as a peer does, optionally in reverse order. */
     async function send(file: KeptFile, bytes: Uint8Array, to: Storage, isReversed = false): Promise<boolean> {
       const chunks = Array.from({ length: Math.ceil(bytes.length / 7) }, (_, index) => 7 * index);
       if (isReversed) chunks.reverse();

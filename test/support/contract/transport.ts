@@ -3,7 +3,7 @@ import type { ConnectionState, PeerKey, Requester, Router, Transport } from '../
 import { bytes, freeAddress, PATIENCE_MS, text, until } from '../harness/until';
 
 export interface TransportFixture {
-  /** A transport as another process would have it. */
+  /** Creates a separate transport, as another process would have. */
   create(): Transport;
 }
 
@@ -21,7 +21,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       return transport;
     };
 
-    /** A router that records what it hears, and a dealer that is known to it. */
+    /** Sets up a router that records what it receives, and a dealer that is connected to it. */
     const pair = async () => {
       const heard: { peer: PeerKey; frames: string[] }[] = [];
       const undelivered: string[] = [];
@@ -192,7 +192,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       }
     });
 
-    it('answers requests one at a time, each with its own answer', async () => {
+    it('handles requests one at a time, and matches each with its own reply', async () => {
       let open = 0;
       let max = 0;
       await create().bindReplier(address, (request, answer) => {
@@ -219,7 +219,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       const answers: (() => void)[] = [];
       await create().bindReplier(address, (request, answer) => {
         const reply = () => answer(bytes(`re: ${text(request)}`));
-        // A repetition of the first request can only arrive after it has timed out as well.
+        // A retry of the first request can arrive only after it has timed out too, so it is safe to answer.
         if (text(request) === 'first' && answers.length > 0) reply();
         else answers.push(reply);
       });
@@ -234,7 +234,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(text(await second)).toBe('re: second');
     });
 
-    it('asks again after a lost answer and a restart of the peer', async () => {
+    it('can send new requests after a lost reply and a restart of the peer', async () => {
       const first = create();
       let requested = 0;
       await first.bindReplier(address, () => {

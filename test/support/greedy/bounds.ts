@@ -1,7 +1,7 @@
 /**
- * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
- * fails here until it has a bound. The tables of features declare theirs (`TableDeclaration.bounds`).
- * docs/reference/limits.md says whose share each is, and what frees it.
+ * Size limits for every text and list in the replicated state. The fields are taken from the snapshot's schema, so a new field fails the
+ * test until it has a limit. Feature tables declare their own (`TableDeclaration.bounds`). docs/reference/limits.md says whose quota each
+ * one counts against, and what frees it.
  */
 
 import { MAX_SUBSCRIPTIONS, Pushes } from '../../../src/chat/features/notifications/push';
@@ -14,7 +14,7 @@ import type { Schema } from '../../../src/lib/schema';
 
 const KEY = 43;
 
-/** UTF-16 units of a text, or items of a list. A text with a pattern or a bound, and a list with a small bound, need no row. */
+/** The limits, in UTF-16 units or list items. A field whose schema already has a pattern or a small bound needs no entry. */
 function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   const name = 2 * limits.nameChars;
   const roomKey = maxRoomKeyUnits(limits);
@@ -61,7 +61,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   };
 }
 
-/** The texts and lists of a snapshot that have no bound here or in their description. */
+/** The texts and lists of a snapshot that have no size limit, here or in their schema. */
 export function unboundedFields(limits: ChatLimits): readonly string[] {
   const bounds = boundsOf(limits);
   const fieldsOf = ({ holds }: Schema<unknown>, path: string): readonly string[] => {
@@ -76,7 +76,7 @@ export function unboundedFields(limits: ChatLimits): readonly string[] {
   return all.filter((path) => bounds[path] === undefined);
 }
 
-/** What in the state is beyond its bound, a line each. */
+/** One line for each part of the state that exceeds its limit. */
 export function beyondBounds(state: ChatMachine): readonly string[] {
   const bounds = boundsOf(state.limits);
   const found = new Set<string>();
@@ -113,7 +113,7 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
     const sessions = state.sessionsOf(key);
     const sum = (sizes: readonly number[]) => sizes.reduce((all, size) => all + size, 0);
     check('sessions of a person', sessions.length, limits.sessionsPerPerson);
-    // Each session may keep its own share whatever the others keep.
+    // Each session may keep its own share of outcomes, regardless of how many the person's other sessions keep.
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
     check('rooms that a person has founded', state.table(Rooms).usedBy(key), limits.foundedPerPerson);
     const claims = state

@@ -1,6 +1,6 @@
 /** The contents that make parsers, matchers and normalization work hardest. */
 
-/** Repeated, each of these is nearly a keyword, a mention, code, a link or a pattern at every offset. */
+/** When repeated, each of these pieces almost matches a keyword, a mention, code, a link or a pattern at every offset. */
 export const WORST_PIECES = [
   ...['1', '!', '/', '語', '*', '[', '`a', '> ', '](a:'],
   ...['@a', '@É ', '@語', '@_00000000,'],
@@ -13,7 +13,7 @@ export function runOf(piece: string, bytes: number): string {
   return piece.repeat(Math.max(0, Math.floor(bytes / Buffer.byteLength(piece))));
 }
 
-/** The nth of 64 keywords that overlap each other, and a run of the piece, everywhere. */
+/** The nth of 64 keywords that overlap each other, and that almost match a repetition of `piece` at every offset. */
 export function worstKeyword(piece: string, nth: number): string {
   return piece
     .trim()

@@ -1,7 +1,7 @@
 /**
- * What a greedy member sends: the largest and the most of every valid command, with the worst contents. The commands come from their
- * descriptions in chat/features, so a new one is covered by itself. The state machine's tests, the simulator and
- * `npm run greedy` use this.
+ * Generates the commands of an abusive ("greedy") member: every valid command, as large and as often as possible, with worst-case contents.
+ * The commands are derived from their schemas in chat/features, so new ones are covered automatically. The state machine's tests, the
+ * simulator and `npm run greedy` use this.
  */
 
 import { type Command, type CommandOf, GroupCommand } from '../../../src/chat/api/commands';
@@ -20,9 +20,9 @@ import { runOf, WORST_PIECES, worstKeyword } from './contents';
 export interface GreedOptions {
   readonly random: Random;
   readonly limits: Pick<ChatLimits, 'textBytes' | 'topicBytes' | 'nameChars' | 'roomsPerPerson'>;
-  /** The longest text that it can send at all, bytes. */
+  /** The length of the longest text that the member can send, in bytes. */
   readonly maxBytes: number;
-  /** The nicks and keys of those whom it may bother. */
+  /** The nicks and keys of the people at whom the member may aim commands. */
   readonly others: () => readonly string[];
 }
 
@@ -32,7 +32,7 @@ type Maker = (nth: number) => unknown;
 /** Fields that name a room, and those that name a person. Any other text field gets any kind of text. */
 const ROOM_FIELD = /room/i;
 const PERSON_FIELD = /nick|who|^to$|device/i;
-/** A letter of three bytes. */
+/** A letter that takes three bytes in UTF-8. */
 const WIDE = '語';
 /** The size limit of a burst in characters. Without it, the longest commands would use up the rate limit. */
 const BURST_UNITS = 200_000;
@@ -40,12 +40,12 @@ const BURST_UNITS = 200_000;
 /** The longest text and list in a subscription, so that the most subscriptions fit into one request. */
 const [ARGUMENT_UNITS, ARGUMENT_ITEMS] = [40, 2];
 
-/** The nth spelling of a name in upper and lower case. Each is another subscription to the same rows. */
+/** The nth upper and lower case spelling of a name. Each spelling counts as a separate subscription to the same rows. */
 export function spellingOf(name: string, nth: number): string {
   return [...name].map((letter, at) => ((nth >> at) & 1 ? letter.toUpperCase() : letter)).join('');
 }
 
-/** The rooms that it is in, its own nick and those of the people whom it has invited, and its consumers. */
+/** What the greedy member has: its rooms, its own nick and those of its invitees, and its consumers. */
 export interface Holdings {
   readonly rooms: readonly string[];
   readonly nicks: readonly string[];
@@ -54,12 +54,12 @@ export interface Holdings {
 
 export class Greed {
   private made = 0;
-  /** What its keywords and half of its long texts are made of. */
+  /** The worst-case text piece from which the member's keywords and half of its long texts are built. */
   private readonly piece: string;
   private firstRooms: readonly string[] = [];
   private holdings: Holdings = { rooms: [], nicks: [], consumers: [] };
 
-  /** @param name makes its names and texts differ from those of everybody else */
+  /** @param name makes this member's names and texts unique */
   constructor(
     private readonly name: string,
     private readonly options: GreedOptions,
@@ -67,7 +67,7 @@ export class Greed {
     this.piece = this.pick(WORST_PIECES);
   }
 
-  /** The longest valid name, a new one each time. */
+  /** Returns a new name of the greatest valid length. */
   newName(): string {
     const start = this.unique();
     return start + WIDE.repeat(this.options.limits.nameChars - start.length);
@@ -80,7 +80,7 @@ export class Greed {
     if (this.firstRooms.length < limits.roomsPerPerson)
       this.firstRooms = [...new Set([...this.firstRooms, ...holdings.rooms])];
     const fresh = Array.from({ length: count }, () => this.newName());
-    // Most commands need a room, and many rooms make others expensive.
+    // Join rooms often: most commands need a room, and being in many rooms makes other commands expensive.
     const isRoomy = 2 * holdings.rooms.length >= limits.roomsPerPerson;
     if (!isRoomy && random.next() < 0.3) return this.joins(fresh);
     const kinds = Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.pick(among));
@@ -112,7 +112,7 @@ export class Greed {
     }).filter((call) => !problemIn(call));
   }
 
-  /** Only a consumer that is where the command says posts its answers. */
+  /** Adapts an `advance` to a real consumer, because its replies are posted only if it states the consumer's current position. */
   private moving(command: CommandOf<'advance'>): Command {
     const { name, position } = this.pick(this.holdings.consumers) ?? {};
     if (name === undefined || position === undefined) return { type: 'add-consumer', name: command.consumer };
@@ -121,14 +121,14 @@ export class Greed {
     return { ...command, consumer: name, from: position, to: moved.position };
   }
 
-  /** New rooms, or its first ones again: those it may join when its share of new ones is used up. */
+  /** Joins new rooms, or rejoins the member's first ones, which still works once its quota of new rooms is used up. */
   private joins(fresh: readonly string[]): readonly Command[] {
     const { random } = this.options;
     const rooms = this.firstRooms.length > 0 && random.next() < 0.5 ? this.firstRooms.slice(0, fresh.length) : fresh;
     return rooms.map((room) => ({ type: 'join', room }));
   }
 
-  /** @param fresh names that all kinds of a burst share, so that one command can undo what another did */
+  /** @param fresh names that all commands of a burst share, so that one command can undo what another did */
   private makerOf(schema: Schema<unknown>, field: string, fresh: readonly string[]): Maker {
     const { holds } = schema;
     switch (holds.kind) {
@@ -165,7 +165,7 @@ export class Greed {
       case 'checked':
         return this.makerOf({ ...schema, holds: holds.inner.holds }, field, fresh);
       case 'converted': {
-        // Half of what is optional is left out.
+        // Leave an optional value out half of the time.
         const make = this.makerOf(holds.inner, field, fresh);
         const isLeftOut = holds.inner.holds.kind === 'list' && this.options.random.next() < 0.5;
         return (nth) => holds.from(isLeftOut ? [] : make(nth));
@@ -181,11 +181,11 @@ export class Greed {
     throw new Error(`the greedy member cannot make the field ${field} yet`);
   }
 
-  /** The longest plain texts that fit: the same few in every burst, or new ones. */
+  /** Generates the longest texts that match the pattern: either the same few in every burst, or new ones. */
   private patternMaker(field: string, pattern: RegExp): Maker {
     const length = [64, 43, 32].find((one) => pattern.test('0'.repeat(one)));
     if (!length) throw new Error(`the greedy member cannot make the field ${field} yet`);
-    // Only some digits can end a key.
+    // Only some digits are valid at the end of a base64 key.
     const padded = (number: number) => (length === 43 ? 16 * number : number).toString(16).padStart(length, '0');
     if (this.options.random.next() < 0.6) return this.inTurns([0, 1].map(padded));
     return () => {
@@ -219,7 +219,7 @@ export class Greed {
     return this.pick([long, long, long, long, isNew])();
   }
 
-  /** One of the values all the time, two by turns, or all of them one after the other. */
+  /** Returns a generator that repeats one of the values, alternates between two, or cycles through all. */
   private inTurns(values: readonly unknown[]): Maker {
     if (values.length === 0) return () => this.newName();
     const first = randomInt(this.options.random, 0, values.length);
@@ -237,14 +237,14 @@ export class Greed {
   }
 }
 
-/** A client posts messages one by one. */
+/** Turns a batch of messages into a single post, because a client posts messages one by one. */
 function singleOf(command: GroupCommand): Command {
   if (command.type !== 'messages') return command;
   const { texts, ...rest } = command;
   return { ...rest, type: 'say', text: texts as unknown as string };
 }
 
-/** What a person holds, by the state. */
+/** Reads a person's holdings from the chat state. */
 export function holdingsOf(state: ChatState, key: PersonKey): Holdings {
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], (room) => state.nameOf(room));
   const nicks = [key, ...state.inviteesOf(key)].map((one) => state.nickOf(one));

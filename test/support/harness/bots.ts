@@ -1,4 +1,4 @@
-/** What the tests of bots and locks share. */
+/** Helpers for the tests of bots and locks. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from './cluster';
 import { PATIENCE_MS } from './constants';

@@ -1,4 +1,4 @@
-/** A person at the chat window: the real program on a pseudo-terminal, and what is on its screen. */
+/** Drives the real chat window on a pseudo-terminal, as a user would, and reads its screen. */
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
@@ -58,7 +58,7 @@ export class ChatWindow {
         SYNOD_LOG: 'error',
       },
     });
-    // The headless terminal has no colours of its own to report.
+    // Answer the query for the background colour, which the headless terminal does not do itself.
     this.terminal.parser.registerOscHandler(11, () => {
       if (!this.hasEnded) this.pty.write('\u001b]11;rgb:1616/1818/1d1d\u0007');
       return true;
@@ -117,7 +117,7 @@ export class ChatWindow {
     return Number(server);
   }
 
-  /** Leaves as a person does. @returns the exit status */
+  /** Quits with /quit, as a user would. @returns the exit status */
   async quit(): Promise<number> {
     this.say('\u0015/quit');
     return this.end;

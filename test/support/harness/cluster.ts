@@ -1,4 +1,4 @@
-/** A real cluster for the end-to-end tests: processes on free ports, data in a temporary folder, all gone at the end. */
+/** A real cluster for end-to-end tests, with processes on free ports and data in a temporary folder. All is removed at the end. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,20 +21,20 @@ const V8_FLAGS: readonly string[] = require('../jest/v8-flags');
 const FAULTY_DISK = path.resolve(__dirname, '../../e2e/faulty-disk.js');
 const WRONG_CLOCK = path.resolve(__dirname, '../../faults/chaos/wrong-clock.js');
 
-/** The disk of one server. */
+/** Controls the faults that are injected into one server's disk (test/e2e/faulty-disk.js). */
 export class FaultyDisk {
   constructor(readonly file: string) {
     this.does('well');
   }
 
-  /** From the next write on: `well`, `slow MILLISECONDS` or `fail TEXT`. */
+  /** Sets the disk's behaviour from the next write on: `well`, `slow MILLISECONDS` or `fail CODE`. */
   does(what: string): void {
     // Written atomically, because the server may read the file at any moment.
     writeFileSync(`${this.file}.next`, what);
     renameSync(`${this.file}.next`, this.file);
   }
 
-  /** Writes so far. */
+  /** The number of journal writes so far. */
   get syncs(): number {
     const file = `${this.file}.syncs`;
     return existsSync(file) ? statSync(file).size : 0;
@@ -90,7 +90,7 @@ export class Cluster extends RealCluster {
   private readonly clocks = new Map<string, Record<string, string>>();
   /** More options for `balancer` or `server N`, from its next start on. */
   readonly options = new Map<string, readonly string[]>();
-  /** More variables for a process. */
+  /** Extra environment variables for each process, by name. */
   readonly environments = new Map<string, NodeJS.ProcessEnv>();
 
   private constructor(private readonly settings: ClusterSettings) {
@@ -139,7 +139,7 @@ export class Cluster extends RealCluster {
     return port;
   }
 
-  /** Ends the gateway, and starts it again with the same ports and flags. @param meanwhile runs while there is none */
+  /** Stops the gateway, and restarts it with the same ports and flags. @param meanwhile runs while the gateway is down */
   async restartGateway(signal: 'SIGKILL' | 'SIGTERM', meanwhile?: () => Promise<unknown>): Promise<void> {
     await this.signal('gateway', signal);
     await meanwhile?.();
@@ -180,7 +180,7 @@ export class Cluster extends RealCluster {
   }
 
   client(nick: string, ...flags: string[]): JsonClient {
-    // A link leaves its key in the data folder, where other tests would find it.
+    // Joining by link stores a key in the user's data folder, so use a private one that other tests do not see.
     const env = flags.some((flag) => flag.includes('#join=')) ? { XDG_DATA_HOME: this.folder } : {};
     const client = new JsonClient(this.config, nick, flags, this.bin, env);
     this.clients.push(client);
@@ -202,7 +202,7 @@ export class Cluster extends RealCluster {
     return (await fetchReport(config, transport, keys).finally(() => transport.close())) as unknown as StatusReport;
   }
 
-  /** Asks for the status until it is as wanted. */
+  /** Polls the cluster's status until it satisfies `wanted`. */
   async until(wanted: (status: StatusReport) => boolean, what: string): Promise<StatusReport> {
     const deadline = Date.now() + PATIENCE_MS;
     for (;;) {
@@ -234,7 +234,7 @@ export class Cluster extends RealCluster {
     );
   }
 
-  /** Until a process has written something to its log. */
+  /** Waits until the log of a process matches `text`. */
   async untilLogged(name: string, text: RegExp): Promise<void> {
     const deadline = Date.now() + PATIENCE_MS;
     while (!text.test(this.logs.get(name) ?? '')) {
@@ -253,7 +253,7 @@ export class Cluster extends RealCluster {
   }
 }
 
-/** What a command printed and how it ended; never rejects. */
+/** Runs a synod command. @returns its output and exit status; never rejects */
 export function synod(
   args: readonly string[],
   input = '',

@@ -1,7 +1,7 @@
 /** Exit handling and progress output for measurement commands. */
 import { constants } from 'node:os';
 
-/** Exits when the measurement ends, as its clients would keep the process alive: 0, or 1 with a one-line error. */
+/** Exits when the measurement ends, because its clients would keep the process alive. The status is 0, or 1 after a one-line error. */
 export function endWith(measurement: Promise<void>): void {
   // Without signal handlers, the cleanup on exit would not run.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { openPromise } from 'yauzl';
 import { errorCode } from '../../../src/lib/files';
 
-/** The files in a folder, and below it, that have a text. A running server may remove some meanwhile. */
+/** The files in and below a folder that contain a text. Files that a running server removes meanwhile are skipped. */
 export function filesWith(folder: string, text: string): readonly string[] {
   return entriesBelow(folder)
     .filter((entry) => entry.isFile())

@@ -1,4 +1,4 @@
-/** Accounts for IRC clients, without the detour through a terminal's `/devices password`. */
+/** Creates accounts for IRC clients directly, without running `/devices password` in a terminal. */
 import { createPrivateKey } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,8 +12,8 @@ import { keyOfPassword } from '../../../src/gateway/sessions/accounts';
 import { PATIENCE_MS } from './constants';
 
 /**
- * Makes a person in an open cluster, whose only device is a password. They are in no room.
- * @returns what they log in with, as the parameter of PASS
+ * Creates an account in an open cluster. Its only device is an IRC password, and it is in no room.
+ * @returns the parameter for the IRC command PASS
  */
 export async function ircAccount(configFile: string, nick: string, password = 'sesame'): Promise<string> {
   const config = loadConfig(configFile);
@@ -23,7 +23,7 @@ export async function ircAccount(configFile: string, nick: string, password = 's
   const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });
   const identity = path.join(path.dirname(configFile), `${nick}.pem`);
   writeFileSync(identity, key.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
-  // The addresses come from the configuration: those in the client's key file are from before a test has changed them.
+  // Take the addresses from the configuration, because a test may have changed them since the client's key file was written.
   const where = {
     ...targetOfKey(keyFileOf(config, CLIENT)),
     endpoints: config.balancers.map(({ clients }) => clients),

@@ -1,22 +1,22 @@
-/** An IRC client as a test drives it: lines out, lines in. */
+/** A minimal IRC client for tests, which sends and records raw lines. */
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { PATIENCE_MS } from './constants';
 
 export class IrcClient {
-  /** Everything that came, except PING. */
+  /** All received lines, except PING. */
   readonly lines: string[] = [];
   onLine: (line: string) => void = () => {};
   private socket: Socket | undefined;
   private waiting: (() => void)[] = [];
 
-  /** @param setup what is sent first */
+  /** @param setup the lines to send first on each connection */
   constructor(
     readonly nick: string,
     private readonly setup: readonly string[] = [],
   ) {}
 
-  /** Connects as often as it takes, and waits until the server has let it in. */
+  /** Connects, retrying as needed, and waits until the registration is complete. */
   async enter(port: number): Promise<this> {
     const from = this.lines.length;
     this.socket = await this.dial(port);
@@ -70,7 +70,7 @@ export class IrcClient {
     }
   }
 
-  /** Sends a command, and waits until it is done. @returns what came meanwhile */
+  /** Sends commands, and waits until the server has processed them. @returns the lines received meanwhile */
   async does(...lines: readonly string[]): Promise<readonly string[]> {
     const from = this.lines.length;
     const token = `t${from}-${lines.length}`;
@@ -79,7 +79,7 @@ export class IrcClient {
     return this.lines.slice(from).filter((line) => !line.includes(` ${token}`));
   }
 
-  /** Waits until so many messages of a room have come. */
+  /** Waits until `count` messages of a room have been received. */
   async untilHeard(room: string, count: number): Promise<void> {
     while (this.heard(room).length < count) await this.until(/ PRIVMSG /, this.lines.length);
   }

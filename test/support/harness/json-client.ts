@@ -1,4 +1,4 @@
-/** `synod chat --json` as a test drives it: posts in, events out. */
+/** Drives `synod chat --json` from a test: writes posts to it, and collects its events. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { BIN, PATIENCE_MS } from './constants';
@@ -28,7 +28,7 @@ export class JsonClient {
   readonly events: ClientEvent[] = [];
   /** The ids of posts that were acknowledged, in that order. */
   readonly acked: string[] = [];
-  /** The ids of all posts handed over. */
+  /** The IDs of all posts that were written to the client. */
   readonly posted: string[] = [];
   /** Lines on standard output that are no JSON object: there must be none. */
   readonly garbage: string[] = [];
@@ -71,13 +71,13 @@ export class JsonClient {
     return this.events.filter((event): event is MessageEvent => event.type === 'message' && event.room === room);
   }
 
-  /** The first event, past or to come, that is wanted. */
+  /** Resolves with the first matching event, which may have arrived already. */
   until(wanted: (event: ClientEvent) => boolean, what: string): Promise<ClientEvent> {
     const past = this.events.find(wanted);
     return past ? Promise.resolve(past) : this.next(wanted, what);
   }
 
-  /** The first event to come that is wanted. */
+  /** Resolves with the next matching event from now on. */
   next(wanted: (event: ClientEvent) => boolean, what: string): Promise<ClientEvent> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(
@@ -127,7 +127,7 @@ export class JsonClient {
     this.child.stdin?.write(`${line}\n`);
   }
 
-  /** Gives a command as it is typed. @returns the first event that answers it */
+  /** Sends a slash command, as if it were typed. @returns the first event that answers it */
   command(text: string, room = 'lobby'): Promise<ClientEvent> {
     this.commands += 1;
     const id = `command ${this.commands}`;

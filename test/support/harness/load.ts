@@ -1,4 +1,4 @@
-/** Clients that post without pause, and what must hold of what they saw. */
+/** Clients that post continuously, and the checks on what they have seen. */
 import type { Cluster } from './cluster';
 import type { JsonClient } from './json-client';
 
@@ -20,7 +20,7 @@ export class Load {
     return new Load(clients);
   }
 
-  /** The same clients go on after `stop`. */
+  /** Lets the same clients post again after `stop`. */
   resume(): void {
     this.timer ??= setInterval(() => this.postOnce(), BETWEEN_POSTS_MS).unref();
   }
@@ -35,7 +35,7 @@ export class Load {
     );
   }
 
-  /** Ends the load and waits until all is acknowledged and seen by all. */
+  /** Stops posting, and waits until every post is acknowledged and seen by all clients. */
   async stop(): Promise<void> {
     clearInterval(this.timer);
     this.timer = undefined;
@@ -54,8 +54,8 @@ export class Load {
 }
 
 /**
- * Every acknowledged post is in every transcript once; no transcript has a hole, a repeat or another order than any
- * other; each session's posts keep their order. A text begins with the id of its post.
+ * Checks that every acknowledged post is in every transcript exactly once, that all transcripts have the same order and no gaps, and that
+ * each session's posts keep their order. Each text must begin with the ID of its post.
  */
 export function checkTranscripts(clients: readonly JsonClient[], room = 'lobby'): void {
   const byPosition = new Map<number, string>();

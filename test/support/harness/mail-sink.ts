@@ -15,7 +15,7 @@ const { SMTPServer } = require('smtp-server') as {
 export interface Mail {
   /** The recipients of the envelope. */
   readonly to: readonly string[];
-  /** By lower-case name, unfolded. */
+  /** The unfolded header values, by lower-case name. */
   readonly headers: Readonly<Record<string, string>>;
   readonly text: string;
 }
@@ -82,7 +82,7 @@ export class MailSink {
     return find() as Mail;
   }
 
-  /** Gives the client's person a confirmed mailbox. It waits until a gateway sends mail. */
+  /** Adds and confirms a mail address as a contact method of the client's user. First waits until a gateway can send mail. */
   async confirm(client: JsonClient, address: string): Promise<void> {
     await until('a gateway sends mail', async () => (await client.command(`/mail ${address}`)).type === 'ack');
     const { text } = await this.mailTo(address, /^Confirm/);

@@ -1,4 +1,4 @@
-/** Ports for a cluster of a test's or a benchmark's own. */
+/** Allocates ports for the private cluster of a test or a benchmark. */
 import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { createServer } from 'node:net';
@@ -21,7 +21,7 @@ export async function freePorts(count: number): Promise<number> {
   }
 }
 
-/** Binds the UDP port of that number, which leaves the TCP port free. @returns undefined if somebody else has it */
+/** Reserves a port number by binding its UDP port, which leaves the TCP port free. @returns undefined if it is already reserved */
 function claim(port: number): Promise<Socket | undefined> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');

@@ -1,4 +1,4 @@
-/** Programs of other people that tests drive: IRC clients, a browser and senders of webhooks. A test is skipped, and says why, if one is not installed. */
+/** Drives third-party programs: IRC clients, a browser and webhook senders. If one is not installed, its test is skipped with a reason. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ export function testWith(needed: Programs, name: string, run: () => Promise<void
   (missing.length > 0 ? test.skip : test)(name, run, 240_000);
 }
 
-/** The test gets a running cluster. It stops afterwards, and so does all that the test has passed to `closedLater`. */
+/** Declares a test that gets a running cluster. Afterwards, the cluster and everything passed to `closedLater` are stopped. */
 export function testWithCluster(needed: Programs, name: string, run: (cluster: Cluster) => Promise<void>): void {
   afterEach(closeAll);
   testWith(needed, name, async () => {
@@ -72,7 +72,7 @@ export async function killProgram(child: ChildProcess): Promise<void> {
   if (child.kill('SIGKILL')) await once(child, 'exit');
 }
 
-/** Somebody in #lobby. */
+/** A participant in #lobby, with any kind of client. */
 export interface Talker {
   readonly nick: string;
   say(text: string): unknown;
@@ -122,7 +122,7 @@ export async function weechat(port: number, folder: string, nick: string, pass: 
   });
 }
 
-/** The library below The Lounge and Kiwi IRC. */
+/** A client built on irc-framework, the library that The Lounge and Kiwi IRC use. */
 export async function ircFramework(port: number, nick: string, password: string): Promise<Talker> {
   const client = new (require('irc-framework').Client)();
   let shown = '';
@@ -153,7 +153,7 @@ function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** People who say numbered messages. */
+/** A conversation in which the participants post numbered messages. */
 export class Conversation {
   private rounds = 0;
 
@@ -161,7 +161,7 @@ export class Conversation {
     private readonly people: readonly (Pick<Talker, 'nick' | 'say'> & { shown(): string | Promise<string> })[],
   ) {}
 
-  /** Everybody says so many messages. The fault happens after the third. */
+  /** Lets everybody post this many messages, and causes the fault after the third. */
   async talk(messages: number, fault: () => unknown): Promise<void> {
     let happened: unknown;
     for (let index = 1; index <= messages; index += 1) {
@@ -173,7 +173,10 @@ export class Conversation {
     await happened;
   }
 
-  /** Everybody has each message once, and those of others in the order of the log. Many clients show own messages before the log has them. */
+  /**
+   * Checks that everybody shows each message once, and other people's messages in log order. Own messages may be out of order, because many
+   * clients show them before they are committed.
+   */
   async expectComplete(log: () => Promise<string>): Promise<void> {
     const messagesIn = (text: string): string[] => text.match(/line-\w+-\d+\./g) ?? [];
     const saidBy = (nick: string) => Array.from({ length: this.rounds }, (_, at) => `line-${nick}-${at + 1}.`);

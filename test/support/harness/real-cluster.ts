@@ -17,7 +17,7 @@ export type End = number | NodeJS.Signals;
 
 /** The parts of `cluster.json` that are changed or looked up. */
 export interface Configuration extends Record<string, unknown> {
-  /** Missing if there is only one. */
+  /** Absent if the cluster has only one balancer. */
   balancers?: { id: number; clients: string; servers: string; url?: string }[];
   servers: { id: number; pub: string; rep: string; dataDir: string }[];
   access: 'open' | 'closed';
@@ -56,7 +56,7 @@ export class RealCluster {
   /** The IDs of the servers that the cluster started with. */
   serverIds: readonly number[] = [];
   private balancerIds: readonly number[] = [];
-  /** The latest process of each name, and the ways in which it may end. */
+  /** The latest process with each name, and the exit statuses or signals that are expected of it. */
   private readonly processes = new Map<string, { readonly child: ChildProcess; readonly allowed: End[] }>();
 
   constructor(readonly folder: string) {
@@ -115,7 +115,7 @@ export class RealCluster {
     this.start(this.nameOf('server', id), ['server', '--id', String(id)]);
   }
 
-  /** Runs a command of synod with this configuration. It ends with this process, however that ends. */
+  /** Starts a synod command with this configuration. It is killed when this process ends, however that happens. */
   start(name: string, command: readonly string[], stdout: 'ignore' | 'pipe' = 'ignore'): ChildProcess {
     const { wrapper = [], nodeFlags = [], preload, supervised, flags = [], env, log } = this.launchOf(name);
     const node = [...wrapper, process.execPath, ...nodeFlagsOf(command), ...nodeFlags];
@@ -141,7 +141,7 @@ export class RealCluster {
 
   protected onUnexpectedEnd(_name: string, _end: End): void {}
 
-  /** From now on the process may end in this way. */
+  /** Declares that the process may now end with this exit status or signal. */
   allow(name: string, end: End): void {
     this.processOf(name).allowed.push(end);
   }
@@ -154,7 +154,7 @@ export class RealCluster {
     await this.ended(name);
   }
 
-  /** How a process has ended; undefined: it runs. */
+  /** The exit status or signal of a process; undefined while it runs. */
   endOf(name: string): End | undefined {
     const { signalCode, exitCode } = this.processOf(name).child;
     return signalCode ?? exitCode ?? undefined;
@@ -173,7 +173,7 @@ export class RealCluster {
 
   /** Ends all processes, and deletes the folder. */
   async stop(): Promise<void> {
-    // A supervisor that is killed would leave its process running for a moment.
+    // Stop a supervisor with SIGTERM, because after SIGKILL its child would keep running for a moment.
     const end = (name: string) => this.signal(name, this.launchOf(name).supervised ? 'SIGTERM' : 'SIGKILL');
     await Promise.all([...this.processes.keys()].map(end));
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });

@@ -2,7 +2,7 @@
 const { readdirSync, readFileSync } = require('node:fs');
 const path = require('node:path');
 
-/** The file of the bundle that has this class, loaded. The names of these files change. */
+/** Finds and loads the bundle file that contains this class, because the names of these files change between builds. */
 exports.fileWith = (className) => {
   const folder = path.join(__dirname, '../../../dist/program');
   const files = readdirSync(folder).map((name) => path.join(folder, name));

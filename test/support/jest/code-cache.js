@@ -4,7 +4,7 @@
  */
 'use strict';
 
-/** By then a server has run most of its functions, and a test has rarely killed it. */
+/** When to save the cache. By then a server has compiled most of its functions, and a test has rarely killed it yet. */
 const SAVE_AFTER_MS = 1500;
 
 const folder = process.env.SYNOD_TEST_CODE_CACHE;
@@ -35,7 +35,7 @@ function useCache(command) {
   const save = () => {
     for (const { file, flags, script } of unsaved.splice(0)) {
       if (flags !== cachedDataVersionTag()) continue;
-      // Other processes may read the file meanwhile, so it appears as a whole.
+      // Write the file atomically, because other processes may read it meanwhile.
       unlessFailed(() => {
         writeFileSync(`${file}.${process.pid}`, script.createCachedData());
         renameSync(`${file}.${process.pid}`, file);
@@ -46,7 +46,7 @@ function useCache(command) {
   process.once('exit', save);
 }
 
-/** The cache is optional: some tests run as another user, or with a limit on the size of files. */
+/** Ignores errors, because the cache is optional: some tests run as another user, or with a file size limit. */
 function unlessFailed(act) {
   try {
     return act();

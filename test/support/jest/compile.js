@@ -14,7 +14,7 @@ const SWC = {
   sourceMaps: true,
 };
 
-/** Values instead of getters, which slow down each call from another file. scripts/bundle.js does the same. */
+/** Replaces a module's export getters, which slow down each call from another file, by plain values. scripts/bundle.js does the same. */
 const VALUES = "module.exports = Object.defineProperty({ ...module.exports }, '__esModule', { value: true });";
 
 exports.process = (source, filename) => {
@@ -31,7 +31,7 @@ exports.processCached = (source, filename) => {
   const file = path.join(CACHE, exports.getCacheKey(source, filename));
   if (existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'));
   const compiled = exports.process(source, filename);
-  // Other processes may read or write the same file meanwhile, so it appears as a whole.
+  // Write the file atomically, because other processes may read or write it meanwhile.
   const partial = `${file}.${randomUUID()}`;
   mkdirSync(CACHE, { recursive: true });
   writeFileSync(partial, JSON.stringify(compiled));

@@ -14,7 +14,7 @@ const { installCommonGlobals } = require('jest-util');
 
 for (const flag of require('./v8-flags')) setFlagsFromString(flag);
 
-// Jest compiles each module again for each test file. A script can run in any context, so with this a worker compiles it once.
+// Jest recompiles each module for each test file. A compiled script can run in any context, so this cache lets a worker compile it once.
 const scripts = new Map();
 const { compileFunction } = vm;
 vm.compileFunction = (source, parameters, options) => {
@@ -37,7 +37,7 @@ AsyncLocalStorage.prototype.run = function (...args) {
 
 module.exports = class {
   constructor({ projectConfig }) {
-    // A client remembers the chat that it has joined. That must not reach the tests of another file.
+    // Give each test file its own home folder, because a client remembers the chat that it has joined.
     process.env.XDG_DATA_HOME = mkdtempSync(path.join(process.env.SYNOD_TEST_HOMES, 'home-'));
     process.env.XDG_STATE_HOME = process.env.XDG_DATA_HOME;
     this.global = newGlobal();

@@ -1,4 +1,4 @@
-/** A reporter for Jest. With CI=true, a run fails if it has skipped a test: nobody reads a green run's warnings. */
+/** A Jest reporter that fails the run if CI=true and any test was skipped, because nobody reads the warnings of a green run. */
 'use strict';
 
 module.exports = class {

@@ -5,9 +5,9 @@ import path from 'node:path';
 
 export default function setUp(): void {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-people-'));
-  // environment.js gives each test file a home in it.
+  // environment.js creates a home folder in this one for each test file.
   process.env.SYNOD_TEST_HOMES = folder;
-  // With further certificates, Node takes three times as long to start. Tests start it very often, and only npm needs them.
+  // Extra CA certificates triple Node's startup time. Tests start Node very often, and only npm needs the certificates.
   process.env.NPM_EXTRA_CA_CERTS ??= process.env.NODE_EXTRA_CA_CERTS ?? '';
   delete process.env.NODE_EXTRA_CA_CERTS;
   process.env.SYNOD_TEST_CODE_CACHE = mkdtempSync(path.join(folder, 'code-'));

@@ -1,6 +1,6 @@
 /**
- * The order of test files. Jest starts the slowest first, but until it has timed them, it takes large files for slow ones. A slow
- * file that starts late would run alone at the end.
+ * Starts the slow test files first, because a slow file that starts late would run alone at the end. Jest does that too, but until it has
+ * timed the files, it assumes that the largest are the slowest.
  */
 'use strict';
 const { default: Sequencer } = require('@jest/test-sequencer');

@@ -19,7 +19,7 @@ const levels = (level: 'all' | 'muted') =>
   ({ type: 'answer', what: 'levels', args: {}, rows: [{ room: 'lobby', level }], isNews: true }) as const;
 
 describe('a message', () => {
-  test('is rendered as Markdown, and none of its rows can pass for another message', () => {
+  test('is rendered as Markdown, and none of its rows can be mistaken for another message', () => {
     const story = Story.online().hear(
       said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
     );
@@ -33,7 +33,7 @@ describe('a message', () => {
     expect(shown(story).conversation.at(-5)).toContain(`${SGR.bold}see${SGR.reset}`);
   });
 
-  test('has its heading, its table and its tasks drawn, and the widest column wraps', () => {
+  test("with a heading, a table and a task list draws all three, and wraps the table's widest column", () => {
     const table = `| Time | Event | Lost |\n|---|---|--:|\n| 09:10 | ${'the **disk is** full, '.repeat(3)}| 7 |`;
     const story = Story.online({ columns: 43, rows: 24 }).hear(said(`## Timeline\n${table}\n- [x] tell\n- [ ] fix`));
     expect(rows(story).slice(-7)).toEqual([
@@ -48,7 +48,7 @@ describe('a message', () => {
     expect(shown(story).conversation.at(-7)).toContain(`${SGR.bold}Timeline`);
   });
 
-  test('with a table whose words do not fit side by side has one line for each cell', () => {
+  test('with a table that is too wide for the pane shows each cell on its own line', () => {
     const [id, link] = ['a'.repeat(30), `https://example.org/${'b'.repeat(10)}`];
     const story = Story.online({ columns: 43, rows: 24 }).hear(said(`Id | Log\n--|--\n${id} | ${link}\nc | d`));
     expect(
@@ -58,7 +58,7 @@ describe('a message', () => {
     ).toEqual([`Id: ${id}`, `Log: ${link}`, '───', 'Id: c', 'Log: d']);
   });
 
-  test('with code is pasted and copied with its tabs', () => {
+  test('with code keeps its tabs when it is pasted and copied', () => {
     const story = Story.online()
       .enter('```')
       .happen({ type: 'paste', text: '\ta :tada:', time: TIME })
@@ -69,7 +69,7 @@ describe('a message', () => {
     expect(ofType(story.hear(said(text)).press('M-w'), 'copy')).toEqual([{ type: 'copy', text: '\ta :tada:' }]);
   });
 
-  test('that is long is folded until Alt-M', () => {
+  test('that is long stays folded until the user presses Alt-M', () => {
     const story = Story.online().hear(said(Array.from({ length: 50 }, (_, at) => `frame ${at}`).join('\n')));
     expect(rows(story).slice(-2)).toEqual(['   frame 9', '   40 more lines: Alt-M shows all']);
     expect(rows(story.press('M-m')).at(-1)).toBe('   frame 49');
@@ -142,7 +142,7 @@ describe('notifications, the inbox and typing indicators', () => {
     expect(formatTyping(story.hear(typing).happen({ type: 'tick', time: TIME + 6000 }).chat)).toBe('');
   });
 
-  test('an idle window gets ticks until its typing indicator has expired', () => {
+  test('an idle window keeps its timer running until the typing indicator has expired', () => {
     const story = Story.online().hear({ type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true });
     expect(needsTick(story.state)).toBe(true);
     expect(needsTick(story.happen({ type: 'tick', time: TIME + 6000 }).state)).toBe(false);

@@ -31,7 +31,7 @@ const DISK: Card = {
 };
 
 describe('an alert', () => {
-  test('has three rows while it fires, with the count of its subscription, and Alt-M shows the rest', () => {
+  test('takes three rows while it fires, including how often it was reported, and Alt-M shows the rest', () => {
     const story = Story.online({ columns: 50, rows: 24 }).hear(
       alertMessage(2, FIRING, DISK),
       openAlerts([openAlert({ reports: 7 })]),
@@ -50,14 +50,14 @@ describe('an alert', () => {
     ]);
   });
 
-  test('has one row once it is resolved, and the summary of its thread only if somebody else has replied', () => {
+  test('takes one row once it is resolved, and shows a thread summary only if somebody else has replied', () => {
     const card = { ...DISK, title: 'KubePersistentVolumeFillingUp in the namespace billing' };
     const story = Story.online({ columns: 59, rows: 24 }).hear(alertMessage(2, RESOLVED, card), reply(3, 'prom'));
     expect(rowsOf(story)).toEqual([' ✓ RESOLVED KubePersistentVolumeFillingUp … · after 10 min']);
     expect(rowsOf(story.hear(reply(4, 'bob'))).at(-1)).toBe(' └ 2 replies · 09:10 · bob, prom');
   });
 
-  test('lists its alerts and the state of its calls, also without Unicode', () => {
+  test('lists its grouped alerts and the state of its pages, also without Unicode', () => {
     const listed = [
       { label: 'web-1', isFiring: true },
       { label: 'web-2', isFiring: false },
@@ -92,14 +92,14 @@ describe('an alert', () => {
     expect(view(story.state, UNICODE_GLYPHS).conversation.map(bare)[1]).toContain('▸✗ FIRING');
   });
 
-  test('that calls the user is named in the row of the call', () => {
+  test('that pages the user is named in the URGENT row above the input', () => {
     const rows = [{ room: 'lobby', index: 2, state: 'waiting' }] as const;
     const story = Story.online().hear({ type: 'answer', what: 'urgent-messages', args: {}, rows, isNews: true });
     story.answer('call', { type: 'history', room: 'lobby', messages: [alertMessage(2, FIRING, DISK)], more: false });
     expect(inputRows(story)[0]).toMatch(/^ URGENT prom in #lobby: DiskFull on db-2 +\| Ctrl-O/);
   });
 
-  test('is resolved by Alt-G and Enter, which pass over later messages, and by /resolve in its thread', () => {
+  test('is resolved by Alt-G and Enter even if later messages follow it, and by /resolve in its thread', () => {
     const story = Story.online().hear(alertMessage(2), alertMessage(3, RESOLVED), message({ index: 4 }));
     const resolved = () => story.effects().flatMap((one) => (one.type === 'post' ? one.command : []));
     expect(story.press('M-g').room.draft).toBe('/resolve #2');
@@ -109,7 +109,7 @@ describe('an alert', () => {
     expect(resolved()).toMatchObject([{ type: 'resolve-alert', index: 2 }]);
   });
 
-  test("that the user's script has reported is skipped by Up", () => {
+  test("that the user's own script reported is skipped when Up selects a message to edit", () => {
     const own = { nick: 'alice', author: 1, session: OWN };
     const story = Story.online().hear(message({ ...own, index: 2, text: 'typed' }), { ...alertMessage(3), ...own });
     expect(story.press('up').state.edits).toMatchObject([{ message: { index: 2 } }]);
@@ -117,7 +117,7 @@ describe('an alert', () => {
 });
 
 describe('a message of cards', () => {
-  test('has a bar beside each card, a sign for its colour, and its links', () => {
+  test("shows a bar beside each card, a symbol for the card's colour, and its links", () => {
     const story = Story.online().hear(cardMessage({ text: 'Build 7' }, { ...DISK, color: 'green', fields: [] }));
     expect(rowsOf(story)).toEqual([
       '   Build 7',
@@ -134,7 +134,7 @@ describe('a message of cards', () => {
     ]);
   });
 
-  test('with only texts looks like an ordinary message', () => {
+  test('that contain only text looks like an ordinary message', () => {
     const posted = cardMessage({ text: '**one**\n- two' }, { text: 'three', fields: [] });
     expect(rowsOf(Story.online().hear(posted))).toEqual(rowsOf(Story.online().hear({ ...posted, cards: undefined })));
   });

@@ -66,7 +66,7 @@ test.each(['/delete', '/edit better', 's/teh/the/'])(
   },
 );
 
-test('no copy of a deleted message stays: not in a quotation, a search, a thread, or the history of the input', () => {
+test('a deleted message disappears from quotations, search results, threads and the input history', () => {
   const story = Story.online().enter('teh secret');
   const chatMessage: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
@@ -123,7 +123,7 @@ test('a message is redrawn after an edit in a scrolled window, and no other row 
   expect(rows(story)).toEqual(expected);
 });
 
-test('an open thread shows the question about @channel, and that a name notified nobody', () => {
+test('an open thread shows the @channel confirmation, and the notice that a mention notified nobody', () => {
   const story = withMessages().hear(members(Array.from({ length: 25 }, (_, at) => `n${at}`)));
   story.change(openThread(story.chat, 'lobby', 2).model).enter('@channel and @zed');
   const row = { name: '', person: 0, typed: 'zed', room: 'lobby', why: 'unknown', away: '', private: false } as const;

@@ -1,4 +1,4 @@
-/** A line goes to the room that its writer chose, or nowhere: during an outage, and after a slow or refused join. */
+/** Tests that a message goes to the room that the user chose, or nowhere, even during an outage or after a slow or refused join. */
 
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ const offline = (start: ConstructorParameters<typeof Story>[2] = {}) =>
 const names = (story: Story) => story.rooms.map(({ name }) => name);
 const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
-/** The chat returns. @param rooms the IDs of Alice's rooms, by name */
+/** Delivers the server's welcome, which ends the outage. @param rooms the IDs of the user's rooms, by name */
 function welcome(story: Story, rooms: Record<string, number>): Story {
   const listed = { rooms: Object.keys(rooms), roomIds: Object.values(rooms) };
   return story.hear(
@@ -36,7 +36,7 @@ function welcome(story: Story, rooms: Record<string, number>): Story {
   );
 }
 
-/** Enters a line. @returns the commands that the session gets for it, and its uploads, each with its room's name or ID */
+/** Enters a line. @returns the resulting commands and uploads, each with the name or ID of its room */
 function sent(story: Story, line: string): readonly string[] {
   story.effects();
   const commands: string[] = [];
@@ -58,7 +58,7 @@ describe.each<[string, (story: Story) => Story]>([
   test.each([
     ['a first start', offline],
     ['an open window', interrupted],
-  ])('%s sends lines, actions, files and options to the named room', (_, start) => {
+  ])('%s sends messages, actions, files and room options to the chosen room', (_, start) => {
     const story = choose(start());
     const lines = ['secret', '/me whispers', '/upload notes.txt', '/private on'];
     expect(lines.flatMap((line) => sent(story, line))).toEqual(
@@ -66,11 +66,11 @@ describe.each<[string, (story: Story) => Story]>([
     );
   });
 
-  test('a window that remembers the room sends a line to its ID', () => {
+  test("a window that remembers the chosen room addresses a message to that room's ID", () => {
     expect(sent(choose(offline({ remembered: REMEMBERED })), 'secret')).toEqual([`say ${INCIDENT}`]);
   });
 
-  test('the room stays on the screen if the user turns out to be removed from it', () => {
+  test('the chosen room stays on screen if the user turns out to have been removed from it', () => {
     const story = welcome(choose(offline({ remembered: REMEMBERED })), { lobby: LOBBY });
     expect(story.notices).toContain('you are not in incident; /join incident');
     expect(sent(story, 'secret')).toEqual([`say ${INCIDENT}`]);
@@ -78,31 +78,31 @@ describe.each<[string, (story: Story) => Story]>([
 });
 
 describe('while online,', () => {
-  test('a line after a refused /join does not go to the previous room, and the refused room closes when it is left', () => {
+  test('a refused /join does not fall back to the previous room, and the refused room closes when the user leaves it', () => {
     const story = Story.online().enter('/join incident');
     story.hear({ type: 'error', code: 'invite-only', message: 'no', id: '1' });
     expect(story.current).toBe('incident');
     expect(names(story.press('M-1'))).toEqual(['lobby']);
   });
 
-  test('a line after a refused --room does not go to another room', () => {
+  test('a message after a refused --room does not go to another room', () => {
     const story = welcome(offline({ room: 'incident', isDefaultRoom: false }), { lobby: LOBBY });
     story.hear({ type: 'error', code: 'invite-only', message: 'no', id: FIRST_JOIN });
     expect(sent(story, 'secret')).toEqual(['say incident']);
   });
 
-  test('the confirmation of an earlier /join does not take the user from the room of a later one', () => {
+  test('the late confirmation of an earlier /join does not switch away from the room of a later /join', () => {
     const story = Story.online().enter('/join dev').enter('/join incident').hear(joinOf('dev'));
     expect(sent(story, 'secret')).toEqual(['say incident']);
   });
 
-  test('the rest of a line does not go to the next room when its room is deleted', () => {
+  test('a half-typed message does not go to the next room when its room is deleted', () => {
     const story = Story.online().enter('/join incident').hear(joinOf('incident')).type('the password is');
     story.hear(roomEvent({ room: 'incident', event: 'room-deleted', position: 91 }));
     expect(sent(story, ' tulip')).toEqual(['say incident']);
   });
 
-  test('a line does not go to the next room when its room is deleted just before the first key', () => {
+  test('a message does not go to the next room when its room is deleted just before the user starts typing', () => {
     const story = Story.online().enter('/join incident').hear(joinOf('incident'));
     story.hear(roomEvent({ room: 'incident', event: 'room-deleted', position: 91 }));
     expect(sent(story, 'secret')).toEqual(['say incident']);
@@ -114,7 +114,7 @@ describe('while online,', () => {
     expect(names(story)).toEqual(['lobby']);
   });
 
-  test('a line waits while a link is being opened, and confirming it ends the jump', () => {
+  test('a message is held back while a link is being opened, and sending it again cancels the jump', () => {
     const story = Story.online().enter('/goto synod://incident/7');
     expect(sent(story, 'secret')).toEqual([]);
     expect(story.notices.at(-1)).toBe('#incident is not open yet. Send it again to post in #lobby.');
@@ -123,7 +123,7 @@ describe('while online,', () => {
     expect(story.answer('jump', { type: 'answer', what: 'rooms', args: {}, rows }).current).toBe('lobby');
   });
 
-  test('a line after a link that cannot be opened does not go to the previous room', () => {
+  test('a message typed after a link that cannot be opened does not go to the previous room', () => {
     const story = Story.online().enter('/goto synod://incident/7');
     story.answer('jump', { type: 'answer', what: 'rooms', args: {}, rows: [] });
     expect(sent(story, 'secret')).toEqual(['say incident']);
@@ -133,7 +133,7 @@ describe('while online,', () => {
 describe('a window that remembers its rooms', () => {
   const opened = (start = {}) => offline({ remembered: REMEMBERED, ...start });
 
-  test('shows them and the username before a server answers, and remembers what the welcome says', () => {
+  test("shows them and the username before a server answers, and saves the rooms from the server's welcome", () => {
     const story = opened();
     expect([story.chat.nick, story.current, names(story)]).toEqual(['alice', 'lobby', ['lobby', 'incident']]);
     expect(toRemember(welcome(story, { lobby: LOBBY, incident: INCIDENT }).chat)).toEqual(REMEMBERED);
@@ -147,32 +147,32 @@ describe('a window that remembers its rooms', () => {
     expect(sent(opened(), 'hello')).toEqual([`say ${LOBBY}`]);
   });
 
-  test('finishes a line in the same room, though another one has taken its name', () => {
+  test('sends a half-typed message to the same room, even if another room has taken its name', () => {
     const story = opened().press('M-2').type('the password is');
     welcome(story, { lobby: LOBBY, renamed: INCIDENT, incident: OTHER_ID });
     expect([story.current, ...sent(story, ' tulip')]).toEqual(['renamed', `say ${INCIDENT}`]);
   });
 
-  test('closes a room that is gone without a notice, and keeps its saved draft', () => {
+  test('silently closes a room that no longer exists, and keeps its saved draft', () => {
     const drafts = [{ name: 'incident', text: 'half a thought' }];
     const story = welcome(opened({ drafts }), { lobby: LOBBY });
     expect([names(story), story.notices, draftsToSave(story.state)]).toEqual([['lobby'], [], drafts]);
   });
 
-  test('takes the new IDs of an imported chat', () => {
+  test('adopts the new room IDs after the chat was imported', () => {
     const story = welcome(opened(), { lobby: OTHER_ID, incident: OTHER_ID + 1 });
     expect([names(story), story.notices, sent(story, 'hi')]).toEqual([['lobby', 'incident'], [], [`say ${OTHER_ID}`]]);
   });
 });
 
-test("a line that is written in the web app's offline copy goes to the room's ID", () => {
+test("a message written in the web app's offline copy is addressed to the room's ID", () => {
   const copy = offlineCopyOf(Story.online().chat, () => Number.POSITIVE_INFINITY);
   const story = offline();
   story.change({ ...withOfflineCopy(story.chat, copy), time: TIME });
   expect(sent(story, 'hello')).toEqual([`say ${LOBBY}`]);
 });
 
-test('the file of rooms is private, is shared by all windows of its user, and may be damaged or deleted', () => {
+test("the file of remembered rooms is private, is shared by the user's windows, and may safely be damaged or deleted", () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-rooms-'));
   const file = path.join(folder, 'rooms-owner.json');
   const open = (isOwn = true) => openRoomsFile(folder, 'owner', () => isOwn);

@@ -11,7 +11,7 @@ import { bare, rows, Story } from './window-model';
 test.each([
   [56, / Maximiliane von Hohenzollern .* 山田太郎 .* continuous-integration \(bot\) /],
   [160, / max .* 山田太郎 .* continuous-integration \(bot\),/],
-])('at %i columns all texts start in one column, and no name or mark is cut', (columns, names) => {
+])("at %i columns, all message texts are aligned, and no author's name or bot mark is cut off", (columns, names) => {
   const authors = [
     { nick: 'bob' },
     { nick: 'max', fullName: 'Maximiliane von Hohenzollern' },
@@ -43,7 +43,7 @@ test.each([
   ['its name', file.name, 1],
   ['its link', URL, 1],
   ['a caption', 'look', 2],
-])('a file that is posted with %s is one linked row, and F3 shows its address', (_, text, count) => {
+])('a file that is posted with %s is shown as one clickable row, and F3 shows its URL', (_, text, count) => {
   const story = Story.online().hear(message({ index: 2, text, file }));
   const shown = rows(story).slice(3);
   expect(shown).toHaveLength(count);

@@ -17,7 +17,7 @@ function candidates(story: Story): readonly string[] {
   return (story.chat.menu?.candidates ?? []).map(({ text }) => text);
 }
 
-/** In the lobby with three others, and in another room. */
+/** A window in the lobby with three other people. The user is also in a second room. */
 function among(): Story {
   const story = Story.online();
   for (const [at, nick] of ['bob', 'Bobby', 'carla'].entries()) story.hear(roomEvent({ nick, index: 2 + at }));
@@ -67,7 +67,7 @@ describe('completion suggestions', () => {
   const conversation = (story: Story) =>
     view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
 
-  test('are above the input with their usage, and the chosen one stands out', () => {
+  test('appear above the input with their usage, and the selected one is highlighted', () => {
     const story = tab('/ret');
     expect(conversation(story)).toHaveLength(view(story.state, UNICODE_GLYPHS).layout.height);
     const [first, second] = conversation(story).slice(-candidates(story).length);

@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { ThemeName } from '../../../src/config/preferences';
 import { BADGES, PALETTES, SGR, statusStyle } from '../../../src/terminal/view/style';
 
-/** The first 16 colours of common terminals, as they are installed. */
+/** The default 16-colour palettes of common terminals. */
 const SIXTEEN = Object.entries({
   xterm:
     '000000 cd0000 00cd00 cdcd00 0000ee cd00cd 00cdcd e5e5e5 7f7f7f ff0000 00ff00 ffff00 5c5cff ff00ff 00ffff ffffff',
@@ -48,7 +48,8 @@ function unreadable(styles: readonly string[], backgrounds: readonly string[], l
   );
 }
 
-// No colour reaches 4.5 on both kinds of background, and the 16 colours are the terminal's own choice.
+// The backgrounds and the least contrast ratio for each theme. No colour reaches 4.5 on both dark and light backgrounds, and the 16 colours
+// are the terminal's own choice.
 const REQUIRED: Readonly<Record<Exclude<ThemeName, 'none'>, readonly [readonly string[], number]>> = {
   dark: [DARK, 4.5],
   light: [LIGHT, 4.5],
@@ -62,7 +63,7 @@ test.each(Object.entries(REQUIRED))('all hues and nick colours of the theme %s a
   expect(unreadable(styles.filter(Boolean), on, least)).toEqual([]);
 });
 
-test('the theme none has no colour', () => {
+test('the theme "none" uses no colour', () => {
   expect(Object.values(PALETTES.none).flat().join('')).toBe('');
 });
 
@@ -80,7 +81,7 @@ test.each(['auto', 'dark', 'light'] as const)('the status line of the theme %s i
   expect(contrast(colourIn(text, ''), colourIn(bar.replace('[48', '[38'), ''))).toBeGreaterThan(4.5);
 });
 
-test('no other file of the window has a colour of its own, which these tests would miss', () => {
+test('no other source file of the terminal window defines a colour, which these contrast tests would miss', () => {
   const folder = path.join(__dirname, '../../../src/terminal');
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
   const hasColour = (name: string) =>

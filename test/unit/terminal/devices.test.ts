@@ -1,4 +1,4 @@
-/** One person at several windows: what they do on one device shows in all, and nothing is lost between two windows. */
+/** Tests one user with several windows: what they do on one device shows on all, and nothing is lost between two windows. */
 
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { view } from '../../../src/terminal/screen';
@@ -71,7 +71,7 @@ describe('a direct conversation', () => {
     );
   });
 
-  test('shows in its title whether the partner is offline or paused, and a status is no absence', () => {
+  test('shows in its title whether the other person is offline or paused, but not their status text', () => {
     const story = Story.online()
       .hear(roomEvent({ index: 1 }), message({ room: '@bob' }))
       .press('M-2');

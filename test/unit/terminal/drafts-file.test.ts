@@ -68,7 +68,7 @@ describe('the drafts file', () => {
     expect(readdirSync(folder).join()).toMatch(/\.json$/);
   });
 
-  test('of a second closed window is kept for later if it contains a draft', () => {
+  test('of a second closed window is left for the next client if it contains a draft', () => {
     left(1, DRAFTS);
     left(2, DRAFTS);
     left(3, [{ name: '@bob', text: '' }]);

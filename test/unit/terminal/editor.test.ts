@@ -110,14 +110,14 @@ test.each([
 });
 
 describe('the cut text', () => {
-  test('inserts the text that was cut', () => {
+  test('is inserted again by Ctrl-Y', () => {
     expect(shown(pressed(line('one two|'), 'C-w', 'C-y', 'C-y'))).toBe('one twotwo|');
     expect(shown(pressed(line('one| two'), 'C-k', 'home', 'C-y'))).toBe(' two|one');
     expect(shown(pressed(line('one| two'), 'C-u', 'end', 'C-y'))).toBe(' twoone|');
     expect(shown(pressed(line('one|'), 'C-y'))).toBe('one|');
   });
 
-  test('inserts cut text into a different input line', () => {
+  test('can be inserted into a different input line', () => {
     const { cut } = pressing({ editor: line('cut|'), cut: '' }, 'C-u');
     expect(shown(pressing({ editor: line('x|'), cut }, 'C-y').editor)).toBe('xcut|');
   });
@@ -154,14 +154,14 @@ describe('undo', () => {
     expect(shown(pressed(twice, 'M-_', 'end', 'c', 'M-_'))).toBe('ac|');
   });
 
-  test('restores the draft that a line of the history replaced', () => {
+  test('restores the draft that an input history entry replaced', () => {
     const past = enterLine(replaceDraft(EMPTY_EDITOR, 'first'));
     const typing = pressed(past, 'd', 'up', '!', 'C-_', 'C-_');
     expect(shown(typing)).toBe('d|');
     expect(shown(pressed(typing, 'e', 'up', 'down'))).toBe('de|');
   });
 
-  test('is limited in number and in length', () => {
+  test('keeps a limited number of steps, of limited total length', () => {
     let editor = EMPTY_EDITOR;
     for (let index = 0; index < 300; index += 1) editor = paste(editor, 'x');
     expect(editor.undos).toHaveLength(200);
@@ -222,7 +222,7 @@ describe('the input history', () => {
     expect(shown(pressed(typing, 'down'))).toBe('dr|');
   });
 
-  test('is limited, and has no blank lines', () => {
+  test('has a limited size, and omits blank lines', () => {
     let editor = enterLine(replaceDraft(past, '  '));
     expect(editor.history).toEqual(['first', 'second']);
     expect(enterLine(replaceDraft(editor, 'second')).history).toEqual(['first', 'second']);
@@ -313,7 +313,7 @@ describe('for any sequence of keys', () => {
     return edit(now.editor, now.cut, names.includes(value) ? keyOf(value) : { sequence: value }, 5) ?? now;
   }
 
-  test('the cursor is between two graphemes, and none is cut', () => {
+  test('the cursor stays on a grapheme boundary, and no grapheme is split', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let now: Edited = { editor: EMPTY_EDITOR, cut: '' };
@@ -346,7 +346,7 @@ describe('for any sequence of keys', () => {
     );
   });
 
-  test('cutting to either end and inserting it again changes nothing', () => {
+  test('cutting to the start or end of the line and pasting it back changes nothing', () => {
     fc.assert(
       fc.property(text, text, fc.constantFrom('C-u', 'C-k'), (one, other, kill) => {
         // Removing a line break may merge the graphemes on both sides of it.

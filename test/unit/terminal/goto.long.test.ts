@@ -16,7 +16,7 @@ function indexes(story: Story, { entries: all }: RoomModel = story.chat.current)
   return [...all].flatMap((entry) => (entry.type === 'message' ? [entry.index] : []));
 }
 
-/** In the lobby and in #dev, of which the lobby is shown. */
+/** A window that has joined the lobby and #dev, and shows the lobby. */
 function two(): Story {
   const story = Story.online().hear(...messages(2, 4));
   story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0 })).press('M-1');
@@ -52,7 +52,7 @@ describe('the divider before new messages', () => {
     expect(rows(story).slice(-3)).toEqual([' -- new --', HEADING, '   psst']);
   });
 
-  test('Alt-N goes to it, and to the end when nothing is unread', () => {
+  test('is where Alt-N jumps to; with nothing unread, Alt-N jumps to the end', () => {
     const story = two()
       .press('M-2')
       .hear(...messages(5, 90))

@@ -143,7 +143,7 @@ export const LONG: readonly string[] = [
   `${ESC}]0;${'t'.repeat(LONG_BYTES)}`,
 ];
 
-/** Each sequence stands between letters, so that damage to its neighbours shows. */
+/** Each sequence is placed between letters, so that any damage to neighbouring text shows. */
 export const HOSTILE: readonly string[] = [
   ...CSI.map((code) => `a${ESC}[${code}b`),
   ...CSI.slice(0, 20).map((code) => `a\u009b${code}b`),

@@ -1,4 +1,4 @@
-/** Wherever the window shows untrusted text, it changes only its own cells, and no state of the terminal. */
+/** Tests that untrusted text, wherever the window shows it, changes only its own cells and never the terminal's state. */
 
 import type { Size } from '../../../src/terminal/state/state';
 import { message, OWN, roomEvent, TIME } from '../client/events';
@@ -20,7 +20,7 @@ const WORD = 32;
 
 interface TextSite {
   readonly tell: (story: Story, text: string) => void;
-  /** Whether the text appears in the message pane, where it takes any number of rows. */
+  /** Whether the text appears in the message pane, where it may take any number of rows. */
   readonly isSaid?: true;
   /** Other cells that the text may change in the wide window. */
   readonly own?: (row: number, column: number) => boolean;
@@ -158,7 +158,7 @@ async function calmScreens(place: TextSite, size: Size): Promise<readonly Calm[]
     () => 'w'.repeat(WORD),
   );
   const screens: Calm[] = [];
-  // The shortest one may fit into a row that others do not fit into.
+  // Include a one-letter text, which may fit into a row where longer ones wrap.
   for (const text of ['c', 'calm', ...words.map((_, at) => words.slice(0, at + 1).join(' '))]) {
     shown.story = around(place, text, size);
     shown.paint();
@@ -206,7 +206,7 @@ function changedCells(
   return changed;
 }
 
-/** All texts share one screen, so that any state that one leaves behind shows with the next. */
+/** Checks all texts on the same screen, so that any terminal state that one leaves behind shows with the next. */
 async function checkAll(place: TextSite, size: Size, texts: readonly string[]): Promise<void> {
   const calm = await calmScreens(place, size);
   const shown = new Shown(around(place, 'calm', size));

@@ -19,7 +19,7 @@ class Terminal extends PassThrough {
   }
 }
 
-// The keyboard ends a paste or an escape sequence after a pause, which a slow machine must not cause.
+// Use fake timers, because the keyboard reader ends a paste or an escape sequence after a pause, which a slow machine could cause.
 beforeEach(() => jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] }));
 afterEach(() => jest.useRealTimers());
 
@@ -105,7 +105,7 @@ test('a closed terminal is reported only while the keyboard reader is enabled', 
   expect(heard).toEqual(['end']);
 });
 
-/** Passes reads to a keyboard, with a pause after each, and its events to a window. @returns the events, in words */
+/** Feeds chunks of input to a keyboard reader with a pause after each, and its events to a window. @returns the events as text */
 function read(reads: readonly string[], pauseMs = 0, story?: Story, backgrounds: boolean[] = []): string {
   const terminal = new Terminal();
   const heard: string[] = [];
@@ -142,12 +142,12 @@ describe.each(Object.entries(RECORDED))('the input recorded from %s', (_, record
   const decoded = (decode: (reads: readonly string[]) => string) =>
     Object.entries(others).map(([what, reads]) => [what, decode(reads)]);
 
-  test('is decoded as what was pressed, also if each byte comes in a read of its own', () => {
+  test('is decoded as the keys that were pressed, even if each byte arrives separately', () => {
     expect(decoded((reads) => read(reads))).toEqual(meanings);
     expect(decoded((reads) => read([...reads.join('')], 10))).toEqual(meanings);
   });
 
-  test('has a line break for Shift-Enter, unless that is the same as Enter', () => {
+  test('gives a line break for Shift-Enter, unless the terminal sends the same bytes as for Enter', () => {
     expect(read(shiftEnter)).toBe(shiftEnter[0] === '\r' ? 'return' : 'M-return');
   });
 
@@ -206,7 +206,7 @@ test('the wheel scrolls the copy view', () => {
 test.each([
   ['Ctrl', '\u001b[1;5A'],
   ['Alt', '\u001b[1;3A'],
-])("VTE's wheel with %s only scrolls while the mouse is off", (_, arrow) => {
+])('in a VTE terminal with mouse reports off, the wheel with %s scrolls and does nothing else', (_, arrow) => {
   const story = Story.online().hear(message({ room: '@bob', index: 1 }));
   story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at, nick: 'alice', author: 1 })));
   story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
@@ -214,7 +214,7 @@ test.each([
   expect([story.current, story.state.edits, story.chat.current.scrolled?.below]).toEqual(['lobby', [], 3]);
 });
 
-test('Ctrl-X Up does what Up does while the mouse is off', () => {
+test('while mouse reports are off, Ctrl-X Up does what Up normally does', () => {
   const story = Story.online().enter('/me waves').enter('/rooms');
   story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
   expect(story.press('C-x', 'up').chat.current.draft).toBe('/rooms');
@@ -224,7 +224,7 @@ test.each([
   ['rgb:ffff/ffff/ffff\u001b\\', true],
   ['rgb:fd/f6/e3\u0007', true],
   ['rgba:0000/2b2b/3636/ffff\u0007', false],
-])('the report %j says whether the background is light, also byte by byte, and types nothing', (report, isLight) => {
+])("the terminal's colour report %j tells whether the background is light, even byte by byte, and types nothing", (report, isLight) => {
   const backgrounds: boolean[] = [];
   expect(read([...`\u001b]11;${report}`], 10, undefined, backgrounds)).toBe('');
   expect(backgrounds).toEqual([isLight]);

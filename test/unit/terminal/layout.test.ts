@@ -1,4 +1,4 @@
-/** The width of the text, the headings of runs, and the list of rooms. */
+/** Tests the text width, the room list, and author headings. A "run" is a group of consecutive messages under one author heading. */
 
 import fc from 'fast-check';
 import { view } from '../../../src/terminal/screen';
@@ -13,17 +13,17 @@ import { bare, rows, Story } from './window-model';
 const shown = (story: Story) => view(story.state, UNICODE_GLYPHS);
 const at = (columns: number, height = 24) => Story.online({ columns, rows: height });
 const said = (index: number, fields = {}) => message({ index, text: `line ${index}`, ...fields });
-/** Each row with single spaces, which is alike for a heading above the text and one beside it. */
+/** Collapses the spaces in each row, so that a heading reads the same whether it is above the text or beside it. */
 const words = (lines: readonly string[]) => lines.map((row) => row.trim().replace(/ +/g, ' '));
 
-test.each([8, 9])('in a window of %i rows, a repeated heading never hides all that is left of its run', (height) => {
+test.each([8, 9])("in a window of %i rows, an author heading repeated at the top never hides all of that author's visible text", (height) => {
   const story = at(70, height).hear(
     ...Array.from({ length: 20 }, (_, n) => said(2 + n, { nick: `n${n}`, author: 9 + n })),
   );
   expect(words(rows(story)).slice(0, 2).join(' ')).toContain('line');
 });
 
-test.each([8, 9, 10, 11])('in a scrolled window of %i rows, the first visible message is the one on top', (height) => {
+test.each([8, 9, 10, 11])('in a scrolled window of %i rows, firstVisible returns the message that is drawn at the top', (height) => {
   const story = at(70, height).hear(
     ...Array.from({ length: 40 }, (_, n) => said(2 + n, { nick: `n${n >> 1}`, author: 9 + (n >> 1) })),
   );
@@ -76,7 +76,7 @@ test('from 64 columns on, text and code get 60 columns and a margin, whatever el
 describe.each([80, 160])('at %i columns', (columns) => {
   const headings = (story: Story) => rows(story).filter((row) => /\bbob\b/.test(row) && !row.includes('--')).length;
 
-  test('a run has one heading, also across entries that are hidden', () => {
+  test('consecutive messages of one author share a heading, even with hidden events between them', () => {
     const story = at(columns).hear(
       ignoring('eve'),
       said(2),
@@ -101,11 +101,11 @@ describe.each([80, 160])('at %i columns', (columns) => {
     ['an event', [roomEvent({ event: 'topic', text: 'x', index: 2, position: 3 }), said(3, { position: 4 })]],
     ['an action', [said(3, { action: true })]],
     ['a gap', [said(5000)]],
-  ])('a run ends at %s', (_, events) => {
+  ])('a new author heading starts after %s', (_, events) => {
     expect(headings(at(columns).hear(said(2), ...events))).toBe(2);
   });
 
-  test('each post of a run has its own mark', () => {
+  test('each post under a shared heading has its own delivery mark', () => {
     const story = at(columns).hear(said(2), said(3, { text: '@alice?' }), said(4, { nick: 'alice', session: OWN }));
     story
       .enter('sent')
@@ -114,7 +114,7 @@ describe.each([80, 160])('at %i columns', (columns) => {
     expect(words(rows(story))).toEqual(expect.arrayContaining(['! @alice?', '… sent', '◦ queued']));
   });
 
-  test('the top row says who writes, wherever the pane cuts a run', () => {
+  test('the top row names the author, even if their heading has scrolled out of view', () => {
     const texts = ['one', 'one\ntwo\nthree', '```\none\ntwo\n```'];
     const story = at(columns, 9).hear(...Array.from({ length: 30 }, (_, n) => said(2 + n, { text: texts[n % 3] })));
     for (let step = 0; step < 12; step += 1) {
@@ -124,13 +124,13 @@ describe.each([80, 160])('at %i columns', (columns) => {
     }
   });
 
-  test('/goto shows its message below or beside the heading of its run', () => {
+  test("/goto shows its message below or beside the author's heading", () => {
     const story = at(columns).hear(...Array.from({ length: 60 }, (_, n) => said(2 + n)));
     const top = words(rows(story.enter('/goto #20'))).join(' ');
     expect(top).toMatch(/^(↑bob 09:10|09:10 bob) ▸ line 20 /);
   });
 
-  test('without colours, no text starts as far left as a heading, an event or an alert', () => {
+  test('without colours, message text is indented further than headings, events and alerts', () => {
     const forged = [' bob  09:10', ' 09:10    bob   hi', ' -- new --', '✗ FIRING', '↑bob'];
     const story = at(columns).prefer({ theme: 'none' });
     story.hear(said(2, { nick: 'eve', text: `START\n${forged.join('\n')}`, fullName: '-- bob has left' }));

@@ -93,7 +93,7 @@ test.each(['\ufeff', '\u2028'])('an invisible %j cannot leak the download token 
   expect(linksIn(line).filter((link) => link.includes('ticket'))).toEqual([file.url]);
 });
 
-test('invisible characters in a message cannot give a link another target', () => {
+test("invisible characters in a message cannot change a link's target", () => {
   const [, hidden] = /x(.*)/su.exec(markLabel('x', 'https://evil.example').slice(0, -1)) ?? [];
   const story = Story.online().hear(message({ index: 2, text: `https://a.org${hidden} [b${hidden}](https://b.org)` }));
   const rows = view(story.state, UNICODE_GLYPHS).conversation.join('\n');

@@ -71,7 +71,7 @@ test('Forward asks for a room, and adds the link to its draft without posting', 
   expect(posted(story).filter(({ type }) => type === 'say')).toEqual([]);
 });
 
-test('a linked message has two rows below its link, before and after it arrives', () => {
+test('a link to a message reserves two rows for its preview, before and after the preview is loaded', () => {
   const story = Story.online().hear(message({ index: 2, position: 50, text: 'synod://alice+bob/7' }));
   expect(text(story)).toMatch(/bob\/7\n +▎ Loading the linked message…\n +▎ $/);
   const linked = message({ room: '@bob', position: 7, text: `**a**\u001b[2J\n${'long '.repeat(30)}` });
@@ -94,13 +94,13 @@ describe('a thread', () => {
     }
   });
 
-  test('takes what is typed as a reply, and after Alt-S sends one reply to the room too', () => {
+  test('posts typed text as a reply, and after Alt-S also sends the next reply to the room', () => {
     const [first, second] = posted(inThread().press('M-s').enter('Friday').enter('or Monday'));
     expect(first).toMatchObject({ type: 'say', target: 2, inRoom: true });
     expect(second).toEqual({ type: 'say', room: 'lobby', kind: 'message', text: 'or Monday', target: 2 });
   });
 
-  test('that fits the screen is read without scrolling, and has a title without Markdown syntax', () => {
+  test('that fits the screen is marked read without scrolling, and has a title without Markdown syntax', () => {
     const story = inThread(80, 15);
     expect(story.chat.thread).toMatchObject({ readThrough: 15, scrolled: undefined });
     expect(shown(story).title).toContain('bob: which day?');
@@ -112,7 +112,7 @@ describe('a thread', () => {
     expect(text(serve(story.press('M-o')), 'input')).toMatch(/> half$/);
   });
 
-  test('opens at the first unread reply, and is read as far as it is visible', () => {
+  test('opens at the first unread reply, and is marked read only as far as it is visible', () => {
     const story = inThread(80, 60);
     expect(text(story)).toMatch(/^ -- new --\n bob .*\n.*reply 3\n[\s\S]*reply 19\n more below/);
     expect(story.chat.thread?.readThrough).toBe(19);
@@ -168,7 +168,7 @@ describe('a thread', () => {
 });
 
 describe('the quick switcher', () => {
-  test('ranks whole names, prefixes, words and initials, parts, and scattered letters', () => {
+  test('ranks matches in this order: whole names, prefixes, words and initials, substrings, scattered letters', () => {
     const ranked = ['#dev', '@Dévi', '#web-dev', '#do-e-vent', '#udev', '#delivery'];
     const names = ['#ved', '#delivery', '#udev', '#web-dev', '#do-e-vent', '@Dévi', '#dev'];
     expect(fuzzyFilter(names, 'dev', String)).toEqual(ranked);
@@ -217,12 +217,12 @@ test('a mention is highlighted only if it notifies a user', () => {
   expect(shown(story).conversation.at(-1)).toContain(`${PALETTES.auto.yellow}@carol\u001b[0m @nobody`);
 });
 
-test('a reply that is marked unread stays so while its thread is open, and when that is closed', () => {
+test('a reply that the user marks as unread stays unread while its thread is open, and after it is closed', () => {
   const commands = posted(inThread().enter('/unread #3').hear(reply(4)).press('escape'));
   expect(commands.at(-1)).toEqual({ type: 'mark-unread', room: 'lobby', index: 3 });
 });
 
-test('a window that nobody has touched for a minute reads nothing and rings, until a key is pressed', () => {
+test('after a minute without input, a window rings for new messages and marks none as read until a key is pressed', () => {
   const story = Story.online();
   const time = story.chat.time + 60_000;
   const types = () => story.effects().map(({ type }) => type);
@@ -243,7 +243,7 @@ describe('a message that is saved for later', () => {
     isNews: true,
   });
 
-  test('gets the time that was typed, and a time that cannot be read is refused', () => {
+  test('gets the reminder time that was typed, and an invalid time is refused', () => {
     const story = Story.online().hear(ROOT);
     expect(posted(story.enter('/later 2h')).at(-1)).toEqual({
       type: 'later',

@@ -35,7 +35,7 @@ describe('a notice', () => {
     ['the next line', (story) => story.enter('hi')],
     ['a room switch', (story) => story.press('M-2')],
     ['a timeout', wait],
-  ])('goes away with %s, unless it is a secret', (_, act) => {
+  ])('is dismissed by %s, unless it shows a secret', (_, act) => {
     const story = act(Story.online().hear(message({ room: '@bob' }), SECRET, outage({})));
     expect([kinds(story), needsTick(story.state)]).toEqual([['secret'], false]);
     expect(kinds(story.press('escape'))).toEqual([]);
@@ -52,19 +52,19 @@ describe('a notice', () => {
     expect(kinds(story.press('escape'))).toEqual([]);
   });
 
-  test('of the greeting times out even if there are several', () => {
+  test('from the startup greeting times out, even if there are several', () => {
     const { notices } = opening({ nick: 'alice', room: 'lobby', greeting: ['a', 'b'] }, TIME).model;
     const story = Story.online().change({ notices });
     expect(story.notices).toEqual(['a', 'b']);
     expect(wait(story).notices).toEqual([]);
   });
 
-  test('has no timeout if it is an error, a loss or an answer of several lines', () => {
+  test('has no timeout if it is an error, reports lost messages, or has several lines', () => {
     const story = Story.online().hear(ERROR, outage({ lost: 1 }), outage({}));
     expect(kinds(wait(tell(story, 'a\nb')))).toEqual(['error', 'alarm', 'info']);
   });
 
-  test('stays while the window is unfocused, forgotten or covered', () => {
+  test('stays while the window is unfocused, idle or covered by the help', () => {
     const told = () => tell(Story.online(), 'hint');
     const unfocused = told().happen({ type: 'focus', focused: false });
     for (const story of [wait(unfocused), wait(told(), TIME + 60_000), wait(told().press('f1'))])
@@ -74,7 +74,7 @@ describe('a notice', () => {
   test.each([
     ['a room', undefined],
     ['a thread', 'M-o'],
-  ])('stays while %s is scrolled up, so that the next page begins where this one ends', (_, key) => {
+  ])('stays while %s is scrolled up, so that the pane keeps its height between pages', (_, key) => {
     const story = Story.online({ columns: 80, rows: 10 }).hear(message({ text: LINES.join('\n') }));
     if (key) story.press(key);
     const page = rows(tell(story, 'hint').press('pageup'));
@@ -82,7 +82,7 @@ describe('a notice', () => {
     expect(wait(story.press('pagedown', 'pagedown')).notices).toEqual([]);
   });
 
-  test('that is an error survives a line that is entered at once, but not a later one', () => {
+  test('that is an error stays if the user sends a message at once, but not if they send one later', () => {
     expect(kinds(Story.online().hear(ERROR).enter('hi'))).toEqual(['error']);
     expect(
       kinds(
@@ -107,14 +107,14 @@ describe('a notice', () => {
     expect(inputRows(story.press('pageup').hear(ERROR))).toContain('!! refused');
   });
 
-  test('with a token outlasts a flood of others, and F3 shows it last and unbroken', () => {
+  test('that shows a token survives a flood of other notices, and F3 shows it last and unwrapped', () => {
     const story = Story.online().hear(SECRET);
     for (let at = 0; at < 60; at += 1) tell(story, `hint ${at}`);
     expect(story.notices).toHaveLength(51);
     expect(view(story.press('f3').state, UNICODE_GLYPHS).bare?.map(bare).at(-1)).toBe(TOKEN);
   });
 
-  test('about a refused message is not needed, because the message stays marked and Up recalls it', () => {
+  test('about a refused message can be dismissed, because the message stays marked and Up recalls it', () => {
     const story = Story.online()
       .enter('hello')
       .hear({ ...ERROR, id: '1' });

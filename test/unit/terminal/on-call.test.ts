@@ -1,4 +1,4 @@
-/** How the window shows urgent messages, calls and pauses. */
+/** Tests how the terminal window shows urgent messages, pages and paused notifications. */
 
 import type { ClientEvent } from '../../../src/client/session/events';
 import { view } from '../../../src/terminal/screen';
@@ -26,7 +26,7 @@ test.each([
   expect(pane(story.resize(120, 24), 'conversation').at(-1)).toBe(`urgent · ${words}`);
 });
 
-test('a call has a row in every pane, and Ctrl-O acknowledges it without changing the draft', () => {
+test('a page shows an URGENT row in every pane, and Ctrl-O acknowledges it without changing the draft', () => {
   const story = Story.online().type('half').press('C-o');
   expect(story.effects()).toEqual([]);
   story.hear(news('urgent-messages', [{ room: 'lobby', index: 2, state: 'waiting' }]));
@@ -39,7 +39,7 @@ test('a call has a row in every pane, and Ctrl-O acknowledges it without changin
   expect(pane(story.hear(news('urgent-messages', [])), 'input')).toEqual(['> half']);
 });
 
-test("a thread's draft has its own notes, which a tick fetches", () => {
+test("a thread's draft that mentions somebody in quiet hours shows a warning after the next timer tick", () => {
   const story = Story.online()
     .hear(PAGE)
     .enter('/thread #2')
@@ -55,7 +55,7 @@ test("a thread's draft has its own notes, which a tick fetches", () => {
   expect(pane(story, 'input')).toContain('bob is in quiet hours.');
 });
 
-test('the list of people sets apart who is paused, and not who has a status', () => {
+test('the member list groups people with paused notifications separately, but not people with a status', () => {
   const story = Story.online({ columns: 120, rows: 24 });
   story.hear(members([personRow('bob'), personRow('carol', { away: 'On call' })]), news('paused', [{ person: 2 }]));
   expect(pane(story, 'people')).toEqual(['carol', '-- paused', 'bob']);

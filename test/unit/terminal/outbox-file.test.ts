@@ -228,7 +228,7 @@ test('the state folder follows XDG_STATE_HOME if that is an absolute path', () =
   expect(stateFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/synod$/);
 });
 
-test('unsent texts become drafts, once, if the key of their session was replaced', () => {
+test("unsent messages become drafts, only once, if their session's key was replaced", () => {
   leftBehind({ folder, owner: 'bob', kind: OUTBOX_FILE, content: KEPT });
   for (const _ of ['first start', 'second start']) {
     const { outbox, drafts } = openWindowFiles(folder, 'bob', [personKey(2)], () => true);

@@ -50,7 +50,7 @@ test.each(['escape', 'f1'])('the key %s closes the help screen, and types nothin
   expect(conversation(story)[1]).toMatch(/alice has joined/);
 });
 
-test('typing continues below the help; a post, or a key that shows something else, closes it', () => {
+test('the user can type while the help is open; posting, or a key that opens another view, closes it', () => {
   const story = Story.online().press('f1').type('quick j').press('C-w');
   expect(story.state.overlay).toBeDefined();
   expect(view(story.state, UNICODE_GLYPHS).input).toEqual(['> quick ']);
@@ -90,7 +90,7 @@ test('the help scrolls, but not beyond its end', () => {
   expect(conversation(story)[1]).toBe(first);
 });
 
-test('leaving, redrawing and suspending work while the help is open', () => {
+test('the keys to quit, redraw and suspend work while the help is open', () => {
   const story = Story.online().press('f1', 'C-l', 'C-z', 'C-c', 'C-c');
   expect(story.effects()).toEqual([{ type: 'repaint' }, { type: 'suspend' }, { type: 'close' }]);
 });

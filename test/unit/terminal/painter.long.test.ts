@@ -1,4 +1,4 @@
-/** What a person sees: the view painted by neo-blessed on a terminal in memory. */
+/** Tests what the user sees: the view as neo-blessed paints it on an in-memory terminal. */
 
 import assert from 'node:assert/strict';
 import { notificationSequence, Painter, takesLinks } from '../../../src/terminal/painter';
@@ -248,7 +248,7 @@ test('a lost majority shows a white-on-red banner at the top', async () => {
   expect((await shown.screen.cells(1))[1]).toBe('R 7 1 134217728 0 0');
 });
 
-test('after any resize the screen is the same as if the terminal always had that size', async () => {
+test('after any resize, the screen is the same as if the terminal had always had that size', async () => {
   const shown = new Shown(evening({ columns: 80, rows: 24 }));
   await shown.lines();
   const sizes = [

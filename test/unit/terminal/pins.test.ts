@@ -13,7 +13,7 @@ const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type 
 const about = (event: string, target: number) => roomEvent({ event, position: 100, index: 3, target } as RoomEvent);
 const [second, third] = [message({ index: 2, text: 'the plan' }), message({ index: 3, text: 'other' })];
 
-test('the pin key toggles the selected message; without a selection, /pin takes the last message', () => {
+test('the pin key pins or unpins the selected message; without a selection, /pin pins the last message', () => {
   const story = Story.online().hear(second, third).press('C-up', 'C-up', 'M-p').enter('').hear(about('pin', 2));
   expect(screen(story)).toMatch(/the plan *\n.*pinned/);
   story.press('C-up', 'C-up', 'M-p').enter('').enter('/pin').hear(about('unpin', 2));

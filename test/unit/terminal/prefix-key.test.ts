@@ -12,14 +12,14 @@ const SEQUENCES: Readonly<Record<string, string>> = {
   ...{ F1: '\u001bOP', F2: '\u001bOQ', F3: '\u001bOR', F4: '\u001bOS' },
 };
 
-/** For each key of the help that needs Alt or is a function key: its bytes, and those of the keys that replace it. */
+/** For each Alt or function key in the help: its bytes, and the bytes of the keys that can be used instead. */
 const SHORTCUTS = Object.values(KEYS)
   .flat()
   .flatMap(([keys]) => keys.match(/Alt-[^ ,]+|F\d+/g) ?? [])
   .map((name): [string, string, string[]] => {
     if (name.startsWith('F')) return [name, SEQUENCES[name] ?? '', [CTRL_X, name.slice(1)]];
     const bytes = SEQUENCES[name.slice(4)] ?? name.slice(4).toLowerCase();
-    // Rooms have no numbers after Ctrl-X, so Ctrl-K finds them by name.
+    // Ctrl-X has no equivalent for Alt with a room's number, so Ctrl-K finds the room by name.
     return [name, `\u001b${bytes}`, bytes === '1' ? [...'\u000blobby\r'] : [CTRL_X, bytes]];
   });
 
@@ -43,8 +43,8 @@ function outcome(story: Story, sequences: readonly string[]): unknown {
   return [view(story.state, UNICODE_GLYPHS), effects];
 }
 
-test.each(SHORTCUTS)('what %s does can be done without Alt and function keys', (name, bytes, replacement) => {
-  // Ctrl-K would cut in a draft.
+test.each(SHORTCUTS)('the action of %s is also available without Alt and function keys', (name, bytes, replacement) => {
+  // Leave out the scenes with a draft, where Ctrl-K would cut text.
   for (const scene of name === 'Alt-1…9' ? SCENES.slice(0, 2) : SCENES)
     expect(outcome(scene(), replacement)).toEqual(outcome(scene(), [bytes]));
 });
@@ -52,11 +52,11 @@ test.each(SHORTCUTS)('what %s does can be done without Alt and function keys', (
 test.each([
   ['Ctrl-N', '\u000e', '\u001b[B'],
   ['Ctrl-P', '\u0010', '\u001b[A'],
-])('%s, which zellij takes, can be replaced by Ctrl-X and an arrow', (_, bytes, arrow) => {
+])('%s, which zellij intercepts, can be replaced by Ctrl-X and an arrow key', (_, bytes, arrow) => {
   expect(outcome(rooms(), [CTRL_X, arrow])).toEqual(outcome(rooms(), [bytes]));
 });
 
-test('Ctrl-X says what the next key does, and Esc cancels only that', () => {
+test('Ctrl-X shows what the next key will do, and Esc cancels only the Ctrl-X', () => {
   const story = rooms().press('C-up', 'C-x');
   expect(inputRows(story)[0]).toContain('acts as with Alt');
   expect(inputRows(story.press('escape').type('a'))).toEqual(['> a']);

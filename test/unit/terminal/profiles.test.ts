@@ -19,7 +19,7 @@ const UNSET = { title: '', timeZone: '', photo: '', guest: false, admin: false, 
 const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
 const NAMELESS: Profile = { ...UNSET, nick: 'other', person: 9, name: '', displayName: '' };
 
-/** A room with Bob and 2,000 others, whom the list of people shows before him. */
+/** A room with Bob and 2,000 other people, who all come before Bob in the member list. */
 function inLargeRoom() {
   const story = Story.online({ columns: 120, rows: 24 });
   const tasks: (() => void)[] = [];
@@ -86,7 +86,7 @@ test('with more people on screen than subscriptions, each gets a profile, and th
   expect(server.requests).toHaveLength(2);
 });
 
-test('an ambiguous name has the nick beside it, for programs and until the profile arrives', () => {
+test('an ambiguous display name is shown with its nick in events for programs, and on screen until the profile arrives', () => {
   const event = eventOf(wireMessage(1, 1, { details: '{"fullName":"Ann","ambiguous":true}', nickNow: 'rob' }));
   expect(event).toMatchObject({ displayName: 'Ann (@rob)' });
   expect(nameOf(undefined, event ?? '')).toBe('rob (Ann)');
@@ -125,7 +125,7 @@ test('/names shows the name, the title and the guest mark', () => {
   expect(screen()).toMatch(/> bob +guest · Bob Okafor · Auditor/);
 });
 
-test('an old message has the present nick of its author', () => {
+test("an old message shows its author's current nick", () => {
   const chatMessage = message({ nickNow: 'rob', index: 2 });
   expect(
     stripVTControlCharacters(view(Story.online().hear(chatMessage).state, UNICODE_GLYPHS).conversation.join()),
@@ -173,7 +173,7 @@ test.each([
   ],
   [{ guest: true }, ' Bob Okafor is a guest.'],
   [{ removed: true }, ' Bob Okafor is no longer in this chat.'],
-])('the input of a direct message to somebody with %j has a note', (fields, note) => {
+])('a direct conversation with a person whose profile has %j shows a note above the input', (fields, note) => {
   const { story, server, screen } = inLargeRoom();
   server.bob = { ...BOB, ...fields };
   story.enter('/msg bob');
@@ -193,7 +193,7 @@ test('a direct message keeps its name when a post to a removed person is refused
   expect(story.chat.current).toMatchObject({ name: '@bob', failed: [{ text: 'hello', author: 1 }] });
 });
 
-test('the input of a room names its guests, or says that it is archived', () => {
+test("a note above the input names the room's guests, or says that the room is archived", () => {
   const story = Story.online().hear(members([personRow('bob'), personRow('gus', { guest: true })]));
   const note = () => view(story.state, UNICODE_GLYPHS).input[0];
   expect(note()).toBe(' A guest can read this room: gus');

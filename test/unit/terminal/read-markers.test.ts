@@ -1,4 +1,4 @@
-/** How far a person has read is shared by all their windows. */
+/** Tests read markers, which all of a user's windows share. */
 
 import { idOf } from '../../../src/client/session/events';
 import { linkTo } from '../../../src/client/text/history-location';
@@ -76,7 +76,7 @@ describe('a room with 300 unread messages', () => {
   const counts = sidebar({ read: 100, messages: 400 }, { room: 'dev', messages: 9, ranges: [7, 10], replies: 1 });
   const opened = () => served(coming(['lobby', 'dev']).hear(counts));
 
-  test('opens at the first one, and is read page by page without a gap', () => {
+  test('opens at the first unread message, and is marked read page by page without a gap', () => {
     const story = opened();
     expect([rows(story)[0], shown(story)[0], story.room.highlighted]).toEqual([' -- new --', 101, undefined]);
     for (let read = 100; read < 400; served(story.press('pagedown'))) {
@@ -98,7 +98,7 @@ describe('a room with 300 unread messages', () => {
   });
 
   test.each(['on this device', 'on another device'])(
-    'stays marked as unread until the user returns to it, if it was marked %s',
+    'stays marked as unread until the user returns to it, if the user marked it %s',
     (where) => {
       const story = opened()
         .enter('/latest')
@@ -140,7 +140,7 @@ describe('a room with 300 unread messages', () => {
   });
 });
 
-test('the notice that the shown room was deleted is visible, and the next room stays unread', () => {
+test('when the shown room is deleted, a notice says so, and the next room stays unread', () => {
   const story = Story.online()
     .hear(message({ room: 'dev' }))
     .press('M-2');

@@ -1,6 +1,7 @@
 /**
- * What real terminals sent, read by read, for keys and buttons that xdotool pressed while the window's modes were set. The bytes are
- * decoded as Latin-1. Left out is what a terminal kept for itself, and Alt with a character in xterm behind tmux, which is a letter.
+ * The input that real terminals sent, one string per read, when xdotool pressed keys and buttons with the window's terminal modes set. The
+ * bytes are decoded as Latin-1. Keys that a terminal handles itself are left out. So is Alt with a character in xterm behind tmux, which
+ * arrives as an ordinary letter.
  */
 export const RECORDED: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'xterm 379': {

@@ -1,6 +1,6 @@
 /**
- * Snapshots of the screen in several sizes. Review `__snapshots__/screens.test.ts.snap` when it changes. A new
- * pane or state is one more story in stories.ts.
+ * Snapshots of the screen in several sizes. Review the file in `__snapshots__` when it changes. To cover a new pane or state, add a
+ * scenario ("story") to stories.ts.
  */
 
 import fc from 'fast-check';
@@ -55,7 +55,7 @@ test.each(Object.keys(STORIES))(
         expect(await shown.screen.allCells()).toEqual(await fresh.screen.allCells());
         disposeShown();
       }),
-      // The first run is the example: a terminal may report a resize after which its size is the same.
+      // The fixed example covers a terminal that reports a resize although its size has not changed.
       { numRuns: RUNS + 1, examples: [[[SIZES[0] as Size]]] },
     );
   },

@@ -57,7 +57,7 @@ describe('a message that comes while the pane is scrolled up', () => {
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 100 });
   });
 
-  test('stays unread after a look at another room or window', () => {
+  test('stays unread after the user looks at another room or window', () => {
     const story = scrolledUp().hear(...messages(61, 63));
     story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
     expect(room(story)).toMatchObject({ unread: 3, readThrough: 60 });
@@ -65,7 +65,7 @@ describe('a message that comes while the pane is scrolled up', () => {
     expect(room(story)).toMatchObject({ unread: 3, readThrough: 60, divider: 60 });
   });
 
-  test('is read when the person posts, because that shows the end', () => {
+  test('is marked read when the user posts, because posting scrolls to the end', () => {
     const story = scrolledUp()
       .hear(...messages(61, 63))
       .enter('hi');
@@ -74,7 +74,7 @@ describe('a message that comes while the pane is scrolled up', () => {
 });
 
 describe('the divider before new messages', () => {
-  test('is not before own messages', () => {
+  test("does not appear before the user's own messages", () => {
     const story = scrolledUp()
       .hear(...messages(61, 61))
       .press('pagedown', 'pagedown');
@@ -177,7 +177,7 @@ describe('a room whose join is confirmed late', () => {
   });
 });
 
-test('a new message in a full room does not cause a scan of all loaded messages', () => {
+test('a new message in a room at its limit of loaded messages does not cause a scan of all of them', () => {
   let looks = 0;
   const counted = (index: number) => {
     const chatMessage = message({ index });

@@ -27,7 +27,7 @@ function searching(): Story {
   return story.enter('/search tea');
 }
 
-test('search results show room, date and highlighted match; Enter jumps to one, and /search returns', () => {
+test('search results show room, date and highlighted match; Enter jumps to one, and /search returns to the list', () => {
   const story = searching();
   expect(queries(story)).toEqual([{ type: 'search', room: '', text: 'tea', before: 0, limit: 20 }]);
   story.answer('search', found([50, 30])).press('down');

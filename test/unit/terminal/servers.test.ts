@@ -1,4 +1,4 @@
-/** The servers on F2, and the alarms about the history. */
+/** Tests the cluster pane (F2), and the warnings about missing messages. */
 
 import type { ClusterEvent } from '../../../src/client/session/events';
 import { view } from '../../../src/terminal/screen';
@@ -58,7 +58,7 @@ test('the cluster pane stays open while the user writes, and does not cover the 
   expect(story.state.chat.covered).toBe(false);
 });
 
-test('the cluster pane marks an election, moved clients and a server that caught up, for a while', () => {
+test('the cluster pane briefly marks an election, clients that moved, and a server that caught up', () => {
   const changes = [
     { state: 'silent', clients: 0 },
     { state: 'leader', clients: 5, committed: 40, lag: 0 },
@@ -85,7 +85,7 @@ test('the cluster pane says so if the gateway of the demo has exited', () => {
   expect(rows.at(-1)).toMatch(/Ctrl-X 5 = F5$/);
 });
 
-test('at 80 columns the demo explains the leader and the rounds, or a candidate while there is one', () => {
+test("at 80 columns, the demo's legend explains the leader and rounds, or the candidate during an election", () => {
   const demo = { selected: '', faults: new Map(), counter: '', hint: 'a hint' };
   const legendOf = (report: ClusterEvent) => paneOf(open().hear(report).happen({ type: 'poll', time: TIME, demo }))[5];
   expect(legendOf(CLUSTER)).toMatch(/leader 3\.1: server 1 won election 3.*rounds: \w/);
@@ -93,7 +93,7 @@ test('at 80 columns the demo explains the leader and the rounds, or a candidate 
   expect(legendOf({ ...CLUSTER, leader: 0, servers })).toMatch(/candidate: \w.*rounds: \w/);
 });
 
-test('a server that has been silent since the answering one started is not shown as empty', () => {
+test('a server that has never reported to the answering server is shown with unknown rounds, not as empty', () => {
   const servers = CLUSTER.servers.map((one) => (one.id === 3 ? { ...one, committed: 0, lag: 40 } : one));
   expect(paneOf(open().hear({ ...CLUSTER, servers }))[3]).toMatch(/rounds unknown$/);
 });

@@ -37,7 +37,7 @@ function notifications(story: Story): readonly string[] {
 }
 
 describe('/set', () => {
-  test('takes effect once the file is written, or says what is wrong', () => {
+  test('takes effect once the settings file is written, or reports why it cannot', () => {
     const result = { ...DEFAULT_PREFERENCES, timestamps: 'off' as const };
     const story = Story.online().happen({ type: 'preference-set', key: 'timestamps', result, time: TIME });
     expect(lastNotice(story)).toBe('timestamps: off');
@@ -162,7 +162,7 @@ test('/clear keeps failed posts only, and PgUp loads the other messages again', 
 describe("the title of the terminal's window", () => {
   const title = (story: Story) => view(story.state, UNICODE_GLYPHS).windowTitle;
 
-  test('shows the room, and in how many rooms there are mentions', () => {
+  test('shows the current room, and the number of rooms with mentions', () => {
     const story = Story.online();
     expect(title(story)).toBe('#lobby - synod');
     story.hear(message({ room: '@bob', index: 1 }), message({ room: 'dev', text: '@alice', index: 1 }));

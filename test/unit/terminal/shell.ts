@@ -18,7 +18,7 @@ export class Shell {
   private readonly end: Promise<void>;
   private cursorIsShown = true;
   private title = '';
-  /** The modes of the keyboard that are on, which the headless terminal does not implement. */
+  /** The keyboard modes that are switched on. They are tracked here, because the headless terminal does not implement them. */
   private readonly keyModes: string[] = [];
   /** How often the terminal has switched between its normal and its alternate screen. */
   screenSwitches = 0;
@@ -133,7 +133,7 @@ export class Shell {
     this.pty.resize(columns, rows);
   }
 
-  /** The terminal goes away, as when its window is closed. */
+  /** Closes the pseudo-terminal, as when the user closes the terminal's window. */
   close(): void {
     this.pty.kill('SIGHUP');
   }

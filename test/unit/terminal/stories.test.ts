@@ -1,6 +1,6 @@
 /**
- * Snapshots of colours and styles: below each row is a mark for every cell that is not plain text. The
- * screens of screens.test.ts are text without colours.
+ * Snapshots of colours and styles. Below each row of the screen is a mark for every cell that is not plain text. The snapshots of
+ * screens.long.test.ts cover the text without colours.
  */
 
 import { disposeShown, Shown } from './shown';

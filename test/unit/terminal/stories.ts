@@ -71,7 +71,7 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   'timestamps off': (story) => evening(story).prefer({ timestamps: 'off' }),
 };
 
-/** F2, with these servers silent. */
+/** Opens the cluster pane (F2) with a report in which these servers do not respond. */
 function clusterOf(story: Story, silent: readonly number[]): Story {
   const servers = [1, 2, 3].map((id): ClusterEvent['servers'][number] => {
     const isSilent = silent.includes(id);
@@ -93,7 +93,7 @@ function clusterOf(story: Story, silent: readonly number[]): Story {
     .hear({ ...event, balancers: [{ name: 'balancer 1', isUp: true, isOwn: true }], id: 'cluster pane' });
 }
 
-/** Server 2 was lost. */
+/** An outage event for the loss of server 2. */
 export function outage(fields: Partial<OutageEvent>): OutageEvent {
   return { type: 'outage', reason: 'lost', from: 2, to: 3, afterMs: 420, lost: 0, resent: 0, doubled: 0, ...fields };
 }

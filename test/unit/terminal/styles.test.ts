@@ -1,4 +1,4 @@
-/** What colours and styles say, and that it is still said where a terminal drops them. */
+/** Tests the information that colours and styles convey, and that it survives on terminals without them. */
 import type { MessageEvent } from '../../../src/client/session/events';
 import { MAX_HIGHLIGHTED } from '../../../src/client/text/code';
 import { codeParts } from '../../../src/client/text/syntax';
@@ -49,20 +49,20 @@ test.each([
 );
 
 describe('without any style', () => {
-  test('struck words keep their tildes, also in the quotation above a reply', () => {
+  test('strikethrough text keeps its tildes, also in the quotation above a reply', () => {
     const story = hearing('on ~~next **Friday**~~ Monday');
     const shown = rows(story.hear(message({ text: 'ok', index: 3, target: 2 }))).join('\n');
     expect(shown).toMatch(/ on ~~next Friday~~ Monday\n.*┌ bob: on ~~next Friday~~ Monday/s);
   });
 
-  test('a muted room has a sign in the list', () => {
+  test('a muted room has a symbol in the room list', () => {
     const story = hearing('hi').hear(message({ room: 'dev', index: 1 }));
     story.change(changeCurrent(story.chat, (room) => ({ ...room, level: 'muted' })));
     expect(view(story.state, UNICODE_GLYPHS).rooms.map(bare).join()).toContain('#lobby ⊘');
   });
 });
 
-test('italics are underlined in GNU screen, which would reverse them', async () => {
+test('italics are underlined in GNU screen, which would otherwise show them in reverse video', async () => {
   const cell = await cellOf(painted(hearing('*really*'), { multiplexer: 'screen' }), 'really');
   expect([cell?.isItalic(), cell?.isUnderline()].map(Boolean)).toEqual([false, true]);
 });
@@ -72,7 +72,7 @@ test.each([
   [{ TERM: 'screen.xterm-256color' }, 'screen'],
   [{ TERM: 'tmux-256color' }, 'other'],
   [{ TERM: 'xterm-256color', ZELLIJ: '0' }, 'other'],
-])('the multiplexer of %j is %s', (environment, expected) => {
+])('the terminal multiplexer detected from the environment %j is %s', (environment, expected) => {
   expect(multiplexerOf(environment)).toBe(expected);
 });
 
@@ -108,7 +108,7 @@ describe.each(['dark', '16', 'none'] as const)('in the theme %s', (theme) => {
     return words;
   };
 
-  test('only the mention that is meant for the reader is reversed', async () => {
+  test('only a mention that is addressed to the user is shown in reverse video', async () => {
     expect(await loud('mention', true)).toEqual(['@alice']);
     expect(await loud('mention', false)).toEqual(['@ops']);
     expect(await loud('everyone', false)).toEqual(['@here']);
@@ -138,7 +138,7 @@ describe('composite emoji', () => {
             : 1) as 0 | 1 | 2;
       unicode.register({ version: 'odd', wcwidth, charProperties: (code) => wcwidth(code) << 1 || 3 });
       unicode.activeVersion = 'odd';
-      // One screen shows them all in turn, because only changed cells are drawn. No earlier Z may stay, and the last one moves.
+      // Use one screen for all emoji, because only changed cells are redrawn. No Z from an earlier one may be left behind.
       shown.paint();
       for (const [at, emoji] of EMOJI.filter((one) => one !== '👍').entries()) {
         shown.story = hearing(`${emoji}${emoji}${'x'.repeat(at)}Z`);
@@ -147,7 +147,7 @@ describe('composite emoji', () => {
     },
   );
 
-  test('a message and the input have all their parts, and Persian its non-joiner', async () => {
+  test('keep all their code points in messages and in the input, and Persian text keeps its zero-width non-joiner', async () => {
     for (const text of [...EMOJI, 'می\u200cروم']) {
       const lines = await painted(hearing(`a${text}`).happen({ type: 'paste', text: `b${text}` })).lines();
       expect(lines.join('\n')).toContain(`a${text}`);
@@ -155,7 +155,7 @@ describe('composite emoji', () => {
     }
   });
 
-  test('the parts are not joined behind a multiplexer, or if the terminal does not answer, as with mosh', async () => {
+  test('are not joined behind a multiplexer, or if the terminal does not answer the probe, as with mosh', async () => {
     const text = '👨‍👩‍👧 👍🏽 ❤️ 🇩🇪';
     const unanswered = Story.online().hear(message({ text, index: 2 }));
     for (const shown of [painted(hearing(text), { multiplexer: 'other' }), painted(unanswered)])
@@ -167,11 +167,11 @@ describe('in a terminal that reorders right-to-left text,', () => {
   const [NAME, TEXT] = ['مریم', 'سلام'];
   const rowWith = async (story: Story) => (await painted(story).lines()).find((line) => line.includes(TEXT));
 
-  test('a left-to-right blank keeps a name, its message and the list of people from changing places', async () => {
+  test('a left-to-right blank keeps a name, its message and the member list from swapping places', async () => {
     expect(await rowWith(hearing(TEXT, { fullName: NAME }))).toMatch(new RegExp(`${NAME}\u2800 +${TEXT} +\u2800│`));
   });
 
-  test('rows without such text have only spaces', async () => {
+  test('rows without right-to-left text use only ordinary spaces', async () => {
     expect((await painted(hearing('hello')).lines()).join()).not.toContain('\u2800');
   });
 });
@@ -198,14 +198,14 @@ describe('code blocks', () => {
     expect(shown).toContain(`${green}+new`);
   });
 
-  /** A real highlighter, and a function that waits for the end of its next turn. */
+  /** A real highlighter, and a function that waits until it has processed its next code block. */
   function highlighter(limitMs: number) {
     let done = () => {};
     const code = new Highlighter(() => done(), limitMs);
     return { code, turn: () => new Promise<void>((resolve) => (done = resolve)) };
   }
 
-  test('a long message is drawn plain at first, and highlighted after the turn of its block', async () => {
+  test('a long block is drawn plain at first, and highlighted once the highlighter has processed it', async () => {
     const { code, turn } = highlighter(60_000);
     const story = hearing(fenced('js', `const a = '${'x'.repeat(300)}';`));
     story.state = { ...story.state, code };
@@ -214,7 +214,7 @@ describe('code blocks', () => {
     expect(styled(story)).toContain(`${purple}const`);
   });
 
-  test('a block that takes too long is given up for good', async () => {
+  test('a block that takes too long to highlight stays plain, and is not tried again', async () => {
     const { code, turn } = highlighter(1);
     const hostile = 'a '.repeat(2500);
     code.partsOf(hostile, 'csharp');
@@ -226,7 +226,7 @@ describe('code blocks', () => {
   test.each([
     [MAX_HIGHLIGHTED, true],
     [MAX_HIGHLIGHTED + 1, false],
-  ])('a block of %i characters gets a turn: %s', async (length, isBusy) => {
+  ])('whether a block of %i characters is highlighted at all: %s', async (length, isBusy) => {
     const { code, turn } = highlighter(60_000);
     code.partsOf(' '.repeat(length), 'diff');
     expect(code).toHaveProperty('isBusy', isBusy);

@@ -1,4 +1,4 @@
-/** The window on a real terminal: however it ends, the terminal is as it was before. */
+/** Tests the window on a real pseudo-terminal: however the window exits, the terminal must be left as it was before. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Shell } from './shell';
 
 const PROGRAM = `'${process.execPath}' '${path.join(__dirname, 'window-program.js')}'`;
-/** Prints the exit status and terminal modes. The sum keeps the echoed command from matching the end marker. */
+/** A shell command that prints the exit status and terminal modes. Its end marker is computed, so its echo cannot match the marker. */
 const AFTER = `; echo "status $?"; stty -a | grep -Eo -- '-?(icanon|echo|isig|icrnl)( |$)' | tr -d '\\n'; echo end$((40 + 2))`;
 const COOKED = /icrnl (?:icanon isig|isig icanon) echo end42/;
 
@@ -140,7 +140,7 @@ test('Ctrl-Z returns to the shell, and fg to the window', async () => {
     await shell.until(/> kept draft/, true);
     expect(shell.state).toMatchObject({ focus: true, title: '#lobby - synod' });
     shell.write('.');
-    // Each key counts once, also after coming back twice.
+    // Each key press must count only once, even after the second resume.
     await shell.until(new RegExp(`^> kept draft\\.{${round}}$`, 'm'), true);
   }
   shell.write('\u0015/quit\r');
@@ -172,7 +172,7 @@ test("back in the foreground, the window uses the terminal's new size", async ()
   await shell.until(/^> draftx$/m, true);
 });
 
-test('after another process stopped and continued it, the window is drawn again in the new size', async () => {
+test('after another process sends SIGSTOP and SIGCONT, the window is redrawn in the new size', async () => {
   const [shell, pid] = await started();
   shell.write('draft');
   await shell.until(/> draft/, true);
@@ -248,7 +248,7 @@ printf '%s\\n' "$answer" >> "$1"
     return [shell, pid];
   }
 
-  test('the draft is edited there, and messages that came meanwhile are shown', async () => {
+  test('the draft can be edited, and messages that arrived meanwhile are shown afterwards', async () => {
     const [shell, pid] = await editing();
     process.kill(pid, 'SIGUSR2');
     shell.write('from elsewhere\r');
@@ -298,7 +298,7 @@ printf '%s\\n' "$answer" >> "$1"
     await shell.until(/ended with[\s│┊]+SIGINT[\s\S]*^> a draft$/m, true);
   });
 
-  test('Ctrl-Z stops both, and fg returns to the editor', async () => {
+  test('Ctrl-Z suspends the editor and the chat, and fg returns to the editor', async () => {
     const [shell] = await editing();
     shell.write('\u001a');
     await shell.until(/Stopped[\s\S]*end42\s+prompt\$$/m, false);
@@ -382,7 +382,7 @@ test.each([
   ['in GNU screen', false, { STY: '1.pts-0.host' }],
   ['over ssh from GNU screen', false, { TERM: 'screen', TMUX: '' }],
   ['in a tmux that imitates screen', true, { TERM: 'screen-256color', TMUX: '/tmp/tmux' }],
-])('%s, mouse reports are on: %s, because GNU screen would then hold back Esc', async (_, mouse, environment) => {
+])('%s, mouse reporting is %s, because with it GNU screen would delay Esc', async (_, mouse, environment) => {
   const [shell] = await started('', environment);
   expect(shell.state).toMatchObject({ mouse, paste: true });
 });

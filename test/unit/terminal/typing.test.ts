@@ -37,7 +37,7 @@ function two(): Story {
   return story;
 }
 
-test('a text that is too long stays in the draft, and the window says how much too long it is', () => {
+test('a message that is too long stays in the draft, and the window says by how much it exceeds the limit', () => {
   const story = Story.online();
   story.change({ maxTextBytes: 10 });
   story.effects();
@@ -75,7 +75,7 @@ describe('a paste', () => {
 });
 
 describe('a draft', () => {
-  test('marks its room in the list while another one is shown', () => {
+  test('marks its room in the room list while another room is shown', () => {
     const story = two().type('x');
     expect(rooms(story)).toEqual(['1 #lobby', '2 #dev']);
     story.press('M-2').hear(message({ index: 2 }));
@@ -91,7 +91,7 @@ describe('a draft', () => {
     expect(lastNotice(two().enter('/leave'))).toBe('');
   });
 
-  test('that was typed in no room moves to the next one that is joined', () => {
+  test('that was typed while no room was open moves to the next room that is joined', () => {
     const story = Story.online();
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
     story.enter('/join dev').type('already');
@@ -135,7 +135,7 @@ describe('an external editor', () => {
     expect(input(story.press('escape'))).toEqual(['> draft']);
   });
 
-  test('leaves its text for Ctrl-Y when the room was closed meanwhile', () => {
+  test('keeps the edited text available to Ctrl-Y if the room was closed meanwhile', () => {
     const story = composing();
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 })).press('M-1');
     story.happen({ ...composed, text: 'written' });

@@ -38,7 +38,7 @@ function indexIn(row: string): number {
 class Reader {
   readonly story = Story.online({ columns: 80, rows: 14 });
   readonly said: Record<RoomName, MessageEvent[]> = { lobby: [], dev: [] };
-  /** Of each room, the last message that was on the screen. */
+  /** For each room, the last message that was on screen. */
   readonly met: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
   /** The expected position of each room's divider, if any. */
   readonly mark: Record<RoomName, number | undefined> = { lobby: undefined, dev: undefined };
@@ -47,7 +47,7 @@ class Reader {
   private positions = 1;
   /** Whether the last response made the window jump to a message. */
   isGoing = false;
-  /** A message came to the room on screen while nothing was unread there. */
+  /** Whether a message arrived in the visible room while nothing was unread there. */
   private seesArrival = false;
   /** The read markers that the servers have. */
   readonly stored: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
@@ -79,7 +79,7 @@ class Reader {
   say(room: RoomName, nick: string): void {
     const index = this.said[room].length + 1;
     const session = nick === 'alice' ? OWN : OTHER;
-    // Some messages have two rows, of which the second one tells which message it is.
+    // Some messages take two rows, and only the second row identifies the message.
     const text = `${index % 3 === 0 ? 'two rows\n' : ''}line ${index}`;
     this.said[room].push(message({ room, index, nick, session, text, position: this.next() }));
   }
@@ -222,7 +222,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
     );
     reader.stored[room] = Math.max(reader.stored[room], index);
     reader.story.hear(sidebar({ room, read: reader.stored[room] }));
-    // A row makes the window repeat a marker that the servers lack.
+    // A sidebar row makes the window resend a read marker that the servers do not have.
     reader.told[room] = reader.stored[room];
     reader.met[room] = Math.max(reader.met[room], index);
     return;
@@ -329,7 +329,7 @@ describe('the divider before new messages', () => {
   const joining = (index: number, position = index) => roomEvent({ nick: 'alice', session: OWN, index, position });
   const marked = (story: Story) => markIn(story, story.current);
 
-  /** A window of somebody who had read up to a message; nothing is known of the room yet. */
+  /** A window whose user had read up to this message. Nothing of the room is loaded yet. */
   function coming(index: number): Story {
     const story = new Story().hear({
       type: 'welcome',
@@ -393,7 +393,7 @@ describe('the divider before new messages', () => {
     expect(marked(story)).toEqual([91]);
   });
 
-  test('is gone when the person comes back and nothing new came', () => {
+  test('is gone when the user returns to the room and nothing new has arrived', () => {
     const story = Story.online().happen({ type: 'focus', focused: false });
     story.hear(...messages(2, 3)).happen({ type: 'focus', focused: true });
     expect(marked(story)).toEqual([2]);

@@ -131,7 +131,7 @@ describe('the input', () => {
     expect(shownOf(story.press('end').type('34567890').state).cursor).toEqual({ row: 1, column: 19 });
   });
 
-  test('has at most eight rows and a third of the window, the row with the cursor always among them', () => {
+  test("has at most eight rows and a third of the window's height, and always shows the cursor's row", () => {
     const story = Story.online({ columns: 80, rows: 40 }).happen({ type: 'paste', time: TIME, text: 'a\nb\nc' });
     story
       .happen({ type: 'paste', time: TIME, text: '\nd\ne\nf' })
@@ -162,7 +162,7 @@ describe('the input', () => {
 });
 
 describe('the status line', () => {
-  test('names Alt-K in a draft and in an edit, where Ctrl-K would cut text', () => {
+  test('suggests Alt-K instead of Ctrl-K in a draft or an edit, where Ctrl-K would cut text', () => {
     const edit = Story.online()
       .hear(message({ index: 2, nick: 'alice', session: OWN }))
       .press('up');
@@ -189,7 +189,7 @@ describe('the status line', () => {
     expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby     F1 help');
   });
 
-  test('has the numbers of unlisted rooms with unread messages, those with mentions first', () => {
+  test('lists the numbers of hidden rooms with unread messages, those with mentions first', () => {
     const story = Story.online({ columns: 40, rows: 12 });
     for (const name of ['dev', 'ops']) story.hear(roomEvent({ room: name, nick: 'alice', session: OWN, index: 0 }));
     story.press('M-1').hear(message({ room: 'dev', index: 1 }), message({ room: 'ops', index: 1, text: '@alice?' }));
@@ -429,7 +429,7 @@ describe('the panes', () => {
     ]);
   });
 
-  test('long lists are cut, with the current room in sight and the number of hidden people', () => {
+  test('long lists are truncated, but keep the current room visible and count the hidden people', () => {
     const story = Story.online({ columns: 110, rows: 8 });
     for (let index = 2; index < 12; index += 1) {
       story.hear(roomEvent({ nick: `n${index}`, index }));
@@ -473,7 +473,7 @@ test('a date heading precedes the first message of each day, unless that is toda
 });
 
 describe('scrolling', () => {
-  /** 60 messages of up to four rows each, of which ten rows are in sight. */
+  /** 60 messages of up to four rows each, in a pane that shows ten rows. */
   function long(): Story {
     const story = Story.online({ columns: 40, rows: 13 });
     for (let index = 2; index <= 60; index += 1) {
@@ -533,7 +533,7 @@ describe('scrolling', () => {
     expect(shownOf(story.type('!').state).input).toEqual(['> draft!']);
   });
 
-  test('does not move when messages come, below or above', () => {
+  test('keeps its position when messages are added below or above', () => {
     const story = long().press('pageup', 'pageup');
     const before = inSight(story).slice(0, 9);
     story.hear(message({ text: 'new '.repeat(50), index: 61 }), message({ text: 'newer', index: 62 }));

@@ -26,7 +26,7 @@ process.stdout.on('error', (error) => {
 const [nick, room, server] = ['alice', 'lobby', 1];
 
 function connect(onEvent) {
-  // Stands for the echo of a focus report that arrives before the terminal is in raw mode.
+  // Simulates the echo of a focus report that arrives before the terminal is in raw mode.
   if (manner === 'echoes') process.stdout.write('^[[I');
   let position = 0;
   const say = (text, seq, by = session) => {

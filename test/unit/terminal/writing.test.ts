@@ -32,7 +32,7 @@ describe('editing', () => {
     story.hear({ type: 'error', code: 'silenced', message: 'no', id: String(story.chat.posts) });
 
   test.each(['new', '/quit', '//x', 's/a/b/', '#2 x', '  indented'])(
-    'Up, Ctrl-U and "%s" replaces the text',
+    'Up, Ctrl-U and typing "%s" replaces the message\'s text literally',
     (text) => {
       const story = inLobby().press('up', 'C-u').type(text);
       expect(input(story)).toEqual(editing(text));
@@ -42,7 +42,7 @@ describe('editing', () => {
     },
   );
 
-  test.each(['escape', 'return'])('%s brings back the draft with its cursor', (key) => {
+  test.each(['escape', 'return'])('leaving an edit with %s restores the draft and its cursor', (key) => {
     expect(input(inLobby().type('ac').press('left', 'M-e').type('!').press(key).type('b'))).toEqual(['> abc']);
   });
 
@@ -62,7 +62,7 @@ describe('editing', () => {
     expect(typed(inLobby().press('C-up', 'C-up', 'M-e'))).toBe('>');
   });
 
-  test('an edit waits in its room or thread, and Esc leaves the thread open', () => {
+  test('an unfinished edit stays in its room or thread while another is shown, and Esc cancels it but keeps the thread open', () => {
     const story = inLobby().press('up').type('!');
     expect(input(story.press('M-2'))).toEqual(['>']);
     expect(input(story.press('M-1'))).toEqual(editing('old!'));
@@ -78,7 +78,7 @@ describe('editing', () => {
     expect([sent(story), draftsToSave(story.state)]).toEqual([[], []]);
   });
 
-  test('an unfinished edit is saved as a command, but never in place of a draft', () => {
+  test('an unfinished edit is saved as an /edit command, unless the room already has a draft', () => {
     expect(draftsToSave(inLobby().press('up').type('!').state)).toMatchObject([{ text: '/edit #3 old!' }]);
     expect(draftsToSave(inLobby().type('draft').press('M-e').type('!').state)).toMatchObject([{ text: 'draft' }]);
   });
@@ -111,7 +111,7 @@ describe('editing', () => {
     expect(typed(story.press('C-y'))).toBe('> old!');
   });
 
-  test('the text of a deleted message leaves an edit that has not changed it', () => {
+  test('deleting a message also clears its text from an edit that has not changed it yet', () => {
     const deletion = roomEvent({ event: 'delete', position: 100, index: 3, target: 3 } as RoomEvent);
     expect(typed(inLobby().press('up').hear(deletion))).toBe('>');
   });
@@ -120,11 +120,11 @@ describe('editing', () => {
     expect(input(inLobby().enter('typo').press('up'))).toEqual([expect.stringContaining('still being sent'), '>']);
   });
 
-  test('a question about @channel is asked again after a visit to another room', () => {
+  test('the @channel confirmation is asked again after the user visits another room', () => {
     expect(sent(inLobby().hear(CROWD).enter('@channel hi').press('M-2', 'M-1', 'return'))).toEqual([]);
   });
 
-  test('one Esc cancels an edit together with its question', () => {
+  test('one Esc cancels an edit together with its @channel confirmation', () => {
     const story = inLobby().hear(CROWD).press('up').enter(' @channel').press('escape');
     expect([input(story), story.chat.confirmation]).toEqual([['>'], undefined]);
   });
@@ -143,7 +143,7 @@ describe('suggestions', () => {
     ['see #d', /^ #dev/, '> see #dev'],
     [':tad', /:tada:/, '> 🎉'],
     ['/uplo', /upload a file/, '> /upload'],
-  ])('"%s" shows one, which Tab takes and Esc hides', (text, row, completed) => {
+  ])('typing "%s" shows a suggestion, which Tab accepts and Esc hides', (text, row, completed) => {
     const story = inLobby().type(text);
     expect(rows(story)).toContainEqual(expect.stringMatching(row));
     expect(typed(story.press('tab'))).toBe(completed);
@@ -151,18 +151,18 @@ describe('suggestions', () => {
   });
 
   test.each([':)', ':-p', 'at 10:10', '/usr/b', 'a@b', 'bo', '`x @b', '```\n@b', '/upload @b'])(
-    '%j shows none',
+    'typing %j shows no suggestion',
     (text) => {
       const story = inLobby().happen({ type: 'paste', text: text.slice(0, -1), time: TIME });
       expect(rows(story.type(text.slice(-1)))).toEqual(rows(inLobby()));
     },
   );
 
-  test('a paste shows none', () => {
+  test('pasting shows no suggestion', () => {
     expect(rows(inLobby().happen({ type: 'paste', text: '@b', time: TIME }))).toEqual(rows(inLobby()));
   });
 
-  test('Enter sends what was typed, but after an arrow key only takes the suggestion', () => {
+  test('Enter sends the typed text, but after an arrow key it only accepts the suggestion', () => {
     expect(sent(inLobby().enter('hi @b'))).toMatchObject([{ text: 'hi @b' }]);
     const story = inLobby().type('hi @b').press('down', 'down', 'return');
     expect(sent(story)).toEqual([]);
@@ -209,7 +209,7 @@ describe('/upload', () => {
     expect(story.press('return').effects()).toMatchObject([{ type: 'upload' }]);
   });
 
-  test('a listing marks folders, is bounded, and omits hidden files and names with control characters', async () => {
+  test('a folder listing marks subfolders, is limited in size, and omits hidden files and names with control characters', async () => {
     expect(await listFiles(folder, '')).toEqual(["it's a.txt", 'link/', 'my files/']);
     expect(await listFiles(folder, '.')).toEqual(['.hidden']);
     expect(await listFiles(`${folder}link/`, '')).toHaveLength(100);

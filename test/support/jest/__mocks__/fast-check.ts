@@ -1,4 +1,4 @@
-/** Jest gives this to tests that import `fast-check`: the real package, called with the seed and the number of cases of `seeds.ts`. */
+/** Jest substitutes this for `fast-check`. It wraps the real package to use the seed and the number of cases from `seeds.ts`. */
 import type fc from 'fast-check';
 import { SEED, TIMES } from '../../seeds';
 
@@ -10,7 +10,7 @@ const assert = ((property: fc.IRawProperty<unknown>, parameters: fc.Parameters<u
 
 const SURROGATES = { first: 0xd800, count: 0x800 };
 
-/** The same as the unit `binary`, for which fast-check builds a table of a million entries in each test file. */
+/** Equivalent to fast-check's string unit `binary`, but without the table of a million entries that it builds in each test file. */
 const codePoint = real.nat(0x10ffff - SURROGATES.count).map(
   (place) => String.fromCodePoint(place < SURROGATES.first ? place : place + SURROGATES.count),
   (text) => {

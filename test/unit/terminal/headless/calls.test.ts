@@ -11,7 +11,7 @@ afterEach(() => jest.useRealTimers());
 test.each([
   [true, 2],
   [false, 0],
-])('--plain repeats a call until it ends; in a pause, with the setting %s, it rings %i times', (on, rings) => {
+])('--plain repeats a page until it ends; with notifications paused and "allow urgent" set to %s, it rings %i times', (on, rings) => {
   const reader = { write: jest.fn(), ring: jest.fn(), isSilenced: () => true };
   const calls = new Calls({ subscribe: () => {} }, reader);
   calls.take(news('urgent-setting', [{ on }]));

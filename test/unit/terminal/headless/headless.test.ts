@@ -16,16 +16,16 @@ interface Ended {
   readonly complaints: readonly string[];
 }
 
-// No timeout expires unless a test lets time pass. The model answers by setImmediate.
+// No timeout expires unless a test advances the clock. The model cluster answers through setImmediate, which stays real.
 beforeEach(() => jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] }));
 afterEach(() => jest.useRealTimers());
 
-/** Gives the client and the model enough turns of the event loop for all that needs no timer. */
+/** Runs the event loop until the client and the model have done everything that needs no timer. */
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 50; turn += 1) await new Promise(setImmediate);
 }
 
-/** Lets time pass until the condition holds, but only while there is nothing else to do. */
+/** Advances the clock until the condition holds, but only while nothing else is left to do. */
 async function until(holds: () => boolean): Promise<void> {
   for (await settle(); !holds(); await settle()) jest.advanceTimersByTime(50);
 }
@@ -368,7 +368,7 @@ describe('when writing to standard output fails', () => {
 });
 
 test.each([0, 2])(
-  'with a history of %d, a post that is confirmed before the log is read is printed',
+  'with a history of %d messages, a post that is confirmed before the log has been read is still printed',
   async (history) => {
     const model = new ModelTransport(2);
     await run('first\nsecond\n', {}, model);

@@ -4,7 +4,7 @@ import { Output } from '../../../../src/terminal/headless/streams';
 beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick'] }));
 afterEach(() => jest.useRealTimers());
 
-/** Ends an output with one line that nobody has read, and lets a minute pass. */
+/** Closes an output stream while one line is still unread, and advances the clock by a minute. */
 async function endUnread(isInterrupted: boolean) {
   const stream = new PassThrough({ readableHighWaterMark: 1 });
   const output = new Output(stream, () => {});
@@ -22,6 +22,6 @@ test('the output ends only when a slow reader has taken its last line', async ()
   await ended;
 });
 
-test('after a signal, the output ends although nobody reads', async () => {
+test('after a signal, the output is closed even if nobody reads it', async () => {
   expect((await endUnread(true)).onEnded).toHaveBeenCalled();
 });
