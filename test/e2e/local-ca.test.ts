@@ -70,11 +70,15 @@ testWith(
   },
 );
 
-testWith(['openssl'], "the root stays the same when a host leaves, or one below the chat's name is added", async () => {
-  const root = rootFor('chat.corp.internal', 'a.corp.internal', '10.0.0.2', 'fd00::3');
-  expect(rootFor('d.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
-  expect(print).not.toHaveBeenCalled();
-});
+testWith(
+  ['openssl'],
+  'the root certificate stays the same when a host is removed, or a subdomain of the chat is added as a host',
+  async () => {
+    const root = rootFor('chat.corp.internal', 'a.corp.internal', '10.0.0.2', 'fd00::3');
+    expect(rootFor('d.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
+    expect(print).not.toHaveBeenCalled();
+  },
+);
 
 /** Signs a certificate with the root's key, as an attacker on a host could. @returns whether the certificate is valid */
 function isValid(altName: string): boolean {
@@ -85,7 +89,7 @@ function isValid(altName: string): boolean {
   return attempt(() => openssl('verify -purpose sslserver -CAfile root.crt site.crt')) !== undefined;
 }
 
-testWith(['openssl'], "the root's key cannot sign for a name or an IP address that is not the chat's", async () => {
+testWith(['openssl'], "the local CA's key cannot sign for a name or an IP address that is not the chat's", async () => {
   const others = ['DNS:bank.example', 'DNS:git.corp.internal', 'IP:10.0.0.9', 'IP:fd00::9'];
   rootFor('chat.corp.internal');
   expect(['DNS:chat.corp.internal', ...others].filter(isValid)).toEqual(['DNS:chat.corp.internal']);
@@ -93,10 +97,14 @@ testWith(['openssl'], "the root's key cannot sign for a name or an IP address th
   expect(['IP:10.0.0.2', 'IP:fd00::3', ...others].filter(isValid)).toEqual(['IP:10.0.0.2', 'IP:fd00::3']);
 });
 
-testWith(['openssl'], 'a name without a dot permits no name below it, until a host has one', async () => {
-  const names = ['DNS:chat', 'DNS:a.chat'];
-  rootFor('chat');
-  expect(names.filter(isValid)).toEqual(['DNS:chat']);
-  rootFor('chat', 'a.chat');
-  expect(names.filter(isValid)).toEqual(names);
-});
+testWith(
+  ['openssl'],
+  'a local CA for a name without a dot permits no subdomain of it, unless a host has such a name',
+  async () => {
+    const names = ['DNS:chat', 'DNS:a.chat'];
+    rootFor('chat');
+    expect(names.filter(isValid)).toEqual(['DNS:chat']);
+    rootFor('chat', 'a.chat');
+    expect(names.filter(isValid)).toEqual(names);
+  },
+);

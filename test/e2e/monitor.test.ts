@@ -111,6 +111,6 @@ test('with --log json every line is JSON, including a fatal error', async () => 
   }
 });
 
-testWith(['promtool'], 'each alert fires when it should, and not before', async () => {
+testWith(['promtool'], 'each shipped Prometheus alert fires when it should, and not earlier', async () => {
   execFileSync('promtool', ['test', 'rules', path.join(__dirname, '../unit/tools/monitor/alerts.yml')]);
 });

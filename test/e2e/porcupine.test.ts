@@ -49,7 +49,9 @@ function statusOf(history: readonly object[], what = 'posts'): number | null {
     expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1),
   );
 
-  test.each(['posts', 'locks'])('the Porcupine checker refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
+  test.each(['posts', 'locks'])('the Porcupine checker refuses an empty history of %s', (what) =>
+    expect(statusOf([], what)).toBe(2),
+  );
 
   test("Porcupine and our own checker both accept an hour's history, and reject it with two messages swapped", () => {
     const verdicts = (history: History) => [statusOf(history), violationsOf(history).length];

@@ -101,7 +101,7 @@ testWith(
   },
 );
 
-testWith(['apprise'], 'apprise posts once through a killed leader', async () => {
+testWith(['apprise'], 'apprise posts exactly once although the leader is killed', async () => {
   const gate = await openGate();
   const { leader } = await cluster.untilServing();
   // On a busy machine, the sender's default timeout of 4 s may be too short.

@@ -128,7 +128,7 @@ describe('missing messages', () => {
   const MISSING = { type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 } as const;
   const statusOf = (story: Story) => bare([shown(story).status])[0]?.trimEnd();
 
-  test('raise an alarm, and the window is not "up to date" until they are loaded', () => {
+  test('raise a red warning banner, and the window is not "up to date" until they are loaded', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }), MISSING);
     expect(bare(shown(story).banner)[0]).toMatch(
@@ -143,7 +143,7 @@ describe('missing messages', () => {
     expect(statusOf(story)).toMatch(/\| up to date +Ctrl-K go to \| F1 help$/);
   });
 
-  test('raise no alarm if they were deleted', () => {
+  test('raise no warning if they were deleted', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }));
     story.answer('gap', { type: 'history', room: 'lobby', messages: [], more: false });

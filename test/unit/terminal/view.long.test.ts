@@ -258,7 +258,7 @@ describe('the connection banner', () => {
     expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby +Ctrl-K go to \| F1 help$/);
   });
 
-  test('is a plain notice during the first connection, and becomes an alarm when that takes too long', () => {
+  test('is a plain notice during the first connection, and turns red when that takes too long', () => {
     const { model } = openWindow({ nick: 'alice', room: 'lobby', greeting: [] }, { columns: 80, rows: 24 }, TIME);
     const at = (time: number) => update(model, { type: 'tick' }, time).model;
     expect(
@@ -270,7 +270,7 @@ describe('the connection banner', () => {
     expect(shownOf(at(TIME + 5000)).banner[0]).toContain(`${RED} Cannot connect: looking for the cluster`);
   });
 
-  test('says that the cluster is starting; a later connection problem is an alarm', () => {
+  test('says that the cluster is starting, but turns red for a later connection problem', () => {
     const how = { nick: 'alice', room: 'lobby', greeting: [], startsCluster: true };
     const story = Story.online();
     story.state = openWindow(how, { columns: 80, rows: 24 }, TIME).model;
