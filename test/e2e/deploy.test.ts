@@ -151,7 +151,7 @@ test('an SSH user that was given to init or deploy is used with sudo, also in la
   ]);
 });
 
-testWith(['openssl'], "a deploy gives every host the root of the local CA, outside the service's folder", async () => {
+testWith(['openssl'], "a deploy gives every host the local CA's root, outside the service's folder", async () => {
   await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('local')]);
   const { status, log } = deploy('', 'local', 'a.example.org', 'c.example.org');
   expect([status, statSync(at('local/tls/root.key')).mode & 0o777]).toEqual([0, 0o600]);
@@ -160,23 +160,19 @@ testWith(['openssl'], "a deploy gives every host the root of the local CA, outsi
   expect(readFileSync(at('local/tls/root.cnf'), 'utf8')).toContain('DNS:b.example.org');
 });
 
-testWith(
-  ['openssl'],
-  "a deploy refuses a host whose Caddy has a different local CA than the operator's folder",
-  async () => {
-    await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('lost')]);
-    // The checks of the CA really run, against a folder on this machine.
-    const checks = `echo "$script" | grep authorities/local | sed 's,/var/lib/caddy[a-z/.]*/local,${at('ca')},g' | sh`;
-    const refusal = () => deploy(`*boot_id*) ${checks} && echo $host;;`, 'lost').stderr;
-    expect(refusal()).toBe('');
-    renameSync(at('lost/tls'), at('ca'));
-    expect(refusal()).toContain('has a local CA whose key is not here');
-    cpSync(at('ca/root.key'), at('lost/tls/root.key'));
-    expect(refusal()).toBe('');
-    spawnSync('openssl', 'req -x509 -key root.key -subj /CN=Caddy -out root.crt'.split(' '), { cwd: at('ca') });
-    expect(refusal()).toContain('its Caddy has a local CA of its own');
-  },
-);
+testWith(['openssl'], "a deploy refuses a host whose Caddy has another local CA than the operator's", async () => {
+  await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('lost')]);
+  // The checks of the CA really run, against a folder on this machine.
+  const checks = `echo "$script" | grep authorities/local | sed 's,/var/lib/caddy[a-z/.]*/local,${at('ca')},g' | sh`;
+  const refusal = () => deploy(`*boot_id*) ${checks} && echo $host;;`, 'lost').stderr;
+  expect(refusal()).toBe('');
+  renameSync(at('lost/tls'), at('ca'));
+  expect(refusal()).toContain('has a local CA whose key is not here');
+  cpSync(at('ca/root.key'), at('lost/tls/root.key'));
+  expect(refusal()).toBe('');
+  spawnSync('openssl', 'req -x509 -key root.key -subj /CN=Caddy -out root.crt'.split(' '), { cwd: at('ca') });
+  expect(refusal()).toContain('its Caddy has a local CA of its own');
+});
 
 testWith(
   ['openssl'],

@@ -285,37 +285,34 @@ testPage(
   { showsNotifications: true },
 );
 
-testPage(
-  'editing a status keeps its end time, and an admin can delete a message without being a moderator',
-  async () => {
-    const ann = cluster.client('ann');
-    await ann.joined();
-    const olga = await enter(await invite('olga'));
-    for (const [time, end] of [
-      ['', '2099)'],
-      ['14:30', '2099, 2:30 PM)'],
-    ] as const) {
-      await openSettings(olga, 'Set a status');
-      await olga.getByLabel('Last day').fill('2099-03-01');
-      await olga.getByLabel('Time (optional)').fill(time);
-      await submit(olga, 'Your status', 'Away');
-      await says(olga, `Away (until Sunday, March 1, ${end}`);
-      await close(olga);
-      await openSettings(olga, 'Set a status');
-      await submit(olga, 'Your status', 'Sailing');
-      await says(olga, `Sailing (until Sunday, March 1, ${end}`);
-      await close(olga);
-    }
+testPage('editing a status keeps its end time, and an admin deletes a message without being a moderator', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const olga = await enter(await invite('olga'));
+  for (const [time, end] of [
+    ['', '2099)'],
+    ['14:30', '2099, 2:30 PM)'],
+  ] as const) {
+    await openSettings(olga, 'Set a status');
+    await olga.getByLabel('Last day').fill('2099-03-01');
+    await olga.getByLabel('Time (optional)').fill(time);
+    await submit(olga, 'Your status', 'Away');
+    await says(olga, `Away (until Sunday, March 1, ${end}`);
+    await close(olga);
+    await openSettings(olga, 'Set a status');
+    await submit(olga, 'Your status', 'Sailing');
+    await says(olga, `Sailing (until Sunday, March 1, ${end}`);
+    await close(olga);
+  }
 
-    await ann.command('/people role olga admin');
-    await sees(olga, 'Administration', 'nav');
-    ann.post('1', 'spam');
-    await openMenu(olga.locator('.message', { hasText: 'spam' }));
-    await press(olga, 'Delete');
-    await press(olga.locator('.prompt'), 'Delete');
-    await olga.locator('.message', { hasText: 'spam' }).waitFor({ state: 'detached' });
-  },
-);
+  await ann.command('/people role olga admin');
+  await sees(olga, 'Administration', 'nav');
+  ann.post('1', 'spam');
+  await openMenu(olga.locator('.message', { hasText: 'spam' }));
+  await press(olga, 'Delete');
+  await press(olga.locator('.prompt'), 'Delete');
+  await olga.locator('.message', { hasText: 'spam' }).waitFor({ state: 'detached' });
+});
 
 testPage(
   "a new token raises a security notice on the user's other device until it is read; a new webhook is only listed",

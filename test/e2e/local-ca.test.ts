@@ -70,15 +70,11 @@ testWith(
   },
 );
 
-testWith(
-  ['openssl'],
-  'the root certificate stays the same when a host is removed, or a subdomain of the chat is added as a host',
-  async () => {
-    const root = rootFor('chat.corp.internal', 'a.corp.internal', '10.0.0.2', 'fd00::3');
-    expect(rootFor('d.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
-    expect(print).not.toHaveBeenCalled();
-  },
-);
+testWith(['openssl'], "the CA's root is kept when a host leaves, or one below the chat's name is added", async () => {
+  const root = rootFor('chat.corp.internal', 'a.corp.internal', '10.0.0.2', 'fd00::3');
+  expect(rootFor('d.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
+  expect(print).not.toHaveBeenCalled();
+});
 
 /** Signs a certificate with the root's key, as an attacker on a host could. @returns whether the certificate is valid */
 function isValid(altName: string): boolean {
@@ -97,14 +93,10 @@ testWith(['openssl'], "the local CA's key cannot sign for a name or an IP addres
   expect(['IP:10.0.0.2', 'IP:fd00::3', ...others].filter(isValid)).toEqual(['IP:10.0.0.2', 'IP:fd00::3']);
 });
 
-testWith(
-  ['openssl'],
-  'a local CA for a name without a dot permits no subdomain of it, unless a host has such a name',
-  async () => {
-    const names = ['DNS:chat', 'DNS:a.chat'];
-    rootFor('chat');
-    expect(names.filter(isValid)).toEqual(['DNS:chat']);
-    rootFor('chat', 'a.chat');
-    expect(names.filter(isValid)).toEqual(names);
-  },
-);
+testWith(['openssl'], 'a CA for a name without a dot permits no subdomain, unless a host has one', async () => {
+  const names = ['DNS:chat', 'DNS:a.chat'];
+  rootFor('chat');
+  expect(names.filter(isValid)).toEqual(['DNS:chat']);
+  rootFor('chat', 'a.chat');
+  expect(names.filter(isValid)).toEqual(names);
+});

@@ -56,16 +56,13 @@ test('the deploy probe reaches another host, but reports a closed port and a nam
 test.each([
   ['192.0.2.1', expect.stringContaining('leads to 192.0.2.1; correct its DNS record')],
   ['127.0.0.7', ''],
-])(
-  "the deploy probe warns only if the chat's name resolves to none of the hosts (here to %s)",
-  async (chat, warning) => {
-    const { reach, child } = await probe('127.0.0.7', '127.0.0.7', chat);
-    expect(await reach('127.0.0.7')).toEqual({});
-    child.stdin.end();
-    const [said] = await Promise.all([text(child.stderr), once(child, 'exit')]);
-    expect(said).toEqual(warning);
-  },
-);
+])("the deploy probe warns only if the chat's name resolves to no host (here to %s)", async (chat, warning) => {
+  const { reach, child } = await probe('127.0.0.7', '127.0.0.7', chat);
+  expect(await reach('127.0.0.7')).toEqual({});
+  child.stdin.end();
+  const [said] = await Promise.all([text(child.stderr), once(child, 'exit')]);
+  expect(said).toEqual(warning);
+});
 
 test('a probe sends nothing to a server that connects to it', async () => {
   await probe('127.0.0.6');

@@ -67,29 +67,26 @@ async function enterCode(page: Page, code: string): Promise<void> {
   await press(page, 'Continue');
 }
 
-testSignIn(
-  'reporting a phone as stolen revokes the tokens that it created, except those that the user keeps',
-  async () => {
-    const laptop = await enter(await invite('stella', '--url', first));
-    const phone = await enter(await addDevice(laptop), PHONE);
-    await openSettings(phone, 'Devices');
-    for (const name of ['mine', 'backdoor']) {
-      await phone.getByLabel('Program').fill(name);
-      await press(phone, 'Create token');
-      await press(phone, 'Done');
-    }
-    await openSettings(laptop, 'Devices');
-    await laptop
-      .getByLabel(/^Lost or stolen: /)
-      .first()
-      .click();
-    await laptop.getByRole('checkbox', { name: /"mine"/, checked: true }).click();
-    await press(laptop, 'Lost or stolen');
-    await sees(phone, 'has removed this device', 'main');
-    await laptop.getByLabel('No longer used: backdoor').waitFor({ state: 'detached' });
-    await laptop.getByLabel('No longer used: mine').waitFor();
-  },
-);
+testSignIn('reporting a phone as stolen revokes the tokens that it created, except those the user keeps', async () => {
+  const laptop = await enter(await invite('stella', '--url', first));
+  const phone = await enter(await addDevice(laptop), PHONE);
+  await openSettings(phone, 'Devices');
+  for (const name of ['mine', 'backdoor']) {
+    await phone.getByLabel('Program').fill(name);
+    await press(phone, 'Create token');
+    await press(phone, 'Done');
+  }
+  await openSettings(laptop, 'Devices');
+  await laptop
+    .getByLabel(/^Lost or stolen: /)
+    .first()
+    .click();
+  await laptop.getByRole('checkbox', { name: /"mine"/, checked: true }).click();
+  await press(laptop, 'Lost or stolen');
+  await sees(phone, 'has removed this device', 'main');
+  await laptop.getByLabel('No longer used: backdoor').waitFor({ state: 'detached' });
+  await laptop.getByLabel('No longer used: mine').waitFor();
+});
 
 testSignIn(
   'a passkey signs in a cleared browser at another gateway, and a signed-out one, until the passkey is removed',

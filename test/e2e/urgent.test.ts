@@ -20,94 +20,87 @@ const LISTEN = `
   registration.showNotification = (title, how) => show(title, how).then(() => shown.push(how.body));
 `;
 
-testWith(
-  ['chromium', 'openssl'],
-  'an urgent message reaches its recipients although the host that should send it freezes or dies',
-  async () => {
-    const pem = certificate();
-    // The mail server has no TLS, because the test redirects all of the gateways' TLS connections to the fake push service.
-    const sink = closedLater(await MailSink.start({ withoutTls: true }));
-    const cluster = await Cluster.create({ closed: true, balancers: 2 });
-    closedLater({ close: () => cluster.stop() });
-    const ports = await freePorts(4);
-    const origin = `http://127.0.0.1:${ports}`;
-    cluster.configure(({ people }) => Object.assign(people, { firstAdmin: personKey(1) }));
-    cluster.configure((config) => Object.assign(config, { url: origin, mail: sink.config }));
-    cluster.startAll();
-    const { context, push } = await pushChromium(path.join(cluster.folder, 'profile'), pem);
-    const { env } = closedLater(
-      await pushService(pem, async ({ body }, answer) => {
-        if (sink.refusal) answer.writeHead(503).end();
-        else await push(body).then(() => answer.writeHead(201).end());
-      }),
-    );
-    const startGateway = async (host: number) => {
-      const { clients = '' } = loadConfig(cluster.config).balancers[host - 1] ?? {};
-      const own = ['--port', String(ports + 1 + host), '--web-port', String(ports - 1 + host), '--connect', clients];
-      cluster.environments.set(`gateway ${host}`, env);
-      cluster.start(`gateway ${host}`, ['gateway', ...own]);
-      await cluster.untilLogged(`gateway ${host}`, /gateway is ready/);
-    };
-    /** The processes that count as one host: a gateway, its balancer, and the server with its sessions. Only one gateway may be connected. */
-    const partsOf = async (host: number) => {
-      const { servers, leader } = await cluster.until(
-        ({ servers }) => servers.some(({ clients }) => clients > 1),
-        'it',
-      );
-      const [{ id = 0 } = {}] = servers.filter(({ clients }) => clients > 1).sort((a, b) => b.clients - a.clients);
-      return { names: [`gateway ${host}`, `server ${id}`, cluster.nameOf('balancer', host)], leads: id === leader };
-    };
-    await cluster.until(({ balancers }) => balancers.every(({ phase }) => phase === 'serving'), 'both balancers serve');
+testWith(['chromium', 'openssl'], 'an urgent message arrives although its sending host freezes or dies', async () => {
+  const pem = certificate();
+  // The mail server has no TLS, because the test redirects all of the gateways' TLS connections to the fake push service.
+  const sink = closedLater(await MailSink.start({ withoutTls: true }));
+  const cluster = await Cluster.create({ closed: true, balancers: 2 });
+  closedLater({ close: () => cluster.stop() });
+  const ports = await freePorts(4);
+  const origin = `http://127.0.0.1:${ports}`;
+  cluster.configure(({ people }) => Object.assign(people, { firstAdmin: personKey(1) }));
+  cluster.configure((config) => Object.assign(config, { url: origin, mail: sink.config }));
+  cluster.startAll();
+  const { context, push } = await pushChromium(path.join(cluster.folder, 'profile'), pem);
+  const { env } = closedLater(
+    await pushService(pem, async ({ body }, answer) => {
+      if (sink.refusal) answer.writeHead(503).end();
+      else await push(body).then(() => answer.writeHead(201).end());
+    }),
+  );
+  const startGateway = async (host: number) => {
+    const { clients = '' } = loadConfig(cluster.config).balancers[host - 1] ?? {};
+    const own = ['--port', String(ports + 1 + host), '--web-port', String(ports - 1 + host), '--connect', clients];
+    cluster.environments.set(`gateway ${host}`, env);
+    cluster.start(`gateway ${host}`, ['gateway', ...own]);
+    await cluster.untilLogged(`gateway ${host}`, /gateway is ready/);
+  };
+  /** The processes that count as one host: a gateway, its balancer, and the server with its sessions. Only one gateway may be connected. */
+  const partsOf = async (host: number) => {
+    const { servers, leader } = await cluster.until(({ servers }) => servers.some(({ clients }) => clients > 1), 'it');
+    const [{ id = 0 } = {}] = servers.filter(({ clients }) => clients > 1).sort((a, b) => b.clients - a.clients);
+    return { names: [`gateway ${host}`, `server ${id}`, cluster.nameOf('balancer', host)], leads: id === leader };
+  };
+  await cluster.until(({ balancers }) => balancers.every(({ phase }) => phase === 'serving'), 'both balancers serve');
 
-    // A balancer assigns its first client to the leader.
-    await startGateway(1);
-    await cluster.untilLogged('gateway 1', /sends the pushes/);
-    const first = await partsOf(1);
-    const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
-    await Promise.all([ann.post({ type: 'join', room: 'lobby' }), startGateway(2)]);
+  // A balancer assigns its first client to the leader.
+  await startGateway(1);
+  await cluster.untilLogged('gateway 1', /sends the pushes/);
+  const first = await partsOf(1);
+  const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
+  await Promise.all([ann.post({ type: 'join', room: 'lobby' }), startGateway(2)]);
 
-    // One recipient is paged by mail, and the other by push.
-    const linkFor = async (nick: string) =>
-      ((await ann.invite({ type: 'invite-person', nick })) as InvitedEvent).link ?? '';
-    const carol = cluster.client('carol', await linkFor('carol'));
-    await carol.joined();
-    await sink.confirm(carol, 'carol@example.org');
-    await context.grantPermissions(['notifications'], { origin });
-    const page = await context.newPage();
-    await page.goto(await linkFor('bob'));
-    await page.getByRole('button', { name: 'Join', exact: true }).click();
-    await carol.until(({ event, nick }) => event === 'join' && nick === 'bob', 'Bob');
-    await page.fill('textarea', '/set notify desktop');
-    await page.press('textarea', 'Enter');
-    await until('the web app has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
-    const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
-    await worker.evaluate(LISTEN);
-    await Promise.all([page.close(), carol.end()]);
+  // One recipient is paged by mail, and the other by push.
+  const linkFor = async (nick: string) =>
+    ((await ann.invite({ type: 'invite-person', nick })) as InvitedEvent).link ?? '';
+  const carol = cluster.client('carol', await linkFor('carol'));
+  await carol.joined();
+  await sink.confirm(carol, 'carol@example.org');
+  await context.grantPermissions(['notifications'], { origin });
+  const page = await context.newPage();
+  await page.goto(await linkFor('bob'));
+  await page.getByRole('button', { name: 'Join', exact: true }).click();
+  await carol.until(({ event, nick }) => event === 'join' && nick === 'bob', 'Bob');
+  await page.fill('textarea', '/set notify desktop');
+  await page.press('textarea', 'Enter');
+  await until('the web app has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
+  const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
+  await worker.evaluate(LISTEN);
+  await Promise.all([page.close(), carol.end()]);
 
-    const callDuring = async ({ names, leads }: typeof first, signal: NodeJS.Signals, successor: string) => {
-      const text = `wake up after ${signal}`;
-      cluster.logs.delete(successor);
-      // The mail and push services refuse for now, so that the host cannot deliver the message just before it fails.
-      sink.refusal = 451;
-      expect(await ann.post({ type: 'say', room: '@bob,carol', text, kind: 'urgent' })).toMatchObject({ type: 'ack' });
-      const startMs = performance.now();
-      await Promise.all(names.map((name) => cluster.signal(name, signal)));
-      sink.refusal = 0;
-      const delayOf = (what: string, hasArrived: () => boolean | Promise<boolean>) =>
-        until(what, hasArrived).then(() => `${what} after ${Math.round(performance.now() - startMs)} ms`);
-      const delays = await Promise.all([
-        delayOf('push', async () => (await worker.evaluate<string[]>('shown')).some((body) => body?.includes(text))),
-        delayOf('mail', () => sink.mails.some((mail) => mail.text.includes(text))),
-      ]);
-      await cluster.untilLogged(successor, /sends the pushes/);
-      process.stderr.write(`${signal} to the sending host, a ${leads ? 'leader' : 'follower'}: ${delays.join(', ')}\n`);
-    };
+  const callDuring = async ({ names, leads }: typeof first, signal: NodeJS.Signals, successor: string) => {
+    const text = `wake up after ${signal}`;
+    cluster.logs.delete(successor);
+    // The mail and push services refuse for now, so that the host cannot deliver the message just before it fails.
+    sink.refusal = 451;
+    expect(await ann.post({ type: 'say', room: '@bob,carol', text, kind: 'urgent' })).toMatchObject({ type: 'ack' });
+    const startMs = performance.now();
+    await Promise.all(names.map((name) => cluster.signal(name, signal)));
+    sink.refusal = 0;
+    const delayOf = (what: string, hasArrived: () => boolean | Promise<boolean>) =>
+      until(what, hasArrived).then(() => `${what} after ${Math.round(performance.now() - startMs)} ms`);
+    const delays = await Promise.all([
+      delayOf('push', async () => (await worker.evaluate<string[]>('shown')).some((body) => body?.includes(text))),
+      delayOf('mail', () => sink.mails.some((mail) => mail.text.includes(text))),
+    ]);
+    await cluster.untilLogged(successor, /sends the pushes/);
+    process.stderr.write(`${signal} to the sending host, a ${leads ? 'leader' : 'follower'}: ${delays.join(', ')}\n`);
+  };
 
-    // A frozen process keeps its sockets open, so only timeouts can reveal the failure.
-    await callDuring(first, 'SIGSTOP', 'gateway 2');
-    const second = await partsOf(2);
-    for (const name of first.names) await cluster.signal(name, 'SIGCONT');
-    await cluster.untilEqual();
-    await callDuring(second, 'SIGKILL', 'gateway 1');
-  },
-);
+  // A frozen process keeps its sockets open, so only timeouts can reveal the failure.
+  await callDuring(first, 'SIGSTOP', 'gateway 2');
+  const second = await partsOf(2);
+  for (const name of first.names) await cluster.signal(name, 'SIGCONT');
+  await cluster.untilEqual();
+  await callDuring(second, 'SIGKILL', 'gateway 1');
+});

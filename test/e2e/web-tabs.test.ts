@@ -97,58 +97,55 @@ async function activate(page: Page, name: string | RegExp): Promise<void> {
 
 const hasFocus = (page: Page, selector: string) => page.locator(selector).and(page.locator(':focus')).waitFor();
 
-testPage(
-  'when the focused element is removed, the focus moves to a neighbour, the button that opened it, or the input',
-  async () => {
-    const page = await enter(await invite('cat'));
-    await say(page, '/join focus');
-    await activate(page, /^Create the public room/);
-    await hasFocus(page, '.room textarea[aria-label$=focus]');
+testPage('when the focused element is removed, the focus moves to a neighbour, its opener or the input', async () => {
+  const page = await enter(await invite('cat'));
+  await say(page, '/join focus');
+  await activate(page, /^Create the public room/);
+  await hasFocus(page, '.room textarea[aria-label$=focus]');
 
-    // The button that opens the menu exists only while the mouse is over the message.
-    await say(page, 'a note');
-    await page.locator('.message').hover();
-    await press(page, 'More');
-    await page.locator('.menu').hover();
-    await page.locator('.toolbar').waitFor({ state: 'detached' });
-    await activate(page, 'Save for later');
-    await activate(page, 'Save to my inbox, without a reminder');
-    await hasFocus(page, '.message');
-    await page.locator('.toast button').press('Enter');
-    await hasFocus(page, '.room textarea');
-    await activate(page, /^Inbox/);
-    await activate(page, 'Done');
-    await hasFocus(page, '.panel *');
+  // The button that opens the menu exists only while the mouse is over the message.
+  await say(page, 'a note');
+  await page.locator('.message').hover();
+  await press(page, 'More');
+  await page.locator('.menu').hover();
+  await page.locator('.toolbar').waitFor({ state: 'detached' });
+  await activate(page, 'Save for later');
+  await activate(page, 'Save to my inbox, without a reminder');
+  await hasFocus(page, '.message');
+  await page.locator('.toast button').press('Enter');
+  await hasFocus(page, '.room textarea');
+  await activate(page, /^Inbox/);
+  await activate(page, 'Done');
+  await hasFocus(page, '.panel *');
 
-    await openSettings(page, 'Notifications');
-    await activate(page, '1 hour: Pause notifications');
-    await hasFocus(page, '[aria-label="Resume: Notifications"]');
-    for (const word of ['one', 'two']) {
-      await page.getByLabel('New keyword').fill(word);
-      await activate(page, 'Add: Keyword');
-      await page.getByLabel(`Remove: ${word}`).waitFor();
-    }
-    await activate(page, 'Remove: one');
-    await hasFocus(page, '[aria-label="Remove: two"]');
-    await page.evaluate('document.activeElement.disabled = true');
-    await hasFocus(page, '[name=word]');
-    await page.keyboard.press('Escape');
-    await hasFocus(page, '.sidebar .foot button');
+  await openSettings(page, 'Notifications');
+  await activate(page, '1 hour: Pause notifications');
+  await hasFocus(page, '[aria-label="Resume: Notifications"]');
+  for (const word of ['one', 'two']) {
+    await page.getByLabel('New keyword').fill(word);
+    await activate(page, 'Add: Keyword');
+    await page.getByLabel(`Remove: ${word}`).waitFor();
+  }
+  await activate(page, 'Remove: one');
+  await hasFocus(page, '[aria-label="Remove: two"]');
+  await page.evaluate('document.activeElement.disabled = true');
+  await hasFocus(page, '[name=word]');
+  await page.keyboard.press('Escape');
+  await hasFocus(page, '.sidebar .foot button');
 
-    // A smaller window hides the room behind the panel.
-    await page.focus('.room textarea');
-    await page.setViewportSize({ width: 800, height: 600 });
-    await hasFocus(page, '.panel h2');
+  // A smaller window hides the room behind the panel.
+  await page.focus('.room textarea');
+  await page.setViewportSize({ width: 800, height: 600 });
+  await hasFocus(page, '.panel h2');
 
-    const phone = await enter(await invite('dan'), PHONE);
-    ann.write(JSON.stringify({ type: 'post', id: 'call', room: 'lobby', text: '@dan help', urgent: true }));
-    await phone
-      .locator('.call')
-      .getByRole('button', { name: /^Acknowledge/ })
-      .press('Enter');
-    await hasFocus(phone, '.room .messages');
-  },
-);
+  const phone = await enter(await invite('dan'), PHONE);
+  ann.write(JSON.stringify({ type: 'post', id: 'call', room: 'lobby', text: '@dan help', urgent: true }));
+  await phone
+    .locator('.call')
+    .getByRole('button', { name: /^Acknowledge/ })
+    .press('Enter');
+  await hasFocus(phone, '.room .messages');
+});
 
 testPage('a chosen theme applies to all tabs, and after a reload before the web app has loaded', async () => {
   const page = await enter(await invite('eve'), { ...LAPTOP, serviceWorkers: 'block' });
@@ -218,40 +215,37 @@ testPage('the offline copy has the history of a room in which nothing was posted
   await until('the copy', () => page.evaluate(`localStorage['last seen 3']?.includes('before the reload')`));
 });
 
-testPage(
-  "without a network, the offline copy drops messages that have expired under the room's or the chat's retention",
-  async () => {
-    const net = await network();
-    const page = await enter(await invite('gus', '--url', net.url));
-    await synod(['people', 'role', 'gus', 'admin', '--config', cluster.config]);
-    const stored = () => page.evaluate<string>(`localStorage['last seen 3'] ?? ''`);
-    await say(page, '/msg ann a private word');
-    await say(page, '/retain all 5d');
-    await sees(page, 'whole chat is now', '.toasts');
-    await say(page, '/join lobby');
-    await page.locator('textarea[aria-label$=lobby]').waitFor();
-    await say(page, '/retain 2d');
-    await sees(page, 'kept here');
-    await say(page, 'a public word');
-    await until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
-    await until('the copy', async () => /public word/.test(await stored()) && /private word/.test(await stored()));
-    await page.goto('about:blank');
-    net.set('down');
+testPage("without a network, the offline copy drops messages past the room's or the chat's retention", async () => {
+  const net = await network();
+  const page = await enter(await invite('gus', '--url', net.url));
+  await synod(['people', 'role', 'gus', 'admin', '--config', cluster.config]);
+  const stored = () => page.evaluate<string>(`localStorage['last seen 3'] ?? ''`);
+  await say(page, '/msg ann a private word');
+  await say(page, '/retain all 5d');
+  await sees(page, 'whole chat is now', '.toasts');
+  await say(page, '/join lobby');
+  await page.locator('textarea[aria-label$=lobby]').waitFor();
+  await say(page, '/retain 2d');
+  await sees(page, 'kept here');
+  await say(page, 'a public word');
+  await until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
+  await until('the copy', async () => /public word/.test(await stored()) && /private word/.test(await stored()));
+  await page.goto('about:blank');
+  net.set('down');
 
-    await page.clock.install({ time: Date.now() + DAY_MS });
-    await page.goto(net.url);
-    await sees(page, 'a public word', '.past');
-    await page.clock.fastForward(2 * DAY_MS);
-    await page.locator('.past').first().waitFor({ state: 'detached' });
-    expect([/public word/.test(await stored()), /private word/.test(await stored())]).toEqual([false, true]);
+  await page.clock.install({ time: Date.now() + DAY_MS });
+  await page.goto(net.url);
+  await sees(page, 'a public word', '.past');
+  await page.clock.fastForward(2 * DAY_MS);
+  await page.locator('.past').first().waitFor({ state: 'detached' });
+  expect([/public word/.test(await stored()), /private word/.test(await stored())]).toEqual([false, true]);
 
-    await page.goto('about:blank');
-    await page.clock.setFixedTime(Date.now() + 6 * DAY_MS);
-    await page.goto(net.url);
-    await page.locator('.room textarea').waitFor();
-    expect(await stored()).not.toContain('private word');
-  },
-);
+  await page.goto('about:blank');
+  await page.clock.setFixedTime(Date.now() + 6 * DAY_MS);
+  await page.goto(net.url);
+  await page.locator('.room textarea').waitFor();
+  expect(await stored()).not.toContain('private word');
+});
 
 testPage('a room whose messages have expired says so, instead of looking new', async () => {
   const page = await enter(await invite('ida'));

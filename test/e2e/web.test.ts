@@ -1037,79 +1037,76 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await sees(page, 'the phone on Friday', '.highlighted .text');
 });
 
-testPage(
-  'a long sidebar points to unread rooms out of view, and tabs keep drafts, edits and collapsed sections',
-  async () => {
-    const ann = cluster.client('ann');
-    await ann.joined();
-    const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 440 } });
-    const { keyboard } = page;
-    await press(page, 'Ask again in a week');
-    const rooms = Array.from({ length: 10 }, (_, at) => `team-${at + 1}`);
-    for (const room of rooms.toReversed()) {
-      await ann.command(`/create ${room}`);
-      await say(page, `/join ${room}`);
-      await sees(page, new RegExp(`^${room}$`), 'header:has(.members) h1');
-    }
-    await ann.command('/create unjoined');
-    expect(await shown(page, 'nav li bdi')).toBe(['lobby', ...rooms].join('\n'));
-    ann.post('1', 'see #lobby, #unjoined, #team, `#lobby` and synod://lobby/1', 'team-9');
-    ann.post('2', 'for @bob', 'team-10');
-    await sees(page, 'Unread for you', '.scroller > button');
-    expect(await page.title()).toMatch(/^\(1\) #team-1 /);
-    await inspect(page, 'sidebar');
-    await press(page, /Unread for you/);
-    await page.getByText(/Unread for you/).waitFor({ state: 'detached' });
-    await press(page, 'Section Rooms');
-    await sees(page, '1 unread', 'nav h2');
-    expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');
-    // While the tab has no focus, showing a room does not mark it as read.
-    await page.evaluate(`document.hasFocus = () => false; dispatchEvent(new Event('blur'))`);
-    await keyboard.press('Alt+Shift+ArrowDown');
-    await sees(page, '#unjoined', '.text a');
-    expect(await shown(page, '.text a')).toBe('#lobby\n#unjoined\nMessage in #lobby');
-    await page.locator('nav [aria-current=true] .count').waitFor();
-    await page.press('textarea', 'Escape');
-    await page.locator('nav [aria-current=true] .count').waitFor({ state: 'detached' });
-    await page.getByRole('link', { name: '#lobby', exact: true }).click();
-    await sees(page, '#lobby', 'h1');
+testPage('a long sidebar points to hidden unread rooms, and tabs keep drafts, edits and folded sections', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 440 } });
+  const { keyboard } = page;
+  await press(page, 'Ask again in a week');
+  const rooms = Array.from({ length: 10 }, (_, at) => `team-${at + 1}`);
+  for (const room of rooms.toReversed()) {
+    await ann.command(`/create ${room}`);
+    await say(page, `/join ${room}`);
+    await sees(page, new RegExp(`^${room}$`), 'header:has(.members) h1');
+  }
+  await ann.command('/create unjoined');
+  expect(await shown(page, 'nav li bdi')).toBe(['lobby', ...rooms].join('\n'));
+  ann.post('1', 'see #lobby, #unjoined, #team, `#lobby` and synod://lobby/1', 'team-9');
+  ann.post('2', 'for @bob', 'team-10');
+  await sees(page, 'Unread for you', '.scroller > button');
+  expect(await page.title()).toMatch(/^\(1\) #team-1 /);
+  await inspect(page, 'sidebar');
+  await press(page, /Unread for you/);
+  await page.getByText(/Unread for you/).waitFor({ state: 'detached' });
+  await press(page, 'Section Rooms');
+  await sees(page, '1 unread', 'nav h2');
+  expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');
+  // While the tab has no focus, showing a room does not mark it as read.
+  await page.evaluate(`document.hasFocus = () => false; dispatchEvent(new Event('blur'))`);
+  await keyboard.press('Alt+Shift+ArrowDown');
+  await sees(page, '#unjoined', '.text a');
+  expect(await shown(page, '.text a')).toBe('#lobby\n#unjoined\nMessage in #lobby');
+  await page.locator('nav [aria-current=true] .count').waitFor();
+  await page.press('textarea', 'Escape');
+  await page.locator('nav [aria-current=true] .count').waitFor({ state: 'detached' });
+  await page.getByRole('link', { name: '#lobby', exact: true }).click();
+  await sees(page, '#lobby', 'h1');
 
-    for (const key of ['Control+b', 'a', 'Control+b', ' ', 'Control+i', 'b', 'Control+i', ' '])
-      await page.press('textarea', key);
-    await page.evaluate(`{
+  for (const key of ['Control+b', 'a', 'Control+b', ' ', 'Control+i', 'b', 'Control+i', ' '])
+    await page.press('textarea', key);
+  await page.evaluate(`{
     const clipboardData = new DataTransfer();
     clipboardData.setData('text/plain', 'plan');
     clipboardData.setData('text/html', '<a href="https://example.org/1">plan</a>');
     document.activeElement.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
   }`);
-    await keyboard.press('Enter');
-    await ann.sees(['**a** *b* [plan](https://example.org/1)']);
-    await message(page, 'plan').waitFor();
+  await keyboard.press('Enter');
+  await ann.sees(['**a** *b* [plan](https://example.org/1)']);
+  await message(page, 'plan').waitFor();
 
-    const holds = (tab: Page, text: string) => until(text, async () => (await tab.inputValue('textarea')) === text);
-    const saved = (room: string) => until(room, () => page.evaluate(`localStorage.room === '"${room}"'`));
-    await saved('lobby');
-    const other = await page.context().newPage();
-    await other.goto(page.url());
-    await other.fill('textarea', 'a draft');
-    await holds(page, 'a draft');
-    await press(other, /team-10/);
-    await saved('team-10');
-    await openMenu(message(page, 'plan'));
-    await press(page, 'Edit');
-    await page.fill('body:not(:has(dialog)) textarea', 'half an edit');
-    await page.reload();
-    await holds(page, 'half an edit');
-    await press(page, 'Cancel');
-    await holds(page, 'a draft');
-    await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
-    expect(await shown(page, '.offer')).not.toContain('recovery code');
+  const holds = (tab: Page, text: string) => until(text, async () => (await tab.inputValue('textarea')) === text);
+  const saved = (room: string) => until(room, () => page.evaluate(`localStorage.room === '"${room}"'`));
+  await saved('lobby');
+  const other = await page.context().newPage();
+  await other.goto(page.url());
+  await other.fill('textarea', 'a draft');
+  await holds(page, 'a draft');
+  await press(other, /team-10/);
+  await saved('team-10');
+  await openMenu(message(page, 'plan'));
+  await press(page, 'Edit');
+  await page.fill('body:not(:has(dialog)) textarea', 'half an edit');
+  await page.reload();
+  await holds(page, 'half an edit');
+  await press(page, 'Cancel');
+  await holds(page, 'a draft');
+  await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
+  expect(await shown(page, '.offer')).not.toContain('recovery code');
 
-    // Choosing Reply keeps an unfinished edit in that thread.
-    for (const action of ['Reply', 'Edit', 'Reply']) {
-      await openMenu(message(page, 'plan').first());
-      await press(page.locator('.menu'), action);
-    }
-    expect(await page.inputValue('.thread textarea')).toContain('[plan]');
-  },
-);
+  // Choosing Reply keeps an unfinished edit in that thread.
+  for (const action of ['Reply', 'Edit', 'Reply']) {
+    await openMenu(message(page, 'plan').first());
+    await press(page.locator('.menu'), action);
+  }
+  expect(await page.inputValue('.thread textarea')).toContain('[plan]');
+});

@@ -8,12 +8,9 @@ import { statesOf } from './spin';
 
 const scenarioOf = (flaw: string) => readFileSync(pathOf(flaw), 'utf8');
 
-test.each(Object.keys(PLANTED_BUGS))(
-  "the model's counterexample for the planted bug %s breaks real replicas only if they have that bug",
-  (bug) => {
-    checkCounterexample(bug, scenarioOf(bug));
-  },
-);
+test.each(Object.keys(PLANTED_BUGS))('the counterexample for %s breaks real replicas only with that bug', (bug) => {
+  checkCounterexample(bug, scenarioOf(bug));
+});
 
 test.each(Object.keys(EXCEPTIONS))('the fault %s breaks real replicas, and the safety rules exclude it', (fault) => {
   checkCounterexample(fault, scenarioOf(fault));

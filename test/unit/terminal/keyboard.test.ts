@@ -224,11 +224,8 @@ test.each([
   ['rgb:ffff/ffff/ffff\u001b\\', true],
   ['rgb:fd/f6/e3\u0007', true],
   ['rgba:0000/2b2b/3636/ffff\u0007', false],
-])(
-  "the terminal's colour report %j tells whether the background is light, even byte by byte, and types nothing",
-  (report, isLight) => {
-    const backgrounds: boolean[] = [];
-    expect(read([...`\u001b]11;${report}`], 10, undefined, backgrounds)).toBe('');
-    expect(backgrounds).toEqual([isLight]);
-  },
-);
+])('the colour report %j tells if the background is light, even byte by byte, and types nothing', (report, isLight) => {
+  const backgrounds: boolean[] = [];
+  expect(read([...`\u001b]11;${report}`], 10, undefined, backgrounds)).toBe('');
+  expect(backgrounds).toEqual([isLight]);
+});

@@ -17,7 +17,7 @@ const said = (index: number, fields = {}) => message({ index, text: `line ${inde
 const words = (lines: readonly string[]) => lines.map((row) => row.trim().replace(/ +/g, ' '));
 
 test.each([8, 9])(
-  "in a window of %i rows, an author heading repeated at the top never hides all of that author's visible text",
+  "in %i rows, an author heading repeated at the top never hides all of that author's text",
   (height) => {
     const story = at(70, height).hear(
       ...Array.from({ length: 20 }, (_, n) => said(2 + n, { nick: `n${n}`, author: 9 + n })),
@@ -26,19 +26,16 @@ test.each([8, 9])(
   },
 );
 
-test.each([8, 9, 10, 11])(
-  'in a scrolled window of %i rows, firstVisible returns the message that is drawn at the top',
-  (height) => {
-    const story = at(70, height).hear(
-      ...Array.from({ length: 40 }, (_, n) => said(2 + n, { nick: `n${n >> 1}`, author: 9 + (n >> 1) })),
-    );
-    for (let step = 0; step < 4; step += 1) {
-      const { current } = story.press('pageup').state.chat;
-      const first = firstVisible(current, current.scrolled as Scrolled, paneOf(story.state));
-      expect(/line (\d+)/.exec(rows(story).join('\n'))?.[1]).toBe(String(first));
-    }
-  },
-);
+test.each([8, 9, 10, 11])('in a scrolled window of %i rows, firstVisible returns the message at the top', (height) => {
+  const story = at(70, height).hear(
+    ...Array.from({ length: 40 }, (_, n) => said(2 + n, { nick: `n${n >> 1}`, author: 9 + (n >> 1) })),
+  );
+  for (let step = 0; step < 4; step += 1) {
+    const { current } = story.press('pageup').state.chat;
+    const first = firstVisible(current, current.scrolled as Scrolled, paneOf(story.state));
+    expect(/line (\d+)/.exec(rows(story).join('\n'))?.[1]).toBe(String(first));
+  }
+});
 
 test('from 64 columns on, text and code get 60 columns and a margin, whatever else is on the screen', () => {
   const line = `${'x'.repeat(30)} ${'y'.repeat(29)}`;
