@@ -8,7 +8,8 @@ import { spawn } from 'node:child_process';
 import { type ChatEvent, connect, type Lock, type Message, SynodError } from 'synod';
 
 const [program = './deploy.sh', ...args] = process.argv.slice(2);
-const [DONE, FAILED] = ['✅', '❌'];
+const DONE = '✅';
+const FAILED = '❌';
 /** How long the command gets between SIGTERM and SIGKILL. A lock's abort signal fires 10 s before its lease ends. */
 const GRACE_MS = 5000;
 

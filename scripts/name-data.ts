@@ -126,7 +126,8 @@ const members = new Map<string, string[]>();
 const membersOf = (root: string) => members.get(root) ?? [root];
 
 function unite(one: string, other: string): boolean {
-  const [a, b] = [classOf(one), classOf(other)];
+  const a = classOf(one);
+  const b = classOf(other);
   if (a === b) return true;
   const direct = /^[\x21-\x7e]$/.test(one) && /^[\x21-\x7e]$/.test(other);
   if (!direct && membersOf(a).some(isAscii) && membersOf(b).some(isAscii)) return false;

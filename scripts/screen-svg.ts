@@ -128,14 +128,17 @@ function colourOf(colour: number, isRgb: boolean): string {
 }
 
 function drawn({ column, cells, text, foreground, background, bold, dim, underline }: Run): readonly string[] {
-  const [x, y, width] = [MARGIN + column * CELL_WIDTH, MARGIN, cells * CELL_WIDTH];
+  const x = MARGIN + column * CELL_WIDTH;
+  const y = MARGIN;
+  const width = cells * CELL_WIDTH;
   const box =
     background === BACKGROUND
       ? []
       : [`<rect x="${fixed(x)}" y="${y}" width="${fixed(width)}" height="${CELL_HEIGHT}" fill="${background}"/>`];
   if (text.trim() === '') return box;
   // Trim the spaces at both ends and position the text explicitly, because SVG viewers disagree on whether they count.
-  const [before, after] = [text.length - text.trimStart().length, text.length - text.trimEnd().length];
+  const before = text.length - text.trimStart().length;
+  const after = text.length - text.trimEnd().length;
   const looks = `${bold ? ' style="font-weight:bold"' : ''}${dim ? ' opacity="0.6"' : ''}${underline ? ' text-decoration="underline"' : ''}`;
   // Draw an emoji two cells wide, as the chat window lays it out, although the terminal emulator gives it one cell.
   const length = fixed(/\p{Emoji_Presentation}/u.test(text) ? 2 * CELL_WIDTH : width - (before + after) * CELL_WIDTH);

@@ -61,7 +61,8 @@ async function run(): Promise<void> {
 }
 
 async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>): Promise<void> {
-  const [alice, bob] = [windows.get('alice'), windows.get('bob')];
+  const alice = windows.get('alice');
+  const bob = windows.get('bob');
   if (!alice || !bob) return;
   alice.say('/topic Production, and who looks after it');
   await alice.until(/set the topic/);

@@ -50,7 +50,8 @@ export async function compareWith(revision: string, settings: AgainstSettings): 
       progress(`starting the cluster of ${root}`);
       sides.push(await Side.start(root, load));
     }
-    const [startMs, stolenBeforeMs] = [performance.now(), stolenMs()];
+    const startMs = performance.now();
+    const stolenBeforeMs = stolenMs();
     const figures = comparePairs(await inTurns(sides as [Side, Side], runs, { warmUpMs: RAMP_MS, ms: 1000 * seconds }));
     const stolenPercent = Math.round((100 * (stolenMs() - stolenBeforeMs)) / (performance.now() - startMs));
     return { workload, ...load, against: name, figures, stolenPercent, runs, seconds, ...measuredHere() };

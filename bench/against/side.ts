@@ -61,7 +61,9 @@ async function start(settings: SideSettings): Promise<SideReady> {
 
 /** Runs one turn. Resolves when every post has been confirmed and delivered. */
 async function post(loads: readonly Load[], window: number, { warmUpMs, ms }: Turn): Promise<TurnReport> {
-  let [posted, deliveries, seconds] = [0, 0, 0];
+  let posted = 0;
+  let deliveries = 0;
+  let seconds = 0;
   let times: readonly number[] = [];
   for (const load of loads) {
     const postedBefore = load.posted;

@@ -50,7 +50,8 @@ async function main(): Promise<void> {
     await cluster.stop();
   }
   progress('');
-  const [continuous, full] = [figure(timesMs.continuous, 0), figure(timesMs.full, 0)];
+  const continuous = figure(timesMs.continuous, 0);
+  const full = figure(timesMs.full, 0);
   process.stdout.write(`ms: ${JSON.stringify({ continuous, full })}\n`);
   process.stdout.write(`ratio of medians: ${(continuous.median / full.median).toFixed(2)}\n`);
 }

@@ -197,7 +197,8 @@ export class Synod extends RealCluster implements Chat {
 
 /** Starts Ergo with its defaults, but without rate and connection limits. @throws Error if it is not installed */
 export async function startErgo(): Promise<Chat> {
-  const [folder, port] = [temporaryFolder('bench'), await freePorts(1)];
+  const folder = temporaryFolder('bench');
+  const port = await freePorts(1);
   const config = {
     network: { name: 'bench' },
     server: {

@@ -10,7 +10,8 @@ import { type Chat, untilOpen } from './chats';
 import { ircSeat } from './irc-seat';
 
 export async function startHost(bin: string): Promise<Chat> {
-  const [out, base] = [path.join(temporaryFolder('bench'), 'host'), await freePorts(8)];
+  const out = path.join(temporaryFolder('bench'), 'host');
+  const base = await freePorts(8);
   const init = ['init', '--url', `http://localhost:${base + 7}`, '--base-port', String(base), '--out', out];
   execFileSync(process.execPath, [bin, ...init]);
   const file = path.join(out, 'cluster.json');

@@ -218,7 +218,8 @@ async function ofEmptyCluster(bin: string): Promise<Figures> {
 
 async function cpuDuring(chat: Chat, act: () => Promise<unknown>): Promise<number> {
   const cpuMs = () => chat.pids().reduce((sum, pid) => sum + cpuMsOf(pid), 0);
-  const [before, startedMs] = [cpuMs(), performance.now()];
+  const before = cpuMs();
+  const startedMs = performance.now();
   await act();
   return rounded((100 * (cpuMs() - before)) / (performance.now() - startedMs));
 }

@@ -9,7 +9,10 @@ const buffer = Buffer.allocUnsafe(256 * 1024);
 
 export function ircSeat(port: number, { nick, rooms, onText, onOffline, onCutOff }: Visitor, password?: string): Seat {
   let socket: Socket;
-  let [rest, joined, isDropped, onIn] = ['', 0, false, () => {}];
+  let rest = '';
+  let joined = 0;
+  let isDropped = false;
+  let onIn = () => {};
   const send = (line: string) => void socket.write(`${line}\r\n`);
   const onLine = (text: string, start: number, end: number) => {
     let at = text[start] === '@' ? text.indexOf(' ', start) + 1 : start;
@@ -34,7 +37,8 @@ export function ircSeat(port: number, { nick, rooms, onText, onOffline, onCutOff
     return true;
   };
   const dial = () => {
-    [rest, joined] = ['', 0];
+    rest = '';
+    joined = 0;
     socket = connect({ host: '127.0.0.1', port, noDelay: true, onread: { buffer, callback } });
     const pass = password === undefined ? [] : [`PASS ${password}`];
     send(

@@ -130,7 +130,8 @@ export class People {
   async talk(seconds: number): Promise<readonly number[]> {
     const { random, shape, all } = this;
     const pauseMs = () => (-Math.log(1 - random.next()) * 1000 * shape.every) / all.length;
-    const [times, endMs]: [number[], number] = [[], performance.now() + 1000 * seconds];
+    const times: number[] = [];
+    const endMs: number = performance.now() + 1000 * seconds;
     for (let dueMs = performance.now() + pauseMs(); dueMs < endMs; dueMs += pauseMs()) {
       if (dueMs > performance.now()) await sleep(dueMs - performance.now());
       const author = all[randomInt(random, 0, all.length)] as Person;

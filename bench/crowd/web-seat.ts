@@ -21,7 +21,9 @@ export function webSeat(
   let socket: WebSocket;
   let client: Client | undefined;
   let connection: { readonly onFrames: (frames: Frames) => unknown; readonly onConnectionChange: OnConnectionChange };
-  let [joined, isDropped, onIn] = [0, false, () => {}];
+  let joined = 0;
+  let isDropped = false;
+  let onIn = () => {};
   const onEvent = (event: ClientEvent) => {
     if (event.type === 'message' && event.nick !== nick) onText(event.text);
     if (event.type === 'room-event' && event.event === 'offline') onOffline();

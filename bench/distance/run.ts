@@ -12,7 +12,8 @@ import { slowestDuring, timed } from './timing';
 import { measureWebApp } from './web-app';
 
 /** The bandwidth of the user's connection, in Mbit/s. */
-const [UP_MBITS, DOWN_MBITS] = [20, 50];
+const UP_MBITS = 20;
+const DOWN_MBITS = 50;
 const SETTLE_MS = 4000;
 /** How long to measure idle hosts. Some of their work happens only once a minute. */
 const IDLE_MS = 60_000;

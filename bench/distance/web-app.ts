@@ -50,7 +50,8 @@ export async function measureWebApp(bystander: Terminal, wants: (...rows: Row[])
   let lastId = 0;
   /** Posts as another user, the bystander. @returns how long the confirmation took */
   const say = async (text: string) => {
-    const [id, sentMs] = [++lastId, Date.now()];
+    const id = ++lastId;
+    const sentMs = Date.now();
     bystander.send(id, text);
     return (await until("the bystander's post", () => bystander.doneMs.get(id))) - sentMs;
   };

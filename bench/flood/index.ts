@@ -74,7 +74,8 @@ async function look(
   flooder?: Flooder,
 ): Promise<Seen> {
   for (const one of healthy) one.reset();
-  const [before, sentBefore] = [cluster.cpuMs(), flooder?.sent ?? 0];
+  const before = cluster.cpuMs();
+  const sentBefore = flooder?.sent ?? 0;
   await sleep(seconds * 1000);
   const after = cluster.cpuMs();
   const latencies = healthy.flatMap((one) => one.latenciesMs()).sort((a, b) => a - b);

@@ -109,7 +109,8 @@ export class Filling {
     const { round } = this;
     const head = { round, position: this.chat.position, size: 0, segments: this.history.segments };
     const { finish, snapshotChunks, writeParts } = this.build;
-    const [walk, partBytes] = [this.chat.beginSnapshot(), this.config.limits.server.snapshotPartBytes];
+    const walk = this.chat.beginSnapshot();
+    const partBytes = this.config.limits.server.snapshotPartBytes;
     const write = (copy: number) => finish(writeParts(walk.image, { partBytes, copy, earlier: [] }), this.storage);
     // Write both copies of the snapshot's parts, as a server has after running for a while.
     await write(1);

@@ -170,7 +170,8 @@ async function slowDown(traffic: Traffic): Promise<{ waits: Outages; moves: Map<
 
 /** Counts the messages that are missing or repeated in the log, or on the screen of a tab. */
 async function countErrors({ name, send, home, doneMs, tab }: Client, { sent }: Traffic, admin: Terminal) {
-  const [lost, doubled] = [new Set(tab?.screen.lost), new Set(tab?.screen.doubled)];
+  const lost = new Set(tab?.screen.lost);
+  const doubled = new Set(tab?.screen.doubled);
   if (send) {
     const room = name === admin.name ? LOBBY : name;
     const history = await synod('history', '--json', '--room', room, '--identity', admin.identity);

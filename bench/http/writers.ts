@@ -68,7 +68,9 @@ class Writers {
   add(): Promise<void> {
     const { endpoint, buffer } = this;
     return new Promise((resolve, reject) => {
-      let [write, sentAt, received] = [0, 0, ''];
+      let write = 0;
+      let sentAt = 0;
+      let received = '';
       const send = () => {
         write = ++this.writes;
         const body = endpoint.bodyOf(write);

@@ -60,7 +60,9 @@ export async function measureSustained(posting: Posting, settings: SustainedSett
 async function watch(posting: Posting, { seconds: forSeconds, size }: SustainedSettings) {
   posting.reset();
   const written = () => posting.writtenBytes?.() ?? Number.NaN;
-  const [startedAt, cpuBefore, writtenBefore] = [performance.now(), posting.serverCpuMs(), written()];
+  const startedAt = performance.now();
+  const cpuBefore = posting.serverCpuMs();
+  const writtenBefore = written();
   await sleep(forSeconds * 1000);
   const seconds = (performance.now() - startedAt) / 1000;
   const cpuMs = posting.serverCpuMs() - cpuBefore;

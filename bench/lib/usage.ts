@@ -27,7 +27,8 @@ export function residentMbOf(pid: number): number {
  */
 export function writtenBytesOn(folder: string): number {
   const { dev } = statSync(folder);
-  const [major, minor] = [(dev >> 8) & 0xfff, (dev & 0xff) | ((dev >> 12) & 0xfff00)];
+  const major = (dev >> 8) & 0xfff;
+  const minor = (dev & 0xff) | ((dev >> 12) & 0xfff00);
   try {
     const sectors = readFileSync(`/sys/dev/block/${major}:${minor}/stat`, 'utf8').trim().split(/\s+/)[6];
     return 512 * Number(sectors);

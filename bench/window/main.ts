@@ -112,7 +112,8 @@ function measure(cluster: BenchCluster, load: Load, onRow: (row: Row) => void): 
       switch (signal.type) {
         case 'phase':
           progress(signal.phase);
-          [drawn.draws, drawn.from] = [0, performance.now()];
+          drawn.draws = 0;
+          drawn.from = performance.now();
           typist.start(signal.typing);
           if (signal.typing !== 'back') pacer = new Pacer(load.posters, flags.rate);
           break;

@@ -16,7 +16,8 @@ export const MB = 2 ** 20;
 /** Everybody is in this room, and it gets one message in 200. */
 export const LOBBY = 'lobby';
 /** At every size, these rooms have `PAGE` messages spread over the whole history. In the second, they all reply to its first message. */
-export const [QUIET_ROOM, THREAD_ROOM] = ['quiet', 'thread'];
+export const QUIET_ROOM = 'quiet';
+export const THREAD_ROOM = 'thread';
 /** This room has `PAGE` messages at the start of the history, and none later. */
 export const DEAD_ROOM = 'dead';
 export const PAGE = 50;

@@ -159,7 +159,8 @@ async function measurePosts(uploader: ChatSession, posters: readonly ChatSession
 
 /** Reports what a server spends on an action, and on the background work that follows it. */
 async function reportCost(name: string, act: () => Promise<unknown>): Promise<void> {
-  const [cpuMs, bytes] = [perServer(cpuMsOf), perServer(writtenBytesOf)];
+  const cpuMs = perServer(cpuMsOf);
+  const bytes = perServer(writtenBytesOf);
   await act();
   await untilIdle();
   report(`${name}: CPU s`, (perServer(cpuMsOf) - cpuMs) / 1000);

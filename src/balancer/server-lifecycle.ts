@@ -104,7 +104,8 @@ export class ServerLifecycle {
   }
 
   private onJoined(server: ConnectedServer, displaced: readonly Client[], nowMs: number): void {
-    const [connected, all] = [this.servers.all().length, this.servers.ids.length];
+    const connected = this.servers.all().length;
+    const all = this.servers.ids.length;
     this.out.log('info', `server ${server.id} connected (${connected} of ${all})`);
     // Send the heartbeat before any assignment: it carries a new balancer instance ID, which makes the server drop all the
     // assignments that it has.

@@ -51,7 +51,8 @@ export class Startup {
   /** The frame for clients that wait for a server: why, and how many servers are connected and needed. */
   waitStatus(): Extract<ToClientFrame, { readonly type: 'wait' }> {
     const servers = this.servers.all();
-    const [connected, needed] = [servers.length, this.isOpen ? this.majority() : this.servers.ids.length];
+    const connected = servers.length;
+    const needed = this.isOpen ? this.majority() : this.servers.ids.length;
     if (!this.isOpen) return { type: 'wait', reason: 'starting', connected, needed };
     const majority = connected >= needed && servers.some((server) => server.beat.majority);
     return { type: 'wait', reason: majority ? 'no-server' : 'no-majority', connected, needed };

@@ -172,7 +172,8 @@ function applyGroup(application: Application, group: Group, facts: Facts): void 
   if (!work.admits(known?.person ?? '')) return void deferred.add(id);
   if (!known) {
     work.addOutcomes(count);
-    const [firstPosition, refusal] = [state.position, refuse('session-gone')];
+    const firstPosition = state.position;
+    const refusal = refuse('session-gone');
     for (let seq = firstSeq; seq < firstSeq + count; seq += 1) {
       outcomes.push({ session: id, firstSeq: seq, count: 1, round, firstPosition, refusal });
     }

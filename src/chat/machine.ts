@@ -72,7 +72,8 @@ export class ChatMachine extends ChatState {
     this.commit();
     const { logId, position, time, monotonicTime, lastNumber, chain, rowHashes, limits, cluster, access, lastErasure } =
       this;
-    const [epochs, hasCopies] = [this.epochs.list, this.unerased.hasCopies];
+    const epochs = this.epochs.list;
+    const hasCopies = this.unerased.hasCopies;
     return {
       logId,
       position,

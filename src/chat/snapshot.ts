@@ -131,7 +131,8 @@ export class SnapshotWalk {
 
   /** Encodes the next items of a list into one flat array. */
   private some(list: TableDeclaration, items: number): readonly unknown[] {
-    const [all, schema] = [this.itemsOf(list), list.row];
+    const all = this.itemsOf(list);
+    const schema = list.row;
     const row: unknown[] = [];
     const end = Math.min(all.length, this.done + Math.max(1, items));
     let bytes = 0;
@@ -200,7 +201,8 @@ export class SnapshotReader {
   end(): ChatImage {
     if (!this.head || !this.ended) throw new SchemaError('the snapshot is truncated: its end marker is missing');
     for (const [at, { name }] of TABLES.entries()) {
-      const [found, expected] = [this.found.get(name) ?? 0, this.expected[at] ?? 0];
+      const found = this.found.get(name) ?? 0;
+      const expected = this.expected[at] ?? 0;
       if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
     }
     this.consistency.end();
@@ -240,7 +242,8 @@ class Consistency {
 
   add(declaration: TableDeclaration, row: unknown): void {
     const { name, indexes, unique = [], deleteOn } = declaration;
-    const [key, message] = [declaration.key(row), declaration.message?.(row)];
+    const key = declaration.key(row);
+    const message = declaration.message?.(row);
     this.once(name, 'key', key);
     for (const index of unique)
       for (const value of listOfValues(indexes?.[index]?.(row))) this.once(name, index, value);

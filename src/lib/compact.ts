@@ -60,7 +60,8 @@ export function valueInPairs(pairs: Pairs, key: string): number | undefined {
 
 /** A copy in which the key has this value, or without the key if the value is undefined. */
 export function withPair(pairs: Pairs, key: string, value: number | undefined): Pairs {
-  const [at, pair] = [pairs.indexOf(key), value === undefined ? [] : [key, value]];
+  const at = pairs.indexOf(key);
+  const pair = value === undefined ? [] : [key, value];
   return at < 0 ? pairs.concat(pair) : pairs.toSpliced(at, 2, ...pair);
 }
 

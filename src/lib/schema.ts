@@ -273,7 +273,9 @@ export function flatListOf<Described extends Readonly<Record<string, Schema<stri
   fields: Described,
   max = MAX_ITEMS,
 ): Schema<readonly Of<Described[keyof Described]>[]> {
-  const [names, schemas, inner] = [Object.keys(fields), Object.values(fields), listOf(recordWith(fields), max)];
+  const names = Object.keys(fields);
+  const schemas = Object.values(fields);
+  const inner = listOf(recordWith(fields), max);
   return {
     width: 1,
     holds: { kind: 'converted', inner, from: (items) => toRow<unknown>(inner, items)[0] },

@@ -8,7 +8,8 @@
  */
 
 const FREE_LOOKUPS = 32;
-const [STEPS_PER_ITEM, LOOKUPS_PER_ITEM] = [2, 8];
+const STEPS_PER_ITEM = 2;
+const LOOKUPS_PER_ITEM = 8;
 
 let counter = { steps: 0, lookups: 0 };
 

@@ -267,7 +267,8 @@ export class Applier {
 function countPosted(messages: readonly EventRun[], { firstSeq, count }: Outcome): number {
   return messages.reduce((sum, { seq, texts }, at) => {
     if (at > 0 && messages[at - 1]?.seq === seq) return sum;
-    const [from, to] = [Math.max(seq, firstSeq), Math.min(seq + texts.count, firstSeq + count)];
+    const from = Math.max(seq, firstSeq);
+    const to = Math.min(seq + texts.count, firstSeq + count);
     return sum + Math.max(0, to - from);
   }, 0);
 }

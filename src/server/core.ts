@@ -684,7 +684,8 @@ export class ServerCore {
   private onCommit({ round, ballot, value }: Extract<Effect, { readonly type: 'commit' }>): void {
     const agreementMs = this.agreementTimer.elapsedMs(round, ballot, this.nowMs());
     if (agreementMs !== undefined) this.counters.agreements.add(agreementMs);
-    const [next, since] = [this.applier.applied, this.checkpoints.round];
+    const next = this.applier.applied;
+    const since = this.checkpoints.round;
     try {
       this.applier.onCommit(round, value);
     } catch (cause) {

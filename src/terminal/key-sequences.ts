@@ -7,7 +7,9 @@ import type { Key } from './state/keys';
 
 const ESC = '\u001b';
 /** The bits of a sequence's modifier parameter, which is their sum plus one. */
-const [SHIFT, ALT, CTRL] = [1, 2, 4];
+const SHIFT = 1;
+const ALT = 2;
+const CTRL = 4;
 /** The modifier bits of Caps Lock and Num Lock, which the kitty terminal reports along with a key. */
 const LOCKS = 64 | 128;
 const LINE_BREAK: Key = { name: 'return', meta: true };

@@ -24,7 +24,8 @@ const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O':
 const BACKGROUND = /^\u001b\]11;rgba?:\w+\/([89a-f])?/i;
 /** A paste is truncated at this length, which is more than any message may have. */
 const MAX_PASTE = 1024 * 1024;
-const [PASTE_START, PASTE_END] = ['\u001b[200~', '\u001b[201~'];
+const PASTE_START = '\u001b[200~';
+const PASTE_END = '\u001b[201~';
 /**
  * Detects a paste in terminals without bracketed paste (findings/screen-and-dvtm.sh), where each line would otherwise be posted.
  * Five lines in one read cannot be typed, so they start a paste, which ends after `PAUSE_MS` without input.
@@ -160,7 +161,9 @@ export class Keyboard {
     const arrows = WHEEL_AS_ARROWS.exec(this.unread)?.[0];
     const part = arrows ?? (PART.exec(this.unread)?.[0] as string);
     this.unread = this.unread.slice(part.length);
-    const [mouse, focused, background] = [MOUSE.exec(part), FOCUS[part], BACKGROUND.exec(part)];
+    const mouse = MOUSE.exec(part);
+    const focused = FOCUS[part];
+    const background = BACKGROUND.exec(part);
     if (part === PASTE_START) this.pasted ??= '';
     else if (part === PASTE_END) this.endPaste();
     else if (this.pasted !== undefined) {

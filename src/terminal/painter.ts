@@ -69,7 +69,9 @@ const CURSOR_MOVE_BYTES = 4;
  * Blessed has no hyperlinks, so each cell of a link stores the link's number and its character between these marks. A changed
  * link thus redraws the cell. `replaceCodes` turns the marks into OSC 8 sequences.
  */
-const [LINK_NUMBER, LINK_TEXT, LINK_STOP] = ['\u0001', '\u0002', '\u0004'];
+const LINK_NUMBER = '\u0001';
+const LINK_TEXT = '\u0002';
+const LINK_STOP = '\u0004';
 const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
 /** When the table of links grows past this size, it is cleared and the screen is redrawn. */
 const MAX_LINKS = 1000;
@@ -222,7 +224,8 @@ export class Painter {
   /** Stops blessed from repainting after a resize while another program or the copy view (F3) is on the screen. */
   private suppressRepaints(): void {
     const { screen } = this;
-    const [alloc, render] = [screen.alloc.bind(screen), screen.render.bind(screen)];
+    const alloc = screen.alloc.bind(screen);
+    const render = screen.render.bind(screen);
     screen.alloc = () => {
       if (this.isReleased) return;
       alloc();
@@ -319,8 +322,10 @@ export class Painter {
     for (const part of (this.options.unicode ? row : row.replaceAll('…', '~').replaceAll('·', '-')).split(CODES)) {
       isStruck = part === SGR.strike || (isStruck && part !== SGR.reset);
       const shown = isLink ? this.asLink(attributes) : attributes;
-      if (part.startsWith(LINK)) [link, isLink] = [this.numberOf(part), part !== NO_LINK];
-      else if (CODES.test(part)) attributes = this.attributesAfter(part, attributes);
+      if (part.startsWith(LINK)) {
+        link = this.numberOf(part);
+        isLink = part !== NO_LINK;
+      } else if (CODES.test(part)) attributes = this.attributesAfter(part, attributes);
       else for (const symbol of graphemes(part)) x = this.fillCell(line, x, end, shown, symbol, link, isStruck);
     }
     while (x < end) x = this.fillCell(line, x, end, PLAIN, ' ');

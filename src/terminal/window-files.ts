@@ -184,7 +184,8 @@ export function openWindowFile<Content>(
     const left: LeftFile<Content>[] = [];
     const elsewhere: string[] = [];
     for (const entry of readdirSync(folder)) {
-      const [other, mark] = [path.join(folder, entry), markIn(entry, name)];
+      const other = path.join(folder, entry);
+      const mark = markIn(entry, name);
       if (mark === undefined) continue;
       if (isAbandoned(other, mark)) {
         if (other.endsWith(UNFINISHED)) rmSync(other, { force: true });

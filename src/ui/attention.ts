@@ -74,7 +74,8 @@ export function onTyping(
   model: ChatModel,
   { room: name, nick, author, on }: Author & Pick<TypingEvent, 'room' | 'on'>,
 ): ChatModel {
-  const [room, who] = [findRoom(model, name)?.key, { nick, author }];
+  const room = findRoom(model, name)?.key;
+  const who = { nick, author };
   const others = model.typists.filter((one) => one.who.author !== author || one.room !== room);
   const isShown = on && !isIgnored(model.settings.ignored, who);
   return { ...model, typists: isShown ? [...others, { room, who, time: model.time }].slice(-MAX_TYPISTS) : others };

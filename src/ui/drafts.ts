@@ -78,11 +78,14 @@ function keyOf({ name, thread }: RoomDraft): string {
  */
 export function reconcileDrafts(before: ChatModel, base: Drafts, stored: Drafts) {
   const byKey = (drafts: Drafts) => new Map(mergeDrafts(drafts).map((draft) => [keyOf(draft), draft]));
-  const [old, ours, theirs] = [byKey(base), byKey(draftsOf(before)), byKey(stored)];
+  const old = byKey(base);
+  const ours = byKey(draftsOf(before));
+  const theirs = byKey(stored);
   const drafts: RoomDraft[] = [];
   let model = before;
   for (const key of new Set([...theirs.keys(), ...ours.keys()])) {
-    const [our, their] = [ours.get(key), theirs.get(key)];
+    const our = ours.get(key);
+    const their = theirs.get(key);
     const text = mergeTexts(old.get(key)?.text, our?.text, their?.text);
     const isSwitchedHere = our && (!their || our.isUrgent !== old.get(key)?.isUrgent);
     const isUrgent = text === '' ? undefined : (isSwitchedHere ? our : their)?.isUrgent;

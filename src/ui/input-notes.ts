@@ -27,7 +27,8 @@ function roomNotes(model: ChatModel): readonly string[] {
 
 export function notesAbout({ profiles, person, time }: ChatModel, recipient?: Profile | null): readonly string[] {
   if (!recipient || recipient.person === person) return [];
-  const [name, status] = [nameOf(profiles, recipient.nick), formatStatus(recipient, time)];
+  const name = nameOf(profiles, recipient.nick);
+  const status = formatStatus(recipient, time);
   if (recipient.removed) return [`${name} is no longer in this chat.`];
   return [recipient.guest ? `${name} is a guest.` : [], status ? `${name}'s status: ${status}` : []].flat();
 }

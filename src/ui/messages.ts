@@ -154,7 +154,8 @@ function maxEntries(entries: List<RoomEntry>, usual: number): number {
     return entry && 'text' in entry ? entry.text.length : 0;
   };
   if (unitsAt(-1) <= UNITS_PER_ENTRY) return usual;
-  let [count, units] = [0, 0];
+  let count = 0;
+  let units = 0;
   for (; count < entries.length && units < MAX_ENTRIES * UNITS_PER_ENTRY; count += 1) units += unitsAt(-1 - count);
   return Math.min(count, usual);
 }
@@ -187,7 +188,8 @@ function hasEntry(room: RoomModel, { position, session, index }: LoggedEntry): b
  */
 export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): RoomModel {
   const { entries, scrolled } = room;
-  const [first, last] = [events[0], events.at(-1)];
+  const first = events[0];
+  const last = events.at(-1);
   if (!first || !last) return room;
   const firstBelow = viewEnd(room);
   const merged: RoomEntry[] = [];

@@ -95,7 +95,8 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   const idle = all.filter((room) => isIdle(model, room)).reverse();
   const oldest = idle.find((room) => !hasUnread(room)) ?? idle[0];
   if (all.length < MAX_CONVERSATIONS || !oldest) return model;
-  const [{ name }, { unread }] = [oldest, countsOf(oldest)];
+  const { name } = oldest;
+  const { unread } = countsOf(oldest);
   const without = closeRoom(model, name);
   if (unread === 0) return without;
   const many = counted(unread, 'unread message');

@@ -58,7 +58,8 @@ export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, nam
   const room = newRoom(name, draftIds);
   const saved = drafts.find((each) => !each.thread && fold(each.name) === fold(name));
   const { text = '', recipients, isUrgent } = saved ?? {};
-  const [draft, level] = [sanitizeWithTabs(text), levels.get(fold(name)) ?? room.level];
+  const draft = sanitizeWithTabs(text);
+  const level = levels.get(fold(name)) ?? room.level;
   return { ...room, id, recipients, isUrgent, draft, cursor: draft.length, level };
 }
 

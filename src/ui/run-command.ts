@@ -116,7 +116,8 @@ export function enter(
  * @returns undefined if it needs none, or if the user has entered the same draft again
  */
 export function promptFirst(model: ChatModel, action: Action, typed = model.current.draft): ChatModel | undefined {
-  const [room, audience] = [model.current.name, audienceOf(model, action)];
+  const room = model.current.name;
+  const audience = audienceOf(model, action);
   const prompt = audience
     ? `Notify ${audience}? Press Enter again to confirm.`
     : callsNobody(addresseesOf(model, action))
@@ -133,7 +134,8 @@ export function promptFirst(model: ChatModel, action: Action, typed = model.curr
  * room; otherwise ''.
  */
 function pendingJumpConfirmation(model: ChatModel, action: Action): string {
-  const [room, here] = [awaitedRoom(model), model.current.name];
+  const room = awaitedRoom(model);
+  const here = model.current.name;
   if (!room || addresseesOf(model, action)?.room !== here) return '';
   return `${roomLabel(room)} is not open yet. Send it again to post in ${roomLabel(here)}.`;
 }

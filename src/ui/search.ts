@@ -40,7 +40,8 @@ function requestPage(model: ChatModel, search: Search): Updated {
 /** Fetches the loaded results again, page by page, after an edit or deletion in a room that the user is not in. */
 export function refreshSearch(model: ChatModel): Updated {
   const { search } = model;
-  const [newest, oldest] = [search?.messages[0], search?.messages.at(-1)];
+  const newest = search?.messages[0];
+  const oldest = search?.messages.at(-1);
   if (!search || search.isRequested || !newest || !oldest) return noEffects(model);
   const isHalfDone = oldest.position < search.before;
   if (isHalfDone) return requestPage(model, search);

@@ -314,7 +314,9 @@ export function showHeadlessThreads(before: ChatModel, model: ChatModel, cause?:
  */
 function isOrdinaryAppend({ entries }: RoomModel, { current, settings }: ChatModel, cause?: ClientEvent): boolean {
   if (cause?.type !== 'message' || messageAt(current, cause.index) !== current.entries.at(-1)) return false;
-  const [root, first, oldest] = [rootOf(cause), messageAt(current, rootOf(cause)), current.entries.at(0)];
+  const root = rootOf(cause);
+  const first = messageAt(current, rootOf(cause));
+  const oldest = current.entries.at(0);
   if (root && (root <= current.deletedThrough || (first && isIgnored(settings.ignored, first)))) return false;
   return entries.at(entries.seek((one) => one === oldest || (one.type === 'message' && !!one.headsThread))) === oldest;
 }

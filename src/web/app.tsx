@@ -249,7 +249,8 @@ function Kicked({ chat }: { chat: Chat }) {
 /** The banner for a room that does not exist: suggests similar names, and offers to create it. */
 function MissingRoom({ chat }: { chat: Chat }) {
   if (!chat.missingRoom) return null;
-  const [name, { rows }] = [chat.missingRoom.args.room, chat.missingRoom];
+  const name = chat.missingRoom.args.room;
+  const { rows } = chat.missingRoom;
   const label = (room: string) => <bdi>{sanitize(roomLabel(room))}</bdi>;
   return (
     <div class="banner prompt" role="alert">

@@ -67,7 +67,8 @@ async function keyForLink() {
 
 /** Returns a function that schedules `draw`. All calls before it runs are coalesced into one render. */
 function throttled(draw: () => void): () => void {
-  let [isDue, nextRenderMs] = [false, 0];
+  let isDue = false;
+  let nextRenderMs = 0;
   return () => {
     if (isDue) return;
     isDue = true;

@@ -46,7 +46,8 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one page, and a
 
   // Bob is on call, and Carol is not. Both have a confirmed mail address, so a wrong page to Carol would be noticed.
   const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
-  const [bob, carol] = [cluster.client('bob'), cluster.client('carol')];
+  const bob = cluster.client('bob');
+  const carol = cluster.client('carol');
   await Promise.all([bob.joined(), carol.joined(), ann.post({ type: 'join', room: 'lobby' })]);
   await Promise.all(HOSTS.map((host) => cluster.untilLogged(`gateway ${host}`, /gateway is ready/)));
   await Promise.all([bob, carol].map((one) => sink.confirm(one, `${one.nick}@example.org`)));
@@ -54,7 +55,8 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one page, and a
     path.basename(
       ((await ann.invite({ type: 'add-webhook', nick, room: 'lobby', renew: false })) as InvitedEvent).link ?? '',
     );
-  const [alerts, watchdog] = [await secretOf('alerts'), await secretOf('watchdog')];
+  const alerts = await secretOf('alerts');
+  const watchdog = await secretOf('watchdog');
   for (const command of [
     { type: 'set-group', group: 'oncall', nicks: ['bob'] },
     { type: 'set-alert-group', nick: 'alerts', group: 'oncall', severity: 'critical' },

@@ -32,7 +32,8 @@ function digestOf(messages: readonly Record<string, unknown>[]): string {
 }
 
 test('a backup taken under load has all acknowledged posts, and after a restore, clients and a stale server continue from it', async () => {
-  const [cluster, single] = [await created(3), await created(1)];
+  const cluster = await created(3);
+  const single = await created(1);
   const backup = path.join(cluster.folder, 'backup');
   cluster.startAll();
   await cluster.untilServing();

@@ -13,11 +13,14 @@ import { FakeBucket } from './bucket';
 
 const SECRET = 'the password is swordfish';
 const hosts = new Map<string, { child: ChildProcess; log: string }>();
-let [folder, bucket, s3] = ['', new FakeBucket(), {} as NodeJS.ProcessEnv];
+let folder = '';
+let bucket = new FakeBucket();
+let s3 = {} as NodeJS.ProcessEnv;
 const at = (...names: string[]) => path.join(folder, ...names);
 
 beforeEach(async () => {
-  [folder, bucket] = [mkdtempSync(path.join(tmpdir(), 'synod-bucket-')), new FakeBucket()];
+  folder = mkdtempSync(path.join(tmpdir(), 'synod-bucket-'));
+  bucket = new FakeBucket();
   s3 = await bucket.start();
 });
 

@@ -50,7 +50,8 @@ export class FakeBucket {
   }
 
   private page(query: URLSearchParams): string {
-    const [prefix, after] = [query.get('prefix') ?? '', query.get('continuation-token') ?? ''];
+    const prefix = query.get('prefix') ?? '';
+    const after = query.get('continuation-token') ?? '';
     const keys = [...this.objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
     const modified = `<LastModified>${new Date().toISOString()}</LastModified>`;
     const entryOf = (key: string) => `<Key>${key}</Key>${modified}<Size>${this.objects.get(key)?.length}</Size>`;

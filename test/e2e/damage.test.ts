@@ -76,7 +76,8 @@ test('repairing a damaged journal keeps the later messages, and health checks fa
 
 test('a chat that has lost a block of its history can still be backed up, and the backup says what it lacks', async () => {
   const history = path.join(folder, 'history');
-  const [file, bytes] = [path.join(history, readdirSync(history)[0] as string), Buffer.from('?')];
+  const file = path.join(history, readdirSync(history)[0] as string);
+  const bytes = Buffer.from('?');
   const intact = readFileSync(file);
   writeFileSync(file, Buffer.concat([bytes, intact.subarray(1)]));
   const { status, stderr } = await run('backup', `${folder}-backup`);

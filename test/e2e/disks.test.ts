@@ -286,7 +286,8 @@ describe('a server whose journal', () => {
 });
 
 test('a server whose history is damaged gets those files again, while its clients read on', async () => {
-  const [messages, text] = [4000, 'x'.repeat(3000)];
+  const messages = 4000;
+  const text = 'x'.repeat(3000);
   await newCluster();
   // So that there are several segments.
   cluster.configure((config) => {

@@ -127,7 +127,8 @@ test('a client that reconnects gets exactly the messages that it missed, once', 
 
 test('a nick change is announced once, however many rooms the user is in', async () => {
   const port = await cluster.startGateway();
-  const [gina, hugo] = [await member(port, 'gina'), await member(port, 'hugo')];
+  const gina = await member(port, 'gina');
+  const hugo = await member(port, 'hugo');
   for (const one of [gina, hugo]) await one.does('JOIN #one,#two,#three');
   const told = await gina.does('NICK gigi');
   await hugo.until(/ NICK /);
@@ -231,7 +232,8 @@ test('people log in with a password, and anonymous users leave nothing behind', 
 }, 120_000);
 
 testWith(['openssl'], 'an IRC connection stays open when the TLS certificate is replaced', async () => {
-  const [cert, key] = [path.join(cluster.folder, 'cert.pem'), path.join(cluster.folder, 'key.pem')];
+  const cert = path.join(cluster.folder, 'cert.pem');
+  const key = path.join(cluster.folder, 'key.pem');
   const certify = (name: string) =>
     execFileSync(
       'openssl',

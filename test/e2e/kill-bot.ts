@@ -50,7 +50,9 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
       for await (const event of sender) if (event.type === 'message' && event.isFromBot) answered += 1;
     })();
     const posts: Promise<Message>[] = [];
-    let [busyKills, takeovers, killedServers] = [0, 0, 0];
+    let busyKills = 0;
+    let takeovers = 0;
+    let killedServers = 0;
     let servers = Promise.resolve();
     void start();
     for (let kill = 1; kill <= kills; kill += 1) {

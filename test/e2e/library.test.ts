@@ -135,7 +135,8 @@ test('in the example program replicas.js, three replicas agree although their le
 });
 
 test('the example bot answers !ping in rooms and direct messages, ignores notices and bots, and exits on SIGTERM', async () => {
-  const [alice, twin] = [await person('alice'), await bot()];
+  const alice = await person('alice');
+  const twin = await bot();
   await twin.send({ type: 'add-consumer', name: 'pings' });
   await alice.post('ops', '!ping', { isNotice: true });
   await twin.post('ops', '!ping');
@@ -155,7 +156,9 @@ test('the example bot answers each command once and in order, while it and the l
 });
 
 test("the example deploy bot waits for a second person's approval, even if it is killed meanwhile, and deploys once", async () => {
-  const [alice, bob, twin] = [await person('alice'), await person('bob'), await bot()];
+  const alice = await person('alice');
+  const bob = await person('bob');
+  const twin = await bot();
   await twin.send({ type: 'add-consumer', name: 'deploys' });
   const command = ['deploy-bot.js', 'sh', '-c', 'echo "$0 $SYNOD_FENCE"'];
   const first = start(command);
@@ -176,7 +179,9 @@ test("the example deploy bot waits for a second person's approval, even if it is
 });
 
 test("the deploy bot rechecks a request after waiting, and kills a deploy's processes if it loses the lock", async () => {
-  const [alice, bob, twin] = [await person('alice'), await person('bob'), await bot()];
+  const alice = await person('alice');
+  const bob = await person('bob');
+  const twin = await bot();
   await twin.send({ type: 'remove-consumer', name: 'deploys' });
   await twin.send({ type: 'add-consumer', name: 'deploys' });
   const deployer = start(['deploy-bot.js', 'sh', '-c', 'sleep 600 & echo "$0 $!"; wait']);
@@ -207,7 +212,9 @@ test("the deploy bot rechecks a request after waiting, and kills a deploy's proc
 });
 
 test("a consumer's reply to a direct message reaches the sender, even if somebody else has taken the sender's nick", async () => {
-  const [carol, dave, chat] = [await person('carol'), await person('dave'), await bot()];
+  const carol = await person('carol');
+  const dave = await person('dave');
+  const chat = await bot();
   await chat.send({ type: 'add-consumer', name: 'private' });
   const { index } = await carol.post('@helper', 'question');
   await carol.post('ops', 'end');
@@ -254,7 +261,8 @@ test("a consumer's handler finds each event in the history, even if its query go
 });
 
 test('a consumer does not advance when its loop breaks, and continues after refused replies', async () => {
-  const [alice, chat] = [await person('alice'), await bot()];
+  const alice = await person('alice');
+  const chat = await bot();
   await chat.send({ type: 'add-consumer', name: 'careful' });
   for (const text of ['one', 'two', 'end']) await alice.post('ops', text);
   for await (const event of chat.consume('careful')) {
@@ -300,7 +308,8 @@ test('when the leader is killed, each library post is logged once, and a running
 });
 
 test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a file in %s', async (room) => {
-  const [alice, chat] = [await person('alice'), await bot()];
+  const alice = await person('alice');
+  const chat = await bot();
   const original = await alice.post(room === 'ops' ? room : '@helper', 'helper: good?');
   const secret = await chat.post(room, 'secret');
   const answer = await chat.post(room, 'teh answer', { target: original.index });
@@ -331,11 +340,13 @@ test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a 
 });
 
 test("a lock is granted in turn with increasing fencing numbers, and an owner can take their bot's lock", async () => {
-  const [owner, chat] = [await person('owner'), await bot()];
+  const owner = await person('owner');
+  const chat = await bot();
   const first = await chat.lock('Shared');
   await expect(owner.lock('shared', { wait: false })).rejects.toMatchObject({ code: 'locked' });
   const impatience = new AbortController();
-  const [impatient, patient] = [owner.lock('shared', { signal: impatience.signal }), owner.lock('shared')];
+  const impatient = owner.lock('shared', { signal: impatience.signal });
+  const patient = owner.lock('shared');
   impatience.abort('no time');
   await expect(impatient).rejects.toMatchObject({ code: 'aborted', cause: 'no time' });
   await owner.send({ type: 'unlock', name: 'shared', nick: 'helper' });
@@ -470,7 +481,8 @@ test('a library client uploads a file, cancels another upload, then finds and do
 });
 
 test('a bot posts, edits and replies with cards, and sees the changes of its alert as its own messages', async () => {
-  const [helper, vic] = [await bot(), await person('vic')];
+  const helper = await bot();
+  const vic = await person('vic');
   const cards = [{ color: 'green', title: 'passed' }] as const;
   const { index, text } = await helper.post('ops', cards);
   expect(text).toBe('✓ passed');
@@ -491,7 +503,8 @@ test('a bot posts, edits and replies with cards, and sees the changes of its ale
 });
 
 test('a consumer replies once with an urgent message and follows its states, and an urgent post returns its state', async () => {
-  const [helper, una] = [await bot(), await person('una')];
+  const helper = await bot();
+  const una = await person('una');
   await helper.send({ type: 'add-consumer', name: 'pager' });
   await una.post('ops', '!page');
   const seen: string[] = [];

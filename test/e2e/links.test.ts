@@ -13,7 +13,9 @@ let cluster: Cluster;
 let port: number;
 let stranger: WebSocketServer | undefined;
 /** Offsets from `port`, which is the port of the chat's first URL. */
-const [MOVED, STRANGER, CLOSED] = [1, 2, 3];
+const MOVED = 1;
+const STRANGER = 2;
+const CLOSED = 3;
 const urlAt = (offset: number) => `http://localhost:${port + offset}/`;
 
 afterEach(async () => {
@@ -85,7 +87,8 @@ test("an attacker's link gets no login with the key of a known chat, and does no
   await create();
   await serve(0);
   const opens = await relay((line) => line.replace('"url"', '"other"'));
-  const [ann, link] = [terminal(), await invite('ann')];
+  const ann = terminal();
+  const link = await invite('ann');
   expect((await ann.chat(link)).nick).toBe('ann');
   for (const hostile of [atStranger(link), withoutBalancer(atStranger(link))]) {
     const { output } = await ann.chat(hostile, { input: '{"type":"command","text":"/devices add"}\n' });
@@ -113,7 +116,8 @@ test("a new user whose link names an old URL or a relay logs in only at the chat
   await serve(0);
   let namesItself = false;
   const opens = await relay((line) => (namesItself ? line.replace(urlAt(0), urlAt(STRANGER)) : line));
-  const [bob, link] = [terminal(), withoutBalancer(await invite('bob'))];
+  const bob = terminal();
+  const link = withoutBalancer(await invite('bob'));
   for (const one of [atStranger(link), link]) expect((await bob.chat(one)).nick).toBe('bob');
   namesItself = true;
   expect((await bob.chat(atStranger(link))).output).toContain(`claims to be your chat at ${urlAt(0)}`);
@@ -126,7 +130,8 @@ test('terminals that reach only a gateway stay signed in through an upgrade from
   await create();
   const { bin } = installRelease(cluster.folder);
   await serve(0, bin);
-  const [ann, bob] = [terminal(), terminal()];
+  const ann = terminal();
+  const bob = terminal();
   expect((await ann.chat(withoutBalancer(await invite('ann')), { bin })).nick).toBe('ann');
   expect((await bob.chat(withoutBalancer(await invite('bob')))).nick).toBe('bob');
   await serve(0, BIN, bin);

@@ -43,7 +43,8 @@ test('a gateway with a mail server becomes the sender, mails a code, an invitati
 });
 
 test('an urgent mail that the relay refuses from two hosts is reported as a problem, and sent by the third host', async () => {
-  const [denying, allowing] = [closedLater(await MailSink.start()), closedLater(await MailSink.start())];
+  const denying = closedLater(await MailSink.start());
+  const allowing = closedLater(await MailSink.start());
   const cluster = await Cluster.create({ servers: 1, closed: true });
   closedLater({ close: () => cluster.stop() });
   const startGateway = async (name: string, { config: mail }: MailSink) => {
@@ -59,7 +60,8 @@ test('an urgent mail that the relay refuses from two hosts is reported as a prob
   await bob.joined();
   await denying.confirm(bob, 'bob@example.org');
 
-  [denying.refusal, denying.refusalText] = [550, 'relay not permitted'];
+  denying.refusal = 550;
+  denying.refusalText = 'relay not permitted';
   await ann.command('/urgent @bob the disk is full');
   await cluster.untilLogged('first gateway', /no mail is sent/);
   await startGateway('second gateway', denying);

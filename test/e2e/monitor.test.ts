@@ -73,7 +73,8 @@ test('a backup is recorded on every server, and shown by synod doctor', async ()
 });
 
 test('a continuous backup does not recreate its folder when that is gone, as after an unmount', async () => {
-  const [to, config] = [path.join(cluster.folder, 'continuous'), path.join(cluster.folder, 'with-backup.json')];
+  const to = path.join(cluster.folder, 'continuous');
+  const config = path.join(cluster.folder, 'with-backup.json');
   writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(cluster.config, 'utf8')), backup: { to } }));
   expect(await synod(['backup', '--config', config])).toMatchObject({ status: 0 });
   await cluster.untilEqual();

@@ -142,7 +142,8 @@ async function expectAllGetsThrough(url: string, ca: () => Buffer, guesser: stri
   expect(String((await once(page, 'message'))[0])).toContain('"balancerKey"');
   page.close();
 
-  let [events, lines] = ['', ''];
+  let events = '';
+  let lines = '';
   const stream = (await send('api/events')).on('data', (part) => (events += part));
   const irc = socket('text.ircv3.net').on('message', (line) => (lines += `${line}\n`));
   await once(irc, 'open');

@@ -88,7 +88,8 @@ test('real API results and events have the fields and types that the OpenAPI doc
   expect(JSON.stringify(await call('inbox'))).toContain('"state":"waiting"');
   expect(await call('acknowledge', { room, index: urgent.index })).toHaveProperty('urgency.nick', 'alicia');
   await call('add-webhook', { room, nick: 'alerts' });
-  const [link, fields] = ['https://example.org', [{ name: 'host', value: 'db1' }]];
+  const link = 'https://example.org';
+  const fields = [{ name: 'host', value: 'db1' }];
   const card = {
     color: 'red',
     title: 'deploy',

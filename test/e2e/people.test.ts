@@ -117,7 +117,8 @@ test("the cluster's client key file without an invitation lets nobody read or wr
 test('an invitation link is all that a new machine needs, and works only once', async () => {
   const home = path.join(cluster.folder, 'home');
   // Use a copy of the package, because this checkout may have a cluster of its own.
-  const [checkout, installed] = [path.join(__dirname, '../..'), path.join(cluster.folder, 'package')];
+  const checkout = path.join(__dirname, '../..');
+  const installed = path.join(cluster.folder, 'package');
   for (const part of ['package.json', 'src/bin.js', 'dist/program'])
     cpSync(path.join(checkout, part), path.join(installed, part), { recursive: true });
   symlinkSync(path.join(checkout, 'node_modules'), path.join(installed, 'node_modules'));
@@ -172,7 +173,8 @@ test('a removed person has no access until the removal is undone', async () => {
   await says(alice, 'her line');
   expect(await alice.command('/people invite friend')).toMatchObject({ code: 'missing-role' });
   await run('people', 'invitations', 'alice', '1');
-  const [password, unused] = [await passwordOf(alice), await linkFor('friend', alice)];
+  const password = await passwordOf(alice);
+  const unused = await linkFor('friend', alice);
   const irc = await logIn('alice', password);
   expect(await rowsOf('people', 'show', 'alice')).toMatchObject([
     { inviter: 'ann', invited: ['friend'], devices: [{ online: true }, { name: 'IRC password', online: true }] },
@@ -273,7 +275,8 @@ test('a restore warns that removed people regain access, and revokes open invita
     /after \d{4}-\S+Z is undone:\n.*were removed since.*remove them again\n.*joined or added a device.*\n.*open invitations have been revoked/,
   );
   cluster.startServer(1);
-  const [rex, stranger] = [cluster.client('rex', ...device('rex')), cluster.client('sam', link, ...device('thief'))];
+  const rex = cluster.client('rex', ...device('rex'));
+  const stranger = cluster.client('sam', link, ...device('thief'));
   await Promise.all([rex.joined(), fails(ann, 'other-log')]);
   expect(await refusalOf(stranger)).toMatchObject({ code: 'bad-code' });
   expect(await sam.exited).toBe(1);
@@ -300,8 +303,10 @@ test('recovering a stolen admin account suspends the admin that the thief create
 });
 
 test('after two weeks offline people keep their accounts, and a stolen device is still refused', async () => {
-  const [stolen, carol] = [await newcomer('dave', 'board'), await newcomer('carol', 'board')];
-  const [password, unused] = [await passwordOf(carol), await linkFor('late')];
+  const stolen = await newcomer('dave', 'board');
+  const carol = await newcomer('carol', 'board');
+  const password = await passwordOf(carol);
+  const unused = await linkFor('late');
   const desk = cluster.client('dave', String((await does(stolen, '/devices add')).link), ...device('desk'));
   await does(ann, '/people role dave admin');
   const { rows } = await does(desk, '/devices');
@@ -316,7 +321,8 @@ test('after two weeks offline people keep their accounts, and a stolen device is
     await sleep(250);
     return (await ann.command('/people show late')).type === 'error';
   });
-  const [back, thief] = [cluster.client('dave', ...device('desk')), cluster.client('dave', ...device('dave'))];
+  const back = cluster.client('dave', ...device('desk'));
+  const thief = cluster.client('dave', ...device('dave'));
   const late = cluster.client('late', unused, ...device('late'));
   expect(await does(back, '/people show dave')).toMatchObject({ rows: [{ role: 'admin' }] });
   expect(back.events.find(({ type }) => type === 'welcome')?.rooms).toContain('board');
@@ -380,7 +386,8 @@ test("on a server's host, admin commands work with the server's key, without cre
 
 test("a member can export their own messages and files, and after their removal an operator can with a server's key", async () => {
   const eva = await newcomer('eva', 'board');
-  const [sent, zip] = [path.join(cluster.folder, 'plan.bin'), path.join(cluster.folder, 'eva.zip')];
+  const sent = path.join(cluster.folder, 'plan.bin');
+  const zip = path.join(cluster.folder, 'eva.zip');
   const content = 'more than one part '.repeat(30_000);
   writeFileSync(sent, content);
   await run('post', '--room', 'board', '--file', sent, 'the plan', ...device('eva'));

@@ -53,7 +53,8 @@ test('synod post --alert creates one card, also as a webhook, and --resolve post
 
 test('synod post --alert --wait exits with 0 once the alert is resolved, and with 67 if a repeated alert pages nobody', async () => {
   const fire = (...flags: string[]) => run(['post', '--alert', 'db', '@ann db is down', ...flags], token);
-  const [called, waiting] = [ann.next(({ state }: Json) => state === 'waiting', 'a call'), fire('--urgent', '--wait')];
+  const called = ann.next(({ state }: Json) => state === 'waiting', 'a call');
+  const waiting = fire('--urgent', '--wait');
   const { index } = await called;
   // A repeated report joins the escalation that is already running.
   expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });

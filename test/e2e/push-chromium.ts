@@ -38,13 +38,18 @@ async function portOf(server: Server): Promise<number> {
 
 /** @returns the browser, and a function that delivers the body of a push to its latest subscription */
 export async function pushChromium(profile: string, pem: string) {
-  let [registered, tokens, pushes] = [new URLSearchParams(), 0, 0];
+  let registered = new URLSearchParams();
+  let tokens = 0;
+  let pushes = 0;
   let connection: tls.TLSSocket | undefined;
   const http = await portOf(
     createServer(async (request, answer) => {
       const form = new URLSearchParams(await text(request));
       if (request.url === '/checkin') return answer.end(CHECKED_IN);
-      if (form.has('X-subtype') && !form.has('delete')) [registered, tokens] = [form, tokens + 1];
+      if (form.has('X-subtype') && !form.has('delete')) {
+        registered = form;
+        tokens = tokens + 1;
+      }
       answer.end(`token=t${tokens}`);
     }),
   );

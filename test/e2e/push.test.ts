@@ -34,7 +34,9 @@ testWith(
     closedLater({ close: () => cluster.stop() });
     cluster.startAll();
     const { context, push } = await pushChromium(path.join(cluster.folder, 'profile'), pem);
-    const [phone, onPhone, bodies] = [new Phone(), [] as string[], [] as Buffer[]];
+    const phone = new Phone();
+    const onPhone = [] as string[];
+    const bodies = [] as Buffer[];
     let respond = (answer: ServerResponse): unknown => answer.writeHead(201).end();
     const onPush = async ({ path: to, body }: Posted, answer: ServerResponse) => {
       if (to === '/phone') return onPhone.push(phone.decrypt(body)) && answer.writeHead(201).end();
@@ -102,7 +104,8 @@ testWith(
     // The push service delivers the push, but the gateway is killed before it gets the response. The leader is killed too.
     respond = () => {};
     ann.post('1', 'bob: are you there?');
-    const [first, second] = ['ann in #lobby: bob: are you there?', 'ann in #lobby: and now, @bob?'];
+    const first = 'ann in #lobby: bob: are you there?';
+    const second = 'ann in #lobby: and now, @bob?';
     await has('notified', [first]);
     respond = (answer) => answer.writeHead(201).end();
     await Promise.all([cluster.signal('first gateway', 'SIGKILL'), cluster.signal(`server ${leader}`, 'SIGKILL')]);

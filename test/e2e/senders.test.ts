@@ -35,7 +35,8 @@ afterAll(async () => {
 });
 
 testWith(['git', 'curl'], 'the example Git hook posts what was pushed', async () => {
-  const [shared, own] = [path.join(cluster.folder, 'shop.git'), path.join(cluster.folder, 'own')];
+  const shared = path.join(cluster.folder, 'shop.git');
+  const own = path.join(cluster.folder, 'own');
   const env = { PATH: process.env.PATH, HOME: cluster.folder };
   const git = (folder: string, ...words: string[]) =>
     run('git', ['-C', folder, '-c', 'user.name=Zoë', '-c', 'user.email=zoe@example.org', ...words], { env });
@@ -50,7 +51,8 @@ testWith(['git', 'curl'], 'the example Git hook posts what was pushed', async ()
 
   const first = await commit('Begin');
   await git(own, 'push', shared, 'HEAD:refs/heads/fix/cart');
-  const [second, third] = [await commit('Take 10% off <b> & "c"'), await commit('payload=a+b')];
+  const second = await commit('Take 10% off <b> & "c"');
+  const third = await commit('payload=a+b');
   await git(own, 'push', shared, 'HEAD:refs/heads/fix/cart');
   await git(own, 'push', shared, ':fix/cart');
 

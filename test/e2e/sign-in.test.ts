@@ -46,7 +46,8 @@ async function configure(): Promise<void> {
 
 const testSignIn = sharedCluster({ servers: 3, closed: true, configure }, async () => {
   const port = await freePorts(2);
-  [first, second] = [`http://localhost:${ports.web}`, `http://localhost:${port}`];
+  first = `http://localhost:${ports.web}`;
+  second = `http://localhost:${port}`;
   cluster.start('gateway 2', ['gateway', '--port', String(port + 1), '--web-port', String(port)]);
   await cluster.untilLogged('gateway 2', /gateway is ready/);
 });

@@ -1,7 +1,8 @@
 /** Runs in a page, and delays what its WebSockets send and receive by up to `LATENCY_MS` each way. The order is kept. */
 
 // Keep the real timer functions, because a test may replace the page's clock later.
-const [setTimer, now] = [setTimeout.bind(window), performance.now.bind(performance)];
+const setTimer = setTimeout.bind(window);
+const now = performance.now.bind(performance);
 
 function delayLine() {
   let last = Promise.resolve();

@@ -14,7 +14,8 @@ let port: number;
 let stranger: WebSocketServer | undefined;
 let oldBin: string;
 /** Offsets from `port`, which is the port of the chat's URL. */
-const [STRANGER, CLOSED] = [1, 2];
+const STRANGER = 1;
+const CLOSED = 2;
 
 beforeEach(async () => {
   cluster = await Cluster.create({ servers: 1, closed: true });

@@ -27,7 +27,8 @@ afterEach(closeAll);
 
 /** Starts the gateway, an admin, and somebody who has paused notifications. Both people use this build. */
 async function startOnCall(cluster: Cluster) {
-  const [phone, pushed] = [new Phone(), [] as string[]];
+  const phone = new Phone();
+  const pushed = [] as string[];
   const service = await pushService(certificate(), ({ body }, answer) => {
     pushed.push(JSON.parse(phone.decrypt(body)).body);
     answer.writeHead(201).end();

@@ -26,7 +26,8 @@ const dataOf = (id: number) => cluster.dataDir(id);
 
 /** Writes a file of random bytes, with a searchable marker in each chunk. */
 function fileWith(name: string, bytes: number): { readonly file: string; readonly content: Buffer } {
-  const [file, content] = [path.join(cluster.folder, name), randomBytes(bytes)];
+  const file = path.join(cluster.folder, name);
+  const content = randomBytes(bytes);
   for (let at = 100; at + 100 < bytes; at += 30_000) content.write(MARK, at);
   writeFileSync(file, content);
   return { file, content };
@@ -71,7 +72,8 @@ test('a file sent while the leader is killed is restored to a wiped server, expo
   for (const id of others) cluster.startServer(id);
   await cluster.untilServing();
 
-  const [backup, imported] = [path.join(cluster.folder, 'backup'), path.join(cluster.folder, 'imported')];
+  const backup = path.join(cluster.folder, 'backup');
+  const imported = path.join(cluster.folder, 'imported');
   expect((await run('backup', backup)).status).toBe(0);
   const exported = (await synod(['export', backup])).stdout;
   writeFileSync(file, exported);

@@ -152,7 +152,8 @@ testPage('a chosen theme applies to all tabs, and after a reload before the web 
   const other = await page.context().newPage();
   await other.goto(page.url());
   const COLOURS = `getComputedStyle(document.documentElement).backgroundColor + document.querySelector('[name=theme-color]').content`;
-  const [LIGHT, DARK] = ['rgb(255, 255, 255)'.repeat(2), 'rgb(25, 27, 33)'.repeat(2)];
+  const LIGHT = 'rgb(255, 255, 255)'.repeat(2);
+  const DARK = 'rgb(25, 27, 33)'.repeat(2);
   const shows = (tab: Page, colours: string) => until(colours, async () => (await tab.evaluate(COLOURS)) === colours);
   await openSettings(page, 'Theme');
   await inspect(page, 'appearance');

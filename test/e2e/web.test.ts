@@ -172,7 +172,8 @@ testPage('an invitation link works once unless revoked, and a removed device is 
   expect((await synod(['invite', 'bob', '--config', cluster.config])).stderr).toMatch(
     /^synod: the link makes a member.*\nsynod: whoever uses.*\n$/,
   );
-  const [single, unused] = [await invite('bob'), await invite('tom')];
+  const single = await invite('bob');
+  const unused = await invite('tom');
   // A mail scanner opens the link, but clicks nothing.
   const filter = await visit(single);
   await sees(filter, 'Join as bob', 'main');
@@ -274,7 +275,8 @@ testPage('no message is lost to a dead network, closed tabs or full browser stor
 testPage(
   'offline, a phone shows its rooms and last messages and sends posts later; the app reports blocked WebSockets',
   async () => {
-    const [net, ann] = [await network(), cluster.client('ann')];
+    const net = await network();
+    const ann = cluster.client('ann');
     await ann.joined();
     net.set('no WebSockets');
     const page = await join(await visit(await invite('bob', '--url', net.url), PHONE));
@@ -407,10 +409,8 @@ testPage(
   'a message that is replied to, edited and deleted leaves no trace, even on a server that was down',
   async () => {
     const SECRET = 'tulip-4711';
-    const [backup, data] = [
-      path.join(cluster.folder, 'backup'),
-      (id: number) => path.join(cluster.folder, `server-${id}`),
-    ];
+    const backup = path.join(cluster.folder, 'backup');
+    const data = (id: number) => path.join(cluster.folder, `server-${id}`);
     const backUp = async () => expect((await synod(['backup', backup, '--config', cluster.config])).status).toBe(0);
     const page = await enter(await invite('bob'));
     const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'ann' });
@@ -651,7 +651,8 @@ testPage(
 testPage(
   'the app works by keyboard alone, escapes markup, and passes axe at any size',
   async () => {
-    const [ann, dana] = [cluster.client('ann'), cluster.client('דנה')];
+    const ann = cluster.client('ann');
+    const dana = cluster.client('דנה');
     await Promise.all([ann.joined(), dana.joined()]);
     const page = await enter(await invite('bob'), { ...LAPTOP, permissions: ['notifications'] });
     const { keyboard } = page;
@@ -872,7 +873,8 @@ testPage(
 
 testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its message', async () => {
   await cluster.client('ann').joined();
-  const [page, phone] = [await enter(await invite('bob')), await enter(await invite('carol'), PHONE)];
+  const page = await enter(await invite('bob'));
+  const phone = await enter(await invite('carol'), PHONE);
   await page.evaluate(`(async () => {
     const canvas = new OffscreenCanvas(2400, 1200), context = canvas.getContext('2d'), clipboardData = new DataTransfer();
     for (let at = 0; at < 600; at += 1) {

@@ -458,7 +458,8 @@ export function folderCyclesAmong(files: readonly SourceFile[]): readonly string
   const graph = new Map<string, readonly string[]>();
   for (const [importer, imports] of importGraphOf(files)) {
     for (const imported of imports) {
-      const [from, to] = [siblingOf(importer, imported), siblingOf(imported, importer)];
+      const from = siblingOf(importer, imported);
+      const to = siblingOf(imported, importer);
       if (from !== to) graph.set(from, [...new Set(graph.get(from)).add(to)]);
     }
   }
@@ -467,7 +468,8 @@ export function folderCyclesAmong(files: readonly SourceFile[]): readonly string
 
 /** The first folder on the path of `file` that does not contain `other`. */
 function siblingOf(file: string, other: string): string {
-  const [names, others] = [file.split('/').with(-1, '*'), other.split('/')];
+  const names = file.split('/').with(-1, '*');
+  const others = other.split('/');
   return names.slice(0, names.findIndex((name, at) => name !== others[at]) + 1).join('/');
 }
 

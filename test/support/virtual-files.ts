@@ -196,10 +196,8 @@ export class VirtualFiles {
     else this.get(from);
     // Renaming a folder moves everything below it.
     const files = this.filesAt(from).map((path) => [path, to + path.slice(from.length)] as const);
-    const [before, after] = [
-      files.map(([path]): Named => [path, undefined]),
-      files.map(([path, next]): Named => [next, this.get(path)]),
-    ];
+    const before = files.map(([path]): Named => [path, undefined]);
+    const after = files.map(([path, next]): Named => [next, this.get(path)]);
     this.name([folderOf(from), folderOf(to)], [...before, ...after]);
   }
 

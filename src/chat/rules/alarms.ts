@@ -70,7 +70,8 @@ export function isAlarmOn(state: ChatState, actor: Actor, { room, index }: Messa
  * @param isRead false if the message has only been delivered
  */
 export function acknowledgeAlarms({ state, actor, application }: Request, marker: MessageId, isRead: boolean): void {
-  const [alarms, own] = [state.table(Alarms), state.credentialWithKey(actor.device)];
+  const alarms = state.table(Alarms);
+  const own = state.credentialWithKey(actor.device);
   if (!own || marker.room !== conversationKey(actor.person, actor.person)) return;
   application.work.chargeScan(actor.person, alarms.count('owner', actor.person));
   const mayDismiss = isRead && own.kind === 'device' && own.scope === 'full';

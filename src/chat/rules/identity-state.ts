@@ -109,7 +109,8 @@ export function stopChecks(state: ChatState, { key: person }: Person): void {
  * does not lift a suspension.
  */
 export function recoverIdentity(state: ChatState, person: PersonKey): void {
-  const [identities, now] = [state.table(Identities), state.monotonicTime];
+  const identities = state.table(Identities);
+  const now = state.monotonicTime;
   const row = identities.get(person);
   if (row?.dueAt === 0 && !row.standing.isSuspended)
     identities.merge({ person, dueAt: now, standing: confirmedAt(now) });

@@ -196,7 +196,8 @@ export function mayStartMessages(state: ChatState, { options, moderators }: Room
 
 /** Like `refuseInRoom`, for what everybody may do in an announcements room: react, reply in a thread, and edit. */
 export function refuseResponse(state: ChatState, room: Room, actor: Actor): Refusal | undefined {
-  const [{ name, quiet, options }, key] = [room, actor.person];
+  const { name, quiet, options } = room;
+  const key = actor.person;
   if (options.includes('archived')) return refuse('archived', name);
   if (state.actsAsAdmin(actor)) return refuseMuted(state, key);
   if (quiet.includes(key)) return refuse('muted-in-room', name);

@@ -43,7 +43,8 @@ function hasLostGateway(state: ChatState, { key, role }: Person): boolean {
 export function forgetOverdue(application: Application): void {
   const { state, monotonicTime, work } = application;
   revokeHostTokens(application, expiredHostTokens(state, monotonicTime));
-  let [forgotten, copied] = [0, 0];
+  let forgotten = 0;
+  let copied = 0;
   application.cleanUp = 'partial';
   for (const person of [...state.people.values()]) {
     if (!isOverdue(state, person, monotonicTime)) continue;

@@ -77,7 +77,8 @@ export function mayList(state: ChatState, viewer: Actor, person: PersonKey): boo
 
 /** Whether two people are the same, or share a room or a conversation. */
 export function areTogether(state: ChatState, viewer: PersonKey, person: PersonKey): boolean {
-  const [own, theirs] = [state.people.get(viewer)?.rooms, state.people.get(person)?.rooms];
+  const own = state.people.get(viewer)?.rooms;
+  const theirs = state.people.get(person)?.rooms;
   if (!own || !theirs) return false;
   // Lists call this for everybody, so each check walks the shorter of two collections.
   for (const room of (own.size < theirs.size ? own : theirs).keys()) if (own.has(room) && theirs.has(room)) return true;

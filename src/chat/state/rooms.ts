@@ -231,7 +231,8 @@ export function listenersOf({ key, members }: Room): readonly PersonKey[] {
  */
 export function withNameEnded({ name, formerNames }: Room, until: number, isHeld: boolean): Room['formerNames'] {
   const all = [...formerNames, { name, until, isHeld }];
-  const [first, dropped] = [all[0], all.at(-MAX_FORMER_NAMES - 1)];
+  const first = all[0];
+  const dropped = all.at(-MAX_FORMER_NAMES - 1);
   if (!first || !dropped) return all;
   return [{ name: first.name, until: dropped.until, isHeld: false }, ...all.slice(-MAX_FORMER_NAMES)];
 }

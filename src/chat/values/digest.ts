@@ -51,7 +51,8 @@ export class Digest {
   }
 
   bytes(value: Uint8Array): this {
-    const [view, end] = [dataViewOf(value), value.length];
+    const view = dataViewOf(value);
+    const end = value.length;
     this.word(end);
     // Four bytes at a time and in local variables, for speed: most of the input is message text.
     let a = this.a | 0;
@@ -103,7 +104,8 @@ export function addHashes(sum: number, hash: number): number {
 
 /** Returns a function that hashes all fields of a value. Values with the same encoding have the same hash. */
 export function hasherOf(schema: Schema<unknown>, seed: string): (value: unknown) => number {
-  const [add, first] = [adderOf(schema), new Digest().text(seed).firstWord];
+  const add = adderOf(schema);
+  const first = new Digest().text(seed).firstWord;
   return (value) => add(new Digest().word(first), value).integer();
 }
 

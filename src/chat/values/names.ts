@@ -147,7 +147,8 @@ export function maskOf(pattern: string): string {
 /** Whether a glob pattern with `*` and `?` matches the whole text. Takes O(mask length × text length) steps. */
 export function matches(mask: string, text: string): boolean {
   countSteps(text.length / 4);
-  let [at, from] = [0, 0];
+  let at = 0;
+  let from = 0;
   /** For backtracking: the index of the last `*` in the mask, and the offset in the text at which matching resumes after it. */
   let star = -1;
   let after = 0;

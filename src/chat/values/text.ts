@@ -202,7 +202,8 @@ export function textsTo(max: number): Schema<Texts> {
       row.push(lengths, texts.bytes);
     },
     read: (row, at, name) => {
-      const [lengths, bytes] = [row[at], row[at + 1]];
+      const lengths = row[at];
+      const bytes = row[at + 1];
       if (!Array.isArray(lengths) || lengths.length === 0 || lengths.length > max) {
         throw new SchemaError(`${name}: expected a list of 1 to ${max} texts`);
       }

@@ -110,7 +110,8 @@ async function claimAt(url: string, key: KeyFile): Promise<Claim> {
 async function confirmedEndpoints(target: Target): Promise<readonly string[]> {
   const { endpoints, addresses } = target;
   const { transport } = connectionTo(target);
-  const [proven, isDone] = [new Set<string>(), deferred()];
+  const proven = new Set<string>();
+  const isDone = deferred();
   const own = () => endpoints.filter((endpoint) => addresses.isReported(endpoint));
   for (const endpoint of endpoints) {
     const onFrames = ([route]: Frames) => {

@@ -52,7 +52,9 @@ async function printFound({ session, done }: UserSession, text: string, room: st
     if (json) return JSON.stringify(message);
     return isStyled ? foundLine(message, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(message);
   };
-  let [before, tries, built] = [0, 0, -1];
+  let before = 0;
+  let tries = 0;
+  let built = -1;
   for (;;) {
     const found = await done(session.sendQuery({ type: 'search', room, text, before, limit: MAX_HISTORY }), SEARCH_S);
     if (found.indexed === undefined) {
@@ -62,7 +64,8 @@ async function printFound({ session, done }: UserSession, text: string, room: st
       continue;
     }
     if (built < 0) tell(`the server is building its search index (${found.indexed} % done); waiting for it`);
-    [tries, built] = [found.indexed === built ? tries + 1 : 0, found.indexed];
+    tries = found.indexed === built ? tries + 1 : 0;
+    built = found.indexed;
     if (tries === MAX_TRIES)
       throw new ExitError(EXIT.failure, `building the search index is stuck at ${built} %; see the log of the server`);
     await sleep(RETRY_MS);

@@ -129,6 +129,7 @@ export async function readInput(input: AsyncIterable<Buffer>): Promise<string> {
 export function urgentMessageOf(printed: string, isCode: boolean, maxBytes: number): string {
   const [first = ''] = printed.split('\n', 1);
   if (!first.includes('@') || isLongerThan(first, maxBytes / 2)) return messageOf(printed, isCode, maxBytes);
-  const [head, rest] = [messageOf(first, false, maxBytes), printed.slice(first.length + 1)];
+  const head = messageOf(first, false, maxBytes);
+  const rest = printed.slice(first.length + 1);
   return rest.trim() === '' ? head : `${head}\n${messageOf(rest, isCode, maxBytes - utf8Length(head) - 1)}`;
 }

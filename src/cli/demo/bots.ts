@@ -9,7 +9,9 @@ import { configOf } from '../common/context';
 import type { Tally } from './tally';
 
 const NICKS = ['ada', 'lin', 'ci'];
-const [ADA, LIN, CI] = [0, 1, 2];
+const ADA = 0;
+const LIN = 1;
+const CI = 2;
 const PAUSE_MS = 2500;
 /** The conversation ends after about two hours, which bounds the tally and the log. */
 const BUILDS = 600;

@@ -20,7 +20,8 @@ export function tlsPath({ file }: ClusterConfig, name = ''): string {
  * @throws ConfigError
  */
 export function checkOwnCertificate(config: ClusterConfig, names: readonly string[]): void {
-  const [file, keyFile] = [tlsPath(config, OWN_FILES[0]), tlsPath(config, OWN_FILES[1])];
+  const file = tlsPath(config, OWN_FILES[0]);
+  const keyFile = tlsPath(config, OWN_FILES[1]);
   const certificate = attempt(() => new X509Certificate(readFileSync(file)));
   if (!certificate) throw new ConfigError([`${file}: missing or invalid; put your certificate chain there, in PEM`]);
   if (!attempt(() => certificate.checkPrivateKey(createPrivateKey(readFileSync(keyFile)))))

@@ -41,7 +41,8 @@ const CLIENT_SECRET = 'oidc.secret';
  * @throws ConfigError, StorageError
  */
 export async function recoveryOf(config: ClusterConfig): Promise<Recovery | undefined> {
-  const [file, to = ''] = [recoveryFileOf(config), config.backup?.to];
+  const file = recoveryFileOf(config);
+  const to = config.backup?.to ?? '';
   if (!isBucket(to)) return undefined;
   const hasAllKeys = config.servers.every(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   const earlier = hasAllKeys && !existsSync(file) ? undefined : readRecovery(file);

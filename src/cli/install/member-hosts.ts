@@ -42,13 +42,15 @@ export function serverWordsOf(
  */
 export function balancersFor(config: ClusterConfig, servers: readonly ServerConfig[]): ClusterConfig['balancers'] {
   const hostsOf = (list: readonly ServerConfig[]) => [...new Set(list.map(({ pub }) => hostOf(pub)))];
-  const [before, after] = [hostsOf(config.servers), hostsOf(servers)];
+  const before = hostsOf(config.servers);
+  const after = hostsOf(servers);
   const hasBalancer = (host: string) => config.balancers.some((one) => hostOf(one.servers) === host);
   if (after.every(isLoopbackHost)) return config.balancers;
   const hasLeft = (host: string) => before.includes(host) && !after.includes(host);
   const kept = config.balancers.filter((one) => !hasLeft(hostOf(one.servers)));
   const lacking = before.every(hasBalancer) || kept.length === 0 ? after.filter((host) => !hasBalancer(host)) : [];
-  const [port, lastId] = [firstPortOf(config), Math.max(...config.balancers.map(({ id }) => id))];
+  const port = firstPortOf(config);
+  const lastId = Math.max(...config.balancers.map(({ id }) => id));
   // If a load balancer or a floating address serves all hosts, it serves the new ones too.
   const shared = config.balancers.every(({ url }) => url && url === config.url) && { url: config.url };
   const added = lacking.map((host, at) => {

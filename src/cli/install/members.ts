@@ -132,7 +132,8 @@ function parse(action: string, words: readonly string[], config: ClusterConfig) 
   const newcomers = words.filter((word) => word.includes('=')).map((word) => newcomerOf(word, config));
   const leavers = words.filter((word) => !word.includes('=')).map(Number);
   const ids = [...leavers, ...newcomers.map(({ server }) => server.id)];
-  const [added, removed] = [newcomers.length, leavers.length];
+  const added = newcomers.length;
+  const removed = leavers.length;
   const fits = { add: removed === 0, remove: added === 0, replace: added === removed }[action];
   const areIds = ids.every((id, at) => Number.isInteger(id) && id > 0 && id < 2 ** 16 && ids.indexOf(id) === at);
   const addresses = newcomers.flatMap(({ server }) => [server.pub, server.rep]);
@@ -148,7 +149,9 @@ function parse(action: string, words: readonly string[], config: ClusterConfig) 
 function newcomerOf(word: string, config: ClusterConfig): Newcomer {
   const refuse = (why: string) => usageError(`${word}: ${why}`);
   const [, digits, host = '', port] = /^(\d+)=([[A-Za-z0-9].*):(\d+)$/.exec(word) ?? [];
-  const [id, pub, rep] = [Number(digits), `tcp://${host}:${port}`, `tcp://${host}:${Number(port) + 1}`];
+  const id = Number(digits);
+  const pub = `tcp://${host}:${port}`;
+  const rep = `tcp://${host}:${Number(port) + 1}`;
   if (!isAddress(pub) || !isAddress(rep))
     throw refuse(
       'neither a host nor ID=HOST:PORT; write it like 4=node4:7420, for a server that uses the ports 7420 and 7421',

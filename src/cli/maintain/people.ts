@@ -195,7 +195,8 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
 }
 
 export function exportPerson(nick: string, flags: SessionFlags & { readonly out?: string }): Promise<void> {
-  const [file, problems] = [flags.out ?? `${nick}.zip`, [] as string[]];
+  const file = flags.out ?? `${nick}.zip`;
+  const problems = [] as string[];
   const isOwn = ({ session }: UserSession) => fold(session.nick) === fold(nick);
   return withRole(isOwn, targetOf(flags), flags, 'command', async ({ session, done, inTime }) => {
     const { makeZip } = await import('client-zip');
@@ -256,7 +257,8 @@ export async function confirmAccounts(numbers: readonly string[], flags: Session
 
 /** Recovers an account and makes it an admin. Authenticates with a server's secret key, so it works when no admin can log in. */
 async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<void> {
-  const [config, { baseLink }] = [configOf(flags), targetOf(flags)];
+  const config = configOf(flags);
+  const { baseLink } = targetOf(flags);
   const code = newCode('recover', thisMachine);
   await rescue(config, { nick, code });
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;

@@ -21,7 +21,9 @@ export function followServers(
   log: Logger,
   onChange: (config: ClusterConfig, loaded: ClusterConfig) => void,
 ): void {
-  let [config, used, warned] = [first, '', ''];
+  let config = first;
+  let used = '';
+  let warned = '';
   const adopt = (next: ClusterConfig) => {
     if (idsOf(next) !== idsOf(config)) {
       keyring.setServers(next);
@@ -43,7 +45,8 @@ export function followServers(
         onChange(config, loaded);
       }
       adopt(next);
-      [used, warned] = [text, ''];
+      used = text;
+      warned = '';
     } catch (error) {
       const problem = error instanceof ConfigError ? error.problems.join('; ') : (error as Error).message;
       if (problem !== warned) log.warn(`${problem}; still using the earlier configuration`);

@@ -57,7 +57,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const connection = { ...balancers, sharedConnection: multiplexer, baseLink };
   const view: ClusterView = { addresses: () => addresses.reported, problem: () => upstream.problem };
   const name = flags.name ?? `${cluster}.synod`;
-  const [server, letters] = [config && smtpOf(config), new Sealer(letterKeyOf(secret), thisMachine)];
+  const server = config && smtpOf(config);
+  const letters = new Sealer(letterKeyOf(secret), thisMachine);
   const mail = server && { server, baseLink, derive: (purpose: string) => letters.derive(purpose) };
   const pushes = pushSenderOf(connection, secret, url, name, mail);
   const gatewaySession = new GatewaySession(connectAsGateway(connection, secret));

@@ -29,7 +29,8 @@ export class GatewayUser {
     const idOf = (flag: string) => Number(execFileSync('id', [flag, name], { stdio: 'pipe' }));
     if (!this.folder) throw usageError('--gateway-user: works only in synod.service; leave it out');
     try {
-      [this.uid, this.gid] = [idOf('-u'), idOf('-g')];
+      this.uid = idOf('-u');
+      this.gid = idOf('-g');
     } catch {
       throw usageError(`--gateway-user ${name}: no such user; create it with systemd-sysusers --inline 'u ${name}'`);
     }

@@ -73,10 +73,8 @@ export function reviewBefore(
   if (nick === undefined) return undefined;
   const keep =
     '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
-  const [bots, advice] = [
-    queryOf('owned-bots', { owner: nick }),
-    `${again} The webhooks and bots of ${nick} then stop working. ${keep}`,
-  ];
+  const bots = queryOf('owned-bots', { owner: nick });
+  const advice = `${again} The webhooks and bots of ${nick} then stop working. ${keep}`;
   if (action.type === 'invite')
     return {
       queries: [bots, queryOf('recovery-effect', { nick, since: action.invitation.since })],

@@ -95,7 +95,8 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
 function silence(nick: string, rest: string, room: string): Action {
   // `everywhere` and `off` may come in either order, because the alias `/unsilence` puts `off` first.
   const [, options = '', text = ''] = /^((?:(?:everywhere|off)(?:\s+|$))*)(.*)$/s.exec(rest) ?? [];
-  const [who, on] = [bareNick(nick), !options.includes('off')];
+  const who = bareNick(nick);
+  const on = !options.includes('off');
   if (options.includes('everywhere')) return post({ type: 'mute', who, on, text });
   if (text !== '') return problem('/silence takes a reason only for all rooms: /silence USERNAME everywhere WHY');
   if (isConversation(room))

@@ -215,7 +215,8 @@ export class Client {
 
   linkTo(file: Pick<Attachment, 'id' | 'name'>): string {
     const { baseLink, hasPersonalLinks, signer } = this.options;
-    const [url, { person }] = [urlOfFile(baseLink?.() ?? '', file), this.session];
+    const url = urlOfFile(baseLink?.() ?? '', file);
+    const { person } = this.session;
     if (!hasPersonalLinks || person === 0) return url;
     return `${url}?ticket=${ticketForFile(signer as Signer, person, file.id, balancerKeyOf(this.options))}`;
   }

@@ -47,8 +47,10 @@ export class GapDetector {
     // Direct conversations are skipped: strangers could start any number of them.
     if (!isConversation(event.room)) this.checkIndex(event, isOwn);
     if (!isOfSession || !isPostedMessage(event)) return;
-    if (event.seq > this.lastPostSeq) [this.lastPostSeq, this.lastPostRound] = [event.seq, event.round];
-    else if (event.seq < this.lastPostSeq || event.round !== this.lastPostRound) this.duplicates += 1;
+    if (event.seq > this.lastPostSeq) {
+      this.lastPostSeq = event.seq;
+      this.lastPostRound = event.round;
+    } else if (event.seq < this.lastPostSeq || event.round !== this.lastPostRound) this.duplicates += 1;
   }
 
   /** Resets the detector after the session was replaced by a new one. */

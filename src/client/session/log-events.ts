@@ -34,7 +34,8 @@ function withoutMarks({ text, mentions, groups, cards }: Pick<MessageEvent, 'tex
 
 /** Adjusts the offsets of ranges in a text for the removal of its `NO_KEYWORDS` markers. */
 function moved<Range extends { readonly from: number; readonly to: number }>(text: string, ranges: readonly Range[]) {
-  let [read, kept] = [0, 0];
+  let read = 0;
+  let kept = 0;
   // Mentions are in the order of the text, so each call continues where the last one stopped.
   const upTo = (end: number) => {
     kept += text.slice(read, end).replaceAll(NO_KEYWORDS, '').length;

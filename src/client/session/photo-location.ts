@@ -66,7 +66,8 @@ function eraseGpsDirectory(exif: Uint8Array): boolean {
   const entries = directory ? entriesAt(directory) : [];
   if (entries.length === 0) return false;
   for (const at of entries) {
-    const [from, length] = [long(at + 8), long(at + 4) * (TYPE_BYTES[short(at + 2)] ?? 0)];
+    const from = long(at + 8);
+    const length = long(at + 4) * (TYPE_BYTES[short(at + 2)] ?? 0);
     // A value of up to four bytes is stored in the entry itself.
     if (length > 4 && from + length <= exif.length) exif.fill(0, from, from + length);
   }

@@ -221,7 +221,8 @@ export class Posts {
 
   onAcks(runs: readonly AckRun[], nowMs: number): Acknowledged {
     let closed = false;
-    let [position, deleted] = [0, 0];
+    let position = 0;
+    let deleted = 0;
     const joined: string[] = [];
     for (const { firstSeq, count, firstPosition, round } of runs) {
       for (const settled of this.settle(firstSeq, count, nowMs)) {

@@ -246,7 +246,8 @@ export class Queries {
     const entry = this.forget(answer.id);
     if (!entry) return;
     if (answer.type !== REPLY_TYPES[entry.query.type]) {
-      const [code, message] = ['bad-answer', 'the server sent the wrong type of response; try again'];
+      const code = 'bad-answer';
+      const message = 'the server sent the wrong type of response; try again';
       return entry.onError ? entry.onError(code, message) : this.out.emitError(code, message, entry.origin);
     }
     if (entry.onAnswer) return entry.onAnswer(answer as never);
@@ -368,7 +369,8 @@ export class Queries {
       }
       case 'answer': {
         if (query.type !== 'query') return undefined;
-        const [{ what, rows }, { args }] = [answer, query];
+        const { what, rows } = answer;
+        const { args } = query;
         return { type: 'answer', what, args, rows, ...(mayHaveMore(answer) && { more: true }) } as AnswerEvent;
       }
       case 'cluster': {

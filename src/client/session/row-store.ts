@@ -82,7 +82,8 @@ export class RowStore {
     if (kept.length > 0 && base !== entry.digest) return void this.unsynced.add(key);
     if (STANDARD.has(key)) this.unsynced.delete(key);
     if (digest === entry.digest) return;
-    const [rows, fresh] = [[] as unknown[], added.rows.toReversed()];
+    const rows = [] as unknown[];
+    const fresh = added.rows.toReversed();
     for (const { from, to, length } of kept) {
       while (rows.length < to && fresh.length > 0) rows.push(fresh.pop());
       for (const row of entry.answer?.rows.slice(from, from + length) ?? []) rows.push(row);

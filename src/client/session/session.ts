@@ -808,7 +808,8 @@ export class ClientSession {
   }
 
   private onFailed(failed: MessageOf<'failed'>): void {
-    const [{ seq, code }, message] = [failed, this.textOf(failed)];
+    const { seq, code } = failed;
+    const message = this.textOf(failed);
     if (code === 'session-gone') return this.onRefused(code, message);
     this.stall.disarm();
     this.posts.onFailed(seq, code, message, this.nowMs);

@@ -12,7 +12,8 @@ type OnRows = (rows: readonly SidebarRow[]) => void;
 /** If more rows than this are out of date, one query fetches all rows. */
 const MAX_SINGLE_ROWS = 8;
 /** The rate limit for refetching, so that a stream of deletions cannot make all members of a room flood their servers. */
-const [FETCHES_PER_SECOND, FETCHES_AT_ONCE] = [2, 32];
+const FETCHES_PER_SECOND = 2;
+const FETCHES_AT_ONCE = 32;
 
 export class Sidebar {
   /** The rooms whose rows must be fetched again; undefined stands for all. */

@@ -102,7 +102,8 @@ const UTC_TIME = /\b(\d{4}-\d\d-\d\d) (\d\d:\d\d(:\d\d)?) UTC\b(?![+-]\d)/g;
 export function withLocalTimes(text: string): string {
   return text.replace(UTC_TIME, (whole, day, clock, seconds) => {
     const date = toDate(`${day}T${clock}Z`);
-    const [time, east] = [date.getTime(), -date.getTimezoneOffset()];
+    const time = date.getTime();
+    const east = -date.getTimezoneOffset();
     if (Number.isNaN(time) || east === 0) return whole;
     const minutes = Math.abs(east) % 60;
     const offset = `${east < 0 ? '-' : '+'}${Math.floor(Math.abs(east) / 60)}${minutes ? `:${two(minutes)}` : ''}`;

@@ -100,7 +100,8 @@ export function shownText(message: Pick<MessageEvent, 'text' | 'edited' | 'delet
   // An IRC client posts a file as a link, which is replaced here by the reader's personal link. Only a whole word is
   // replaced; otherwise the author could embed the reader's ticket in a link to another host. Only a space or a line
   // break ends a word, because a client may drop other white space.
-  const [url = '', plain] = [file?.url, file?.url?.split('?')[0]];
+  const url = file?.url ?? '';
+  const plain = file?.url?.split('?')[0];
   const text = url ? message.text.replace(/[^ \n]+/g, (word) => (word === plain ? url : word)) : message.text;
   const link = file && !text.includes(url || file.id) ? ` (${formatFile(file, text)}) ${url}`.trimEnd() : '';
   return `${text}${edited ? ' (edited)' : ''}${link}`;

@@ -2,7 +2,8 @@
 import { sanitize } from './sanitize';
 
 /** The markers that `markLinks` puts around a link. They are control characters, so sanitized text cannot contain them. */
-export const [LINK_START, LINK_END] = ['\u0001', '\u0002'];
+export const LINK_START = '\u0001';
+export const LINK_END = '\u0002';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
 export const MARKED = /\u0001([^\u0002]*)\u0002/g;
 

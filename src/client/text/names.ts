@@ -146,6 +146,7 @@ export function searchNames(profiles: Profiles, typed: string): (nick: string) =
 
 /** Returns a predicate: whether each typed word is part of a nick, or of that person's name. */
 export function personFilter(profiles: Profiles, typed: string): (nick: string) => boolean {
-  const [nameFor, words] = [searchNames(profiles, typed), simplify(typed).split(/[ -]/)];
+  const nameFor = searchNames(profiles, typed);
+  const words = simplify(typed).split(/[ -]/);
   return (nick) => words.every((word) => simplify(`${nick} ${nameFor(nick)}`).includes(word));
 }

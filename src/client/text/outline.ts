@@ -50,7 +50,8 @@ export function sectionsOf(paragraph: string, withHeadings: boolean): readonly S
     text = [];
   };
   for (let at = 0; at < lines.length; at += 1) {
-    const [line = '', next = ''] = [lines[at], lines[at + 1]];
+    const line = lines[at] ?? '';
+    const next = lines[at + 1] ?? '';
     const [, marks, words = ''] = (withHeadings && HEADING.exec(line)) || [];
     const rules = isTableRule(next) ? cellsOf(next) : undefined;
     if (marks) {

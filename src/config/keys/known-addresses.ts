@@ -76,7 +76,8 @@ export class KnownAddresses {
    * URL's host name (`linkedEndpointsOf`).
    */
   isReported(balancer: string): boolean {
-    const [{ url, balancers }, host] = [this.reported, hostOf(balancer)];
+    const { url, balancers } = this.reported;
+    const host = hostOf(balancer);
     return balancers.includes(balancer) || (url !== undefined && host === hostOf(url) && !isLoopbackHost(host));
   }
 

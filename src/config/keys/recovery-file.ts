@@ -40,7 +40,8 @@ export function recoveryFileOf({ keys }: Pick<ClusterConfig, 'keys'>): string {
 export function readRecovery(file: string): Recovery {
   const text = textOf(file, 'run synod keygen in the folder that synod init made, and copy this file from there');
   const settingOf = (name: string) => new RegExp(`^# *${name} *= *(\\S+)`, 'm').exec(text)?.[1];
-  const [to = '', identity] = [settingOf('to'), /^AGE-SECRET-KEY-1[0-9A-Z]{58}(?=\s*$)/m.exec(text)?.[0]];
+  const to = settingOf('to') ?? '';
+  const identity = /^AGE-SECRET-KEY-1[0-9A-Z]{58}(?=\s*$)/m.exec(text)?.[0];
   if (!isBucket(to) || !identity)
     throw new ConfigError([`${file}: not a recovery file; name a copy of keys/recovery.key, or a backup's folder`]);
   return { file, to, identity, settings: Object.fromEntries(S3_SETTINGS.map((name) => [name, settingOf(name)])) };

@@ -162,7 +162,8 @@ function linesIn(text: string, splits = ''): readonly Part[] {
   if (splits === '') return text.split('\n', MAX_LINES + 1).map((part) => ({ part, isConcat: false }));
   const at = new Set(splits.split('.').map(Number));
   const parts: Part[] = [];
-  let [from, isConcat] = [0, false];
+  let from = 0;
+  let isConcat = false;
   for (let to = 0; to <= text.length && parts.length <= MAX_LINES; to += 1) {
     const isEnd = to === text.length || text[to] === '\n';
     if (!isEnd && !(to > from && at.has(to))) continue;

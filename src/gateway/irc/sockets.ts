@@ -48,7 +48,9 @@ export class LineReader {
 
 /** Serves one socket. A client may write and close without reading, so all received lines are delivered before `onClose`. */
 function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
-  let [isPaused, hasWriteFailed, isClean] = [false, false, false];
+  let isPaused = false;
+  let hasWriteFailed = false;
+  let isClean = false;
   let stage: 'open' | 'closed' | 'done' = 'open';
   let isIrc: boolean | undefined;
   const reader = new LineReader(socket);

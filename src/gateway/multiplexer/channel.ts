@@ -77,7 +77,8 @@ export class Channel {
     waiting.push(message);
     this.count(message, 1);
     while (this.waitingBytes > (this.all.waitingBytes > ALL_WAITING_BYTES ? 0 : WAITING_BYTES)) {
-      const [first, last] = [waiting.findIndex(hasPayload), waiting.findLastIndex(hasPayload)];
+      const first = waiting.findIndex(hasPayload);
+      const last = waiting.findLastIndex(hasPayload);
       if (first === last && waiting.length <= MIN_WAITING) return;
       const oldest = first < last ? first : waiting.findIndex((one) => !hasPayload(one));
       this.count(waiting.splice(oldest, 1)[0] as Message, -1);

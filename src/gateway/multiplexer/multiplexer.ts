@@ -118,7 +118,8 @@ export class Multiplexer implements SharedConnection {
 
   /** @param first the payload of `hello`. It is relayed first, because a client in this process answers `assigned` at once */
   private assign(channel: Channel, first: Uint8Array): void {
-    const [{ cluster }, { server }] = [this.options, this.upstream];
+    const { cluster } = this.options;
+    const { server } = this.upstream;
     this.lastNumber += 1;
     channel.number = this.lastNumber;
     channel.sent = 0;

@@ -226,8 +226,10 @@ export class Upstream {
   private onFrames([route, payload]: Frames): void {
     const frame = route && decodeToClient(route);
     if (!frame || !payload) return;
-    if (frame.type === 'assigned' && frame.assignment !== this.assignment)
-      [this.assignment, this.received] = [frame.assignment, 0];
+    if (frame.type === 'assigned' && frame.assignment !== this.assignment) {
+      this.assignment = frame.assignment;
+      this.received = 0;
+    }
     if (frame.type !== 'data') return this.perform(this.session.onFrame(frame, undefined, this.nowMs));
     const ahead = (frame.number - this.received) | 0;
     if (frame.assignment !== this.assignment || ahead <= 0) return;
@@ -244,7 +246,10 @@ export class Upstream {
     if (this.server === 0 && !this.attachRetry.armed) return;
     this.seen = { position: cursor.position, epoch };
     this.awaitedSinceMs = this.nowMs + this.options.limits.pingMs;
-    if (items.length > 0) [this.lastItemMs, this.stalledUntilMs] = [this.nowMs, 0];
+    if (items.length > 0) {
+      this.lastItemMs = this.nowMs;
+      this.stalledUntilMs = 0;
+    }
     for (const item of items) {
       if (item.type === 'attached') this.onAttached();
       // While stopping, pass nothing on: anonymous users' clients would learn that their sessions have ended, and open new ones.

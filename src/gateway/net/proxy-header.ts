@@ -18,7 +18,8 @@ const BINARY_START = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
 const HEAD_BYTES = 16;
 /** The largest version 2 PROXY header accepted. The format allows 64 KiB, but real proxies send far less. */
 const MAX_BINARY_BYTES = 4096;
-const [LOCAL, PROXY] = [0x20, 0x21];
+const LOCAL = 0x20;
+const PROXY = 0x21;
 /** The size of an address, by family code (1: IPv4, 2: IPv6). */
 const ADDRESS_BYTES: Readonly<Record<number, number>> = { 1: 4, 2: 16 };
 

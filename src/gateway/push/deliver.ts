@@ -71,7 +71,8 @@ export async function deliver(
 
 /** Returns a cached or new signature. Its age is measured by the wall clock, which the push service also uses to check expiry. */
 function signature(name: string, sign: () => object): object {
-  const [cached, nowMs] = [signatures.get(name), systemClock.wallMs()];
+  const cached = signatures.get(name);
+  const nowMs = systemClock.wallMs();
   const isFresh = cached && Math.abs(nowMs - cached.madeMs) < SIGNATURE_MS;
   const latest = isFresh ? cached : { header: sign(), madeMs: nowMs };
   setBounded(signatures, name, latest, MAX_SIGNATURES);

@@ -127,7 +127,8 @@ export class PushSender {
   private async poll(): Promise<void> {
     const { connection, after, mailer } = this;
     if (!connection) return;
-    [this.isQuerying, this.isStale] = [true, false];
+    this.isQuerying = true;
+    this.isStale = false;
     this.sentMs = this.options.machine.clock.monotonicMs();
     const pushes = { type: 'pushes', after, busy: packBusy(this.inFlight) } as const;
     const query = mailer ? ({ ...pushes, type: 'mails', mailing: [...mailer.busy] } as const) : pushes;

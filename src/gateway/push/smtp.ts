@@ -74,7 +74,8 @@ export class Smtp implements MailServer {
 
   private async transport() {
     const { protocol, hostname, port, username } = this.url;
-    const [host, secure] = [hostname.replace(/^\[|\]$/g, ''), protocol === 'smtps:'];
+    const host = hostname.replace(/^\[|\]$/g, '');
+    const secure = protocol === 'smtps:';
     const auth = username ? { user: decodeURIComponent(username), pass: this.options.readPassword() } : undefined;
     return (await import('nodemailer')).createTransport({
       ...{ host, port: Number(port) || (secure ? 465 : 587), secure, auth },

@@ -19,7 +19,8 @@ export interface CheckerOptions {
 
 /** Claims one batch of due checks, runs them, and reports the results. @returns whether to continue with another batch at once */
 export async function checkBatch({ issuer, session, provider, sealer, clock, warn }: CheckerOptions): Promise<boolean> {
-  const [batch, startMs] = [sealer.randomId(), clock.monotonicMs()];
+  const batch = sealer.randomId();
+  const startMs = clock.monotonicMs();
   const claim = await session.post({ type: 'claim-checks', issuer, batch });
   if (claim.type === 'error') warn(`the servers refuse this gateway: ${claim.message}`);
   const rows = (claim.type === 'ack' && (await session.query('claimed-checks', { batch }))) || [];

@@ -112,7 +112,9 @@ export class Call extends Lookup {
   }
 
   private sent(argument: string): Fields {
-    const [text, markdown, blocks] = [this.text(argument), this.text('markdown_text'), this.json('blocks')];
+    const text = this.text(argument);
+    const markdown = this.text('markdown_text');
+    const blocks = this.json('blocks');
     if (markdown && (text || listOf(blocks).length > 0))
       fail('markdown_text_conflict', 'send markdown_text without text and blocks');
     return {

@@ -13,7 +13,9 @@ export type LoggedEvent = MessageEvent | RoomEvent;
  * @returns at most two events @throws HttpError
  */
 export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: Lookup): Promise<readonly object[]> {
-  const [channel, channel_type, user] = [channelId(room), channelType(room), userId(event.author)];
+  const channel = channelId(room);
+  const channel_type = channelType(room);
+  const user = userId(event.author);
   const author = async () => (await lookup.rows('users', { person: event.author ?? 0 }))?.[0];
   if (event.type === 'message') {
     if (event.notice || event.deleted || event.author === lookup.self) return [];
@@ -40,10 +42,8 @@ export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: L
   const target = await lookup.messageAt(room, event.target);
   if (!target) return [];
   if (event.event === 'reaction') {
-    const [type, item] = [
-      event.on ? 'reaction_added' : 'reaction_removed',
-      { type: 'message', channel, ts: tsOf(target) },
-    ];
+    const type = event.on ? 'reaction_added' : 'reaction_removed';
+    const item = { type: 'message', channel, ts: tsOf(target) };
     return [{ type, user, reaction: emojiName(event.emoji), item, item_user: userId(target.author), event_ts }];
   }
   const message = await lookup.toSlackMessage(room, target);

@@ -86,7 +86,8 @@ export class Lookup {
       const query = { type: 'place', room: whichRoom(room), time: 1000 * seconds + ms, position: 0 } as const;
       return (room.messages && orThrow(await this.caller.session.sendQuery(query)).index) || room.messages + 1;
     };
-    const [first, end] = [await firstFrom(0), await firstFrom(1000)];
+    const first = await firstFrom(0);
+    const end = await firstFrom(1000);
     const index = lowestIndex + TS_INDEXES * Math.round((first - lowestIndex) / TS_INDEXES);
     // Some bots add or subtract a microsecond to include or exclude a message.
     const isIndex = index >= first - 1 && index <= end;

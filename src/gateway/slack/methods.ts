@@ -59,7 +59,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'chat.meMessage': (call) => postMessage(call, 'action', async () => ({ text: await textOf(call) })),
   // Synod has no room messages that only one member sees, so an ephemeral message is sent as a direct message.
   'chat.postEphemeral': async (call) => {
-    const [room, { person }] = [await call.channel(), await call.user(call.text('user'))];
+    const room = await call.channel();
+    const { person } = await call.user(call.text('user'));
     if (!(await membersOf(call, room)).includes(person)) fail('user_not_in_channel', 'that user is not in the room');
     const to = whichRoom(await call.room(userId(person)));
     return { message_ts: tsOf(await call.post({ type: 'say', room: to, text: await textOf(call), kind: 'message' })) };
@@ -136,7 +137,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     return pageOf(call, 'members', ids, String);
   },
   'conversations.setTopic': async (call) => {
-    const [room, topic] = [await call.channel(), await call.content('topic')];
+    const room = await call.channel();
+    const topic = await call.content('topic');
     await call.submit({ type: 'topic', room: whichRoom(room), text: topic });
     return { channel: channelObject({ ...room, topic }) };
   },
@@ -218,7 +220,8 @@ async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undef
 
 async function postMessage(call: Call, kind: 'message' | 'action', read: (call: Call) => Promise<Content>) {
   const room = await call.channel();
-  const [root, { text, cards }] = [await threadOf(call, room), await read(call)];
+  const root = await threadOf(call, room);
+  const { text, cards } = await read(call);
   const where = {
     room: whichRoom(room),
     target: root?.index,
@@ -234,7 +237,8 @@ async function react(call: Call, on: boolean): Promise<void> {
   const name = call.text('name').replace(/^:|:$/g, '');
   if (!/^[^\s:]{1,62}(?:::skin-tone-[2-6](?:-[2-6])?)?$/.test(name))
     fail('invalid_name', 'name has to be the name of an emoji, such as thumbsup');
-  const [{ message, at }, emoji] = [await call.target('timestamp'), emojiOf(`:${name}:`)];
+  const { message, at } = await call.target('timestamp');
+  const emoji = emojiOf(`:${name}:`);
   const existing = message.reactions?.find((one) => emojiName(one.emoji) === emojiName(emoji));
   const isOn = existing?.by.some(({ author }) => author === call.self) ?? false;
   if (isOn === on)
@@ -261,7 +265,8 @@ async function listChannels(call: Call) {
 
 /** A page of a list. The cursor is an ID, so that a change of the list between two calls skips nothing. */
 function pageOf<Item>(call: Call, field: string, all: readonly Item[] = [], idOf: (item: Item) => string) {
-  const [cursor, limit] = [call.text('cursor'), Math.min(call.count('limit') || MAX_LISTED, MAX_LISTED)];
+  const cursor = call.text('cursor');
+  const limit = Math.min(call.count('limit') || MAX_LISTED, MAX_LISTED);
   if (!/^(?:[CDGU]0[\dA-Z]+)?$/.test(cursor))
     fail('invalid_cursor', 'cursor has to be the next_cursor of an earlier response');
   const rest = all.filter((one) => idOf(one) >= cursor).sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
@@ -272,7 +277,9 @@ function pageOf<Item>(call: Call, field: string, all: readonly Item[] = [], idOf
 async function rangeOf(call: Call, room: RoomRow) {
   const boundsOf = (name: string) =>
     Number(call.text(name)) === 0 ? undefined : call.boundsOf(room, call.text(name), `invalid_ts_${name}`);
-  const [oldest, latest, isInclusive] = [await boundsOf('oldest'), await boundsOf('latest'), call.flag('inclusive')];
+  const oldest = await boundsOf('oldest');
+  const latest = await boundsOf('latest');
+  const isInclusive = call.flag('inclusive');
   const after = ((isInclusive ? oldest?.firstAtOrAfter : oldest?.firstAfter) ?? 1) - 1;
   const before = (isInclusive ? latest?.firstAfter : latest?.firstAtOrAfter) ?? room.messages + 1;
   return { after, before, isForward: Boolean(oldest && !latest), cursor: call.count('cursor', 'invalid_cursor') };
@@ -292,7 +299,8 @@ async function history(call: Call) {
   const limit = Math.min(call.count('limit') || 100, MAX_PAGE_MESSAGES);
   if (isForward) return historyFrom(call, room, cursor || after + 1, limit);
   const found: MessageEvent[] = [];
-  let [next, units] = [cursor || before, 0];
+  let next = cursor || before;
+  let units = 0;
   for (let reads = 0; reads < MAX_READS && units < MAX_PAGE_UNITS && next > 0 && found.length <= limit; reads += 1) {
     const { messages, more } = await call.history(room, next, Math.min((limit + 1) * 4 ** reads, MAX_PAGE_MESSAGES));
     found.push(...messages.filter((one) => one.index > after && !one.threadOnly && isShown(one)).reverse());
@@ -305,7 +313,10 @@ async function history(call: Call) {
 /** With `oldest` and no `latest`, Slack's pages go forward in time. Each still lists its newest message first. */
 async function historyFrom(call: Call, room: RoomRow, first: number, limit: number) {
   const found: MessageEvent[] = [];
-  let [next, size, units, reads] = [first, Math.min(limit + 1, MAX_PAGE_MESSAGES), 0, 0];
+  let next = first;
+  let size = Math.min(limit + 1, MAX_PAGE_MESSAGES);
+  let units = 0;
+  let reads = 0;
   while (reads < MAX_READS && units < MAX_PAGE_UNITS && next <= room.messages && found.length <= limit) {
     const { messages, more } = await call.history(room, next + size, size);
     // A server drops the oldest messages of a page that has too many bytes. Those are needed first here, so retry with a smaller page.
@@ -315,7 +326,9 @@ async function historyFrom(call: Call, room: RoomRow, first: number, limit: numb
     }
     found.push(...messages.filter((one) => one.index >= next && !one.threadOnly && isShown(one)));
     units = found.reduce((sum, { text }) => sum + text.length, 0);
-    [next, size, reads] = [next + size, Math.min(4 * size, MAX_PAGE_MESSAGES), reads + 1];
+    next = next + size;
+    size = Math.min(4 * size, MAX_PAGE_MESSAGES);
+    reads = reads + 1;
   }
   const cursor = found[limit]?.index ?? (next > room.messages ? 0 : next);
   return messagePage(call, room, found.slice(0, limit).reverse(), cursor);
@@ -326,7 +339,8 @@ async function replies(call: Call) {
   const named = await call.message(room, call.text('ts'), 'thread_not_found');
   if (named.deleted && rootOf(named)) fail('thread_not_found', 'the message was deleted');
   if (rootOf(named)) return messagePage(call, room, [named], 0);
-  const [{ after, before, cursor }, { index }] = [await rangeOf(call, room), named];
+  const { after, before, cursor } = await rangeOf(call, room);
+  const { index } = named;
   const limit = Math.min(call.count('limit') || MAX_THREAD_MESSAGES, MAX_THREAD_MESSAGES);
   const query = { type: 'thread', room: whichRoom(room), index, after: Math.max(cursor, after, index), limit } as const;
   const { messages, moreAfter } = orThrow(await call.caller.session.sendQuery(query));
@@ -344,7 +358,8 @@ async function completeUpload(call: Call) {
   if (files.length === 0 || !/^[^,]+$/.test(channel))
     fail('invalid_arguments', 'give files and channel_id; a file in no channel, or in several, is not supported');
   const room = await call.room(channel);
-  const [root, comment] = [await threadOf(call, room), await call.content('initial_comment')];
+  const root = await threadOf(call, room);
+  const comment = await call.content('initial_comment');
   const shared: object[] = [];
   for (const { id, name } of files) {
     const text = shared.length === 0 ? comment : '';

@@ -25,7 +25,8 @@ export function groupObject({ id, name, members }: RowOf<'groups'>, people = mem
 }
 
 export function channelObject(room: RoomRow) {
-  const [id, type] = [channelId(room), channelType(room)];
+  const id = channelId(room);
+  const type = channelType(room);
   const name = type === 'mpim' ? `mpdm-${id}` : room.name;
   return {
     id,
@@ -48,7 +49,8 @@ export function channelObject(room: RoomRow) {
 }
 
 export function fileObject(file: Pick<Attachment, 'id' | 'name'> & Partial<Attachment>, url: string) {
-  const [{ name, type, bytes }, link] = [file, urlOfFile(url, file)];
+  const { name, type, bytes } = file;
+  const link = urlOfFile(url, file);
   const filetype = /\.(\w+)$/.exec(name)?.[1]?.toLowerCase() ?? 'binary';
   const links = { url_private: link, url_private_download: link, permalink: link };
   return { id: fileId(file), name, title: name, mimetype: type, filetype, size: bytes, ...links };

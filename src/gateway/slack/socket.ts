@@ -189,7 +189,8 @@ export class SlackSocket {
     await Promise.all(texts.map((text) => new Promise((resolve) => this.socket.send(text, resolve))));
     this.unreadChars += texts.join('').length;
     if (this.unreadChars < WINDOW_CHARS || !this.isOpen) return;
-    [this.unreadChars, this.wasRead] = [0, deferred()];
+    this.unreadChars = 0;
+    this.wasRead = deferred();
     this.socket.ping(WINDOW_PING);
     await this.wasRead.promise;
     // Give the API calls that this portion causes time to arrive, so that `BUSY_CALLS` can slow down the next portion.
@@ -216,7 +217,10 @@ export class SlackSocket {
     for (let [before, lastProgressPing] = ['', 0]; ; await this.lookup.pause()) {
       const { position, markers } = await this.consumers();
       if (markers.at(-1) === this.marker || position >= through || !this.isOpen) return position;
-      if (`${position} ${markers}` !== before) [before, lastProgressPing] = [`${position} ${markers}`, this.pings];
+      if (`${position} ${markers}` !== before) {
+        before = `${position} ${markers}`;
+        lastProgressPing = this.pings;
+      }
       const isVacant = markers.length === 0 || this.pings - lastProgressPing >= STALLED_PINGS;
       if (isVacant && this.pings - this.lastHeardPing <= 1) await this.takeOver();
     }
@@ -259,7 +263,9 @@ export class SlackSocket {
 
   /** Saves the received position. Reads the consumer only after a conflict, because a busy bot can exhaust its session's query limit. */
   private async save(): Promise<void> {
-    const [{ session }, from, to] = [this.caller, this.saved, this.received];
+    const { session } = this.caller;
+    const from = this.saved;
+    const to = this.received;
     if (to <= from) return;
     const { type } = await session.post({ type: 'advance', consumer: CONSUMER, from, to, answers: [] });
     const stored = type === 'ack' ? to : (await session.query('consumers', { name: CONSUMER }))?.[0]?.position;

@@ -17,7 +17,9 @@ export const APPEND_MS = 250;
 const MAX_CONFLICTS = 8;
 
 /** A chunk may end in half a surrogate pair. Until the next chunk, that half is stored as an invisible character from U+E0400 on. */
-const [HALF_PAIR, WAITING_HALF, WAITING_OFFSET] = [/[\ud800-\udbff]$/, /[\u{e0400}-\u{e07ff}]$/u, 0xe0400 - 0xd800];
+const HALF_PAIR = /[\ud800-\udbff]$/;
+const WAITING_HALF = /[\u{e0400}-\u{e07ff}]$/u;
+const WAITING_OFFSET = 0xe0400 - 0xd800;
 const shiftedBy = (offset: number) => (one: string) => String.fromCodePoint((one.codePointAt(0) ?? 0) + offset);
 
 function chunksOf(call: Call): Fields[] {
@@ -53,7 +55,8 @@ const latestEdits = new Map<
 /** Appends to a stream or ends it. Calls take effect in their order of arrival, even if the bot does not wait for the responses. */
 export async function continueStream(call: Call, action: 'append' | 'stop'): Promise<unknown> {
   const key = call.caller.hashOf(call.url, call.text('channel'), call.text('ts'));
-  const [before, chunks] = [latestEdits.get(key), chunksOf(call)];
+  const before = latestEdits.get(key);
+  const chunks = chunksOf(call);
   if (before?.isOpen && action === 'append') {
     call.request.markSubmitted();
     for (const chunk of chunks) before.chunks.push(chunk);

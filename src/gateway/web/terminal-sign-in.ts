@@ -28,7 +28,8 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
   async function poll(secret: string, device: string) {
     const hash = hashOfCode(secret);
     const shown = codeOfBytes(Buffer.from(sha256(Buffer.from(`${hash} ${device}`)), 'hex').subarray(0, CODE_CHARS));
-    const [code, session] = [shown.replaceAll('-', ''), gateway.get()];
+    const code = shown.replaceAll('-', '');
+    const session = gateway.get();
     const rows = await session.query('terminal-stage', { code, hash });
     if (!rows) fail('unavailable', REFUSED);
     const { stage, nick = '' } = rows[0] ?? {};
@@ -40,7 +41,8 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
 
   return new Hono<{ Bindings: Bindings }>().post('/sign-in/terminal', ({ req, env }) =>
     requests.run(env, async (request) => {
-      const [secret, device] = [bearerOf(env.incoming.headers) ?? '', req.query('device') ?? ''];
+      const secret = bearerOf(env.incoming.headers) ?? '';
+      const device = req.query('device') ?? '';
       // The name must look like a host name, so that it cannot put instructions into the approval dialog.
       if (
         plainCode(secret).length !== SECRET_CHARS.link ||

@@ -49,7 +49,8 @@ const EMPTY = new Uint8Array(0);
 const payloadText = memoizeLast(toBase64);
 
 export function webService(connection: ClusterConnection, view: ClusterView): OpenHandler {
-  const [throttle, codec] = [new LoginThrottle(), createClientCodec(connection.cluster)];
+  const throttle = new LoginThrottle();
+  const codec = createClientCodec(connection.cluster);
   const gateway = { ...connection, view, throttle, codec };
   return (address, output, _, first) => new WebConnection(gateway, address, output, first);
 }

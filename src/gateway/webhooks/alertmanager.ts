@@ -170,7 +170,8 @@ function* eventsOf(alerts: readonly Alert[], heading: string): Steps<readonly Al
 /** Builds the card for the alerts of one name. The card's links are those of the first alert, which is the most important. */
 function cardOf(name: string, alerts: readonly Alert[], payload: Fields, textBytes: number): Card {
   const [first] = alerts as readonly [Alert];
-  const [labels, annotations] = [commonTo(alerts, 'labels'), commonTo(alerts, 'annotations')];
+  const labels = commonTo(alerts, 'labels');
+  const annotations = commonTo(alerts, 'annotations');
   const summary = annotations.get('summary') ?? '';
   const what = summary || name;
   const place = placeOf(labels);

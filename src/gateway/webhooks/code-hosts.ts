@@ -99,7 +99,8 @@ function fromGitHub({ host, name }: CodeHostEvent, body: Fields): Card | undefin
 /** The card for a failed build. Check suites and statuses count only for other CI services: for Actions they repeat `workflow_run`. */
 function gitHubBuild(name: string, body: Fields): Card | undefined {
   const run = fieldsOf(body[name]);
-  const [app, target] = [fieldsOf(run.app), stringOf(body.target_url)];
+  const app = fieldsOf(run.app);
+  const target = stringOf(body.target_url);
   const result = stringOf(body.action === 'completed' ? run.conclusion : body.state);
   if (!FAILED.test(result) || app.slug === 'github-actions' || target.includes('/actions/runs/')) return undefined;
   const commitUrl = `${homeOf(body)}/commit/${stringOf(run.head_sha ?? body.sha)}`;
@@ -110,7 +111,8 @@ function gitHubBuild(name: string, body: Fields): Card | undefined {
 }
 
 function fromGitLab({ name }: CodeHostEvent, body: Fields): Card | undefined {
-  const [object, user] = [fieldsOf(body.object_attributes), fieldsOf(body.user)];
+  const object = fieldsOf(body.object_attributes);
+  const user = fieldsOf(body.user);
   const kind = body.object_kind ?? body.event_name;
   const item = kind === 'note' ? fieldsOf(body.merge_request ?? body.issue ?? body.snippet ?? body.commit) : object;
   // The room may have readers from whom GitLab hides confidential issues and internal notes.
@@ -118,7 +120,8 @@ function fromGitLab({ name }: CodeHostEvent, body: Fields): Card | undefined {
   const actor = literal(body.user_username ?? body.user_name ?? user.username ?? user.name);
   const subject = `${kind === 'merge_request' || body.merge_request ? 'merge request !' : 'issue #'}${literal(item.iid)}`;
   if (kind === 'push' || kind === 'tag_push') {
-    const [before, after] = [stringOf(body.before), stringOf(body.after)];
+    const before = stringOf(body.before);
+    const after = stringOf(body.after);
     const path = NO_COMMIT.test(before) ? `commits/${after}` : `compare/${before}...${after}`;
     return push(actor, body, `${homeOf(body)}/-/${path}`, '-/tags');
   }

@@ -85,7 +85,8 @@ export function marked(text: string, level: Level): string {
 export function trimMarks(text: string): string {
   const trimmed = trimMentionMarks(text.replaceAll(NO_KEYWORDS, ''));
   if (!text.includes(NO_KEYWORDS)) return trimmed;
-  const [sent, prose] = [text.split('\n'), proseOf(trimmed).split('\n')];
+  const sent = text.split('\n');
+  const prose = proseOf(trimmed).split('\n');
   const withMark = (line: string, index: number) => {
     const at = prose[index]?.match(LEADING_MARKUP)?.[0].length ?? 0;
     const needsMark = sent[index]?.includes(NO_KEYWORDS) && at < line.length;

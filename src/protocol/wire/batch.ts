@@ -70,7 +70,8 @@ export function changeIn(value: Uint8Array, generation: number): MemberChange | 
 export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boolean): DecodedBatch | Bad {
   if (bytes.length < TIMES_BYTES) return { bad: 'truncated' };
   const times = new DataView(bytes.buffer, bytes.byteOffset, TIMES_BYTES);
-  const [time, monotonicTime] = [times.getFloat64(0), times.getFloat64(TIMES_BYTES / 2)];
+  const time = times.getFloat64(0);
+  const monotonicTime = times.getFloat64(TIMES_BYTES / 2);
   if (!isCount(time) || !isCount(monotonicTime)) return { bad: 'time is not a whole number of milliseconds' };
   const entries: Entry[] = [];
   const sizes: number[] = [];

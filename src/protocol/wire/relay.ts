@@ -42,7 +42,8 @@ export const RelayMessage = typed('relay', { items: listOf(ToGateway), cursor: C
 export type RelayMessage = Of<typeof RelayMessage>;
 
 /** Upper bounds on the encoded size of an item and of a channel's number. The first also bounds the number of items in a batch. */
-const [ITEM_BYTES, CHANNEL_BYTES] = [128, 5];
+const ITEM_BYTES = 128;
+const CHANNEL_BYTES = 5;
 
 export function bytesOfItem(item: FromGateway | ToGateway): number {
   const channels = 'channels' in item ? item.channels.length : 0;

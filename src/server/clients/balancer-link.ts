@@ -24,13 +24,15 @@ interface LinkOptions {
  * a balancer may be down for days.
  */
 export function linkToBalancer(address: string, { transport, timers, timeoutMs, onFrames, onUp }: LinkOptions): Dealer {
-  let [isUp, silentTicks] = [false, 0];
+  let isUp = false;
+  let silentTicks = 0;
   const onHeard = (frames: Frames) => {
     silentTicks = 0;
     onFrames(frames);
   };
   const onConnectionChange = (state: ConnectionState) => {
-    [isUp, silentTicks] = [state === 'up', 0];
+    isUp = state === 'up';
+    silentTicks = 0;
     if (isUp) onUp();
   };
   const dial = () => transport.connectDealer(address, onHeard, onConnectionChange, 'tcp');

@@ -420,7 +420,8 @@ export class ClientRequests {
     const room = name === '' || problem ? '' : this.readable(client, id, name);
     if (room === undefined || problem) return done(STEP_BYTES * naming);
     const { position } = this.context.chat;
-    let [requestedAtMs, steps] = [0, naming];
+    let requestedAtMs = 0;
+    let steps = naming;
     const task = (): Find => {
       const { chat } = this.context;
       requestedAtMs = this.context.nowMs();
@@ -550,7 +551,8 @@ export class ClientRequests {
   }
 
   private onSidebar(client: AssignedClient, request: RequestOf<'sidebar'>, done: Done): void {
-    const [{ id }, { person, device }] = [request, client];
+    const { id } = request;
+    const { person, device } = client;
     client.watchesSidebar ||= request.watch;
     const reading = () => new SidebarPage(this.context, { person, device }).read(request);
     this.read(client, id, done, reading, (page) => {

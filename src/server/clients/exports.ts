@@ -113,7 +113,8 @@ export function* readExport(context: ServerContext, { person, position }: Grant,
   const left = keys.map((key) => chat.roomsByKey.get(key) as Room).filter(({ id }) => id >= from.room);
   const rooms = firstOf(left, PAGE_BLOCKS + 1, (a, b) => a.id - b.id);
   const runs: EventRun[] = [];
-  let [blocks, hasLoss] = [0, false];
+  let blocks = 0;
+  let hasLoss = false;
   const isFull = () => blocks >= PAGE_BLOCKS || runs.length >= options.limits.server.pageEvents;
   for (const { id, key, floor, messages } of rooms) {
     let index = Math.max(floor.index + 1, id === from.room ? from.index : 0);

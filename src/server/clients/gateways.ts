@@ -141,7 +141,8 @@ export class Gateways {
     const nick = chat.people.get(client.person)?.nick ?? 'a gateway';
     if (this.tooLarge.pass(nowMs()) !== undefined)
       log('warn', `dropped a message for ${nick}, because it is too large: ${refused.type}`);
-    const [id, message] = ['id' in refused ? refused.id : 0, 'the response is too large; ask for less at once'];
+    const id = 'id' in refused ? refused.id : 0;
+    const message = 'the response is too large; ask for less at once';
     if (id === 0) unassign(client.assignment);
     else this.route([client], { type: 'error', id, seq: 0, code: TOO_LARGE, message });
   }
@@ -169,7 +170,8 @@ export class Gateways {
 
   private sendOutbox(own: AssignedClient, { outbox }: AttachedGateway): void {
     const { position, epochs } = this.context.chat;
-    const [cursor, epoch] = [{ position, presenceRound: this.presence.sentRound }, epochs.at(position)];
+    const cursor = { position, presenceRound: this.presence.sentRound };
+    const epoch = epochs.at(position);
     const batches = inBatches(outbox.splice(0), BATCH_BYTES, bytesOfItem);
     for (const items of batches)
       this.context.sendTo(own, { type: 'relay', items, cursor, epoch, more: items !== batches.at(-1) });

@@ -96,7 +96,8 @@ export class MessageChecks {
   private workFor(client: AssignedClient, { group, bytes }: Submitted): Check | 'none' | 'drop' {
     const { chat, clients, pending } = this.context;
     const { session, firstSeq, commands } = group;
-    const [logged, count] = [chat.sessions.get(session)?.lastSeq ?? 0, countOfAll(commands)];
+    const logged = chat.sessions.get(session)?.lastSeq ?? 0;
+    const count = countOfAll(commands);
     if (clients.ofSession(session) !== client) return 'drop';
     if (firstSeq + count - 1 <= logged) return 'repeat';
     if (!pending.accepts(session, logged, firstSeq, count, bytes.length)) return firstSeq <= logged ? 'repeat' : 'drop';
@@ -119,7 +120,8 @@ export class MessageChecks {
     const actor = { person, device };
     // If the check finishes before `enqueue` returns, the loop in `next` removes it from the queue. If it finishes
     // later (`isLate`), it removes itself and restarts that loop.
-    let [isDone, isLate] = [false, false];
+    let isDone = false;
+    let isLate = false;
     const start = (done: (bytes: number) => void) => {
       const erasedAt = this.context.chat.lastErasure.round;
       const finish = (readBytes: number) => {

@@ -34,7 +34,8 @@ export function* readAfterCursor(
   if (!cursor) return undefined;
   const size = { events: options.limits.server.pageEvents, bytes: options.limits.server.pageBytes };
   const runs: EventRun[] = [];
-  let [after, bytes] = [cursor.position, 0];
+  let after = cursor.position;
+  let bytes = 0;
   for (let pages = 1; after < chat.position; pages += 1) {
     const rooms = [...chat.roomsByKey.values()].filter(({ lastPosition }) => lastPosition > after);
     const ranges = rooms.map(({ key }) => ({ room: key, from: chat.floorOf(key) + 1, to: chat.position }));

@@ -234,7 +234,8 @@ export function entriesOf(whole: ResolvedGroup): readonly Extract<Entry, { reado
 function sliceOf({ group, resolved, ...rest }: ResolvedGroup, from: number, to: number): ResolvedGroup {
   let seq = group.firstSeq;
   const commands = group.commands.flatMap((one): GroupCommand[] => {
-    const [start, end] = [Math.max(from - seq, 0), Math.min(to - seq, countOf(one))];
+    const start = Math.max(from - seq, 0);
+    const end = Math.min(to - seq, countOf(one));
     seq += countOf(one);
     return start >= end ? [] : [one.type === 'messages' ? { ...one, texts: one.texts.slice(start, end) } : one];
   });

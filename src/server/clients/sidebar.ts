@@ -43,7 +43,8 @@ const RUN_BYTES = 128;
  * Upper bounds on the encoded size of a sidebar row (without its name, topic and message indexes), and of one message
  * index.
  */
-const [ROW_BYTES, INDEX_BYTES] = [128, 8];
+const ROW_BYTES = 128;
+const INDEX_BYTES = 8;
 
 /** Caches the position of each conversation's last message, so that sorting the sidebar seldom reads the disk. */
 const lastMessages = new WeakMap<Room, { readonly index: number; readonly position: number }>();
@@ -127,7 +128,8 @@ export class SidebarPage {
   }
 
   private *latestIn(room: Room): Work<number> {
-    const [known, index] = [lastMessages.get(room), room.messages];
+    const known = lastMessages.get(room);
+    const index = room.messages;
     if (known?.index === index || index === 0) return known?.position ?? 0;
     const position = (yield* unlessDamaged(messageAt(this.context.history, room.key, index)))?.position ?? room.since;
     lastMessages.set(room, { index, position });
@@ -138,12 +140,15 @@ export class SidebarPage {
   private *findUnread(room: string, read: number, through: number): Work<Pick<UnreadSet, 'ranges' | 'uncounted'>> {
     const { chat, history } = this.context;
     const maxCost = this.cost + MAX_COUNTED_BYTES;
-    let [ranges, unread, uncounted]: [RangeSet, number, number] = [[], 0, through];
+    let ranges: RangeSet = [];
+    let unread: number = 0;
+    let uncounted: number = through;
     const reading = readBelow(history, room, through, (block) => {
       const runs = withoutErased(runsOf(block), [...history.owed, chat.unerased]);
       this.cost += block.bytes + RUN_BYTES * runs.length;
       for (const { index, texts } of runs.filter((run) => this.counts(run)).reverse()) {
-        const [first, last] = [Math.max(index, read + 1), Math.min(index + texts.count - 1, through)];
+        const first = Math.max(index, read + 1);
+        const last = Math.min(index + texts.count - 1, through);
         ranges = withRange(ranges, first, last, true);
         unread += Math.max(0, last - first + 1);
         uncounted = first;

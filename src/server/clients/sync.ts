@@ -197,7 +197,8 @@ export class Sync {
     // delay.
     const senders = causes.flatMap((one) => (one.type === 'group' && chat.sessions.get(one.session)) || []);
     for (const { id, person } of new Set(senders)) {
-      const [payer, start] = [payerOf(chat, person), this.cost];
+      const payer = payerOf(chat, person);
+      const start = this.cost;
       const spent = this.spent.get(payer) ?? 0;
       for (const scope of [id, person]) {
         if (spent < SENDER_BYTES) this.refreshScope(scope);
@@ -226,7 +227,8 @@ export class Sync {
       this.ownFeedsDueMs = nowMs + OWN_FEEDS_INTERVAL_MS;
     }
     for (const backlog of [this.touched, this.sweep]) {
-      const [batch, limit] = [new Batch(), this.cost + BATCH_BYTES - backlog.debt];
+      const batch = new Batch();
+      const limit = this.cost + BATCH_BYTES - backlog.debt;
       for (const scope of [...backlog.scopes]) {
         if (this.cost >= limit) break;
         this.refreshScope(scope, (feed) => this.refreshInBatch(feed, batch));
@@ -286,7 +288,8 @@ export class Sync {
    * Queues feeds for a refresh that counts against the query budget of this subscriber, or of its owner if it is a bot.
    */
   private enqueue(client: AssignedClient, feeds: readonly Feed[]): void {
-    const [{ session }, payer] = [client, this.payerFor(client)];
+    const { session } = client;
+    const payer = this.payerFor(client);
     const waiting = this.queued.get(session) ?? new Set();
     for (const feed of feeds) waiting.add(feed);
     if (this.queued.has(session)) return;
@@ -362,7 +365,8 @@ export class Sync {
   }
 
   private join(client: AssignedClient, call: QueryCall): Feed {
-    const [key, scope] = [keyOfCall(call), this.scopeOf(client, call)];
+    const key = keyOfCall(call);
+    const scope = this.scopeOf(client, call);
     if (client.scopes.get(key) !== scope) this.leave(client, key);
     const feeds = this.feeds.get(scope) ?? new Map<string, Feed>();
     const feed: Feed = feeds.get(key) ?? { call, key, scope, clients: new Set(), ...UNANSWERED };
@@ -445,7 +449,8 @@ function difference(before: readonly string[], after: readonly string[]) {
   const kept: { from: number; to: number; length: number }[] = [];
   const added: number[] = [];
   for (const [to, row] of after.entries()) {
-    const [from, last] = [places.get(row), kept.at(-1)];
+    const from = places.get(row);
+    const last = kept.at(-1);
     if (from === undefined) added.push(to);
     else if (last && from === last.from + last.length && to === last.to + last.length) last.length += 1;
     else kept.push({ from, to, length: 1 });

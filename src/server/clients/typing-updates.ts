@@ -30,7 +30,8 @@ export class TypingUpdates {
 
   /** Queues a client's typing indicator, provided that the person may post in the room. */
   onClient(client: AssignedClient, name: WhichRoom, on: boolean): void {
-    const [{ chat }, key] = [this.context, client.person];
+    const { chat } = this.context;
+    const key = client.person;
     const person = chat.people.get(key);
     const room = person && roomOrConversation(chat, person, name);
     if (!room || room.members.length > MAX_LISTENERS || refuseResponse(chat, room, client)) return;
@@ -58,7 +59,8 @@ export class TypingUpdates {
   deliver({ people }: Typing): void {
     const { chat, clients, sendToAll } = this.context;
     for (const { person: key, room: where, on } of people) {
-      const [person, room] = [chat.people.get(key), chat.roomsByKey.get(where)];
+      const person = chat.people.get(key);
+      const room = chat.roomsByKey.get(where);
       if (!person || !room) continue;
       const others = listenersOf(room).filter((one) => one !== key);
       // Each member of a direct conversation sees it under a different name, and so gets a separate message.

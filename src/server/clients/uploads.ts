@@ -98,7 +98,8 @@ export class Uploads {
   /** Queues a chunk of an upload. @param done called exactly once, with the rate-limit cost in bytes */
   onChunk(client: AssignedClient, request: ChunkRequest, done: (bytes: number) => void): void {
     const { index, bytes } = request;
-    const [file, answer] = [this.fileOf(client, request), this.answerTo(client, request)];
+    const file = this.fileOf(client, request);
+    const answer = this.answerTo(client, request);
     const queued = [...(this.flight?.chunks ?? []), ...this.waiting];
     const isNext =
       file &&

@@ -200,7 +200,8 @@ export class IncidentReports {
 
   /** Reads the whole history to count the messages that cannot be read, and reports the loss. */
   private surveyLoss(): void {
-    [this.survey, this.surveyedAtMs] = ['running', this.context.nowMs()];
+    this.survey = 'running';
+    this.surveyedAtMs = this.context.nowMs();
     const { checkpoints } = this;
     const survey = function* () {
       const snapshot = checkpoints.latest && (yield* unlessDamaged(openSnapshot(checkpoints.latest.file)));
@@ -230,7 +231,10 @@ export class IncidentReports {
   private add(incident: Incident): boolean {
     const isKnown =
       this.pending.some(({ id }) => id === incident.id) || this.context.chat.table(Incidents).has(incident.id);
-    if (!isKnown) [this.pending, this.dueMs] = [[...this.pending, incident], 0];
+    if (!isKnown) {
+      this.pending = [...this.pending, incident];
+      this.dueMs = 0;
+    }
     return !isKnown;
   }
 

@@ -18,7 +18,10 @@ export class Preload {
 
   tick(): void {
     const { history, files } = this.context;
-    if (this.history !== history) [this.history, this.left] = [history, [...history.segments]];
+    if (this.history !== history) {
+      this.history = history;
+      this.left = [...history.segments];
+    }
     if (this.isRunning || this.left.length === 0) return;
     this.isRunning = true;
     // A damaged file ends the work. The next tick continues with the other files.

@@ -78,7 +78,8 @@ export class Scrubber {
     if (!file) return;
     const share = file.bytes / all.reduce((sum, { bytes }) => sum + bytes, 0);
     files.runOnce(scrub(file), (found) => {
-      [this.last, this.fileDueMs] = [file.name, nowMs + share * cycleMs];
+      this.last = file.name;
+      this.fileDueMs = nowMs + share * cycleMs;
       if (found === 'damaged') return files.onDamaged(file.name);
       if (found === 'rewritten') this.incidents.onRepair(`found ${file.name} damaged, and has written it anew`);
       // The file is intact now. If it was marked as lost, an operator has put a good copy back.

@@ -63,7 +63,8 @@ export function mailOf(
     .flatMap((one) => messageOf(one) ?? [])
     .map((run) => (withTexts ? run : ({ ...run, kind: 'message', texts: Texts.of(['']), details: undefined } as const)))
     .map((run) => presentViewOf(run, person, chat));
-  const [first, ended] = [notifications[0] as PushNotification, notifications.map(({ position }) => position)];
+  const first = notifications[0] as PushNotification;
+  const ended = notifications.map(({ position }) => position);
   return { ...emptyMail(chat, person, mailbox, ended), kind: kindOf(chat, person, first), time: first.time, messages };
 }
 

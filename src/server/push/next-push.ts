@@ -112,7 +112,8 @@ export function isLost(chat: ChatState, actor: Actor, notification: PushNotifica
       !chat.table(Reminders).get(personalKey(person.key, notification))?.isDue
     );
   const { room } = notification;
-  const [call, isMuted] = [callIn(chat, person.key, notification), levelOf(person, room) === 'muted'];
+  const call = callIn(chat, person.key, notification);
+  const isMuted = levelOf(person, room) === 'muted';
   if (!call) return isMuted || !mayBePushed(chat, actor, notification);
   const mayReadIt = isReachable(chat, person, room) && mayRead(chat, actor, room);
   const isOver = call.state === 'acknowledged' || isLockedOut(chat, call.author);

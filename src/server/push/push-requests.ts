@@ -143,7 +143,8 @@ export class PushRequests {
     const { chat } = this.context;
     const isSender = presentSender(chat) === client.session;
     const isMailer = type === 'mails' && presentMailer(chat) === client.session;
-    const [before, everybody] = [this.gateways.get(client), () => new Set(chat.table(Pushes).byKey.keys())];
+    const before = this.gateways.get(client);
+    const everybody = () => new Set(chat.table(Pushes).byKey.keys());
     const people = isSender ? (before?.people ?? everybody()) : undefined;
     const mailPeople = isMailer ? (before?.mailPeople ?? everybody()) : undefined;
     this.gateways.set(client, { known: this.situation(), isWaiting: true, people, mailPeople });
@@ -267,7 +268,8 @@ export class PushRequests {
       if (chosen.length >= max) return { chosen: chosen.slice(0, max), againMs: max > 0 ? 0 : againMs };
       const subscriber = chat.table(Pushes).get(person);
       let free = MAX_SUBSCRIPTIONS_OF_ONE - (inFlight.get(chat.people.get(person)?.number) ?? 0);
-      let [isIdle, isChosen] = [true, false];
+      let isIdle = true;
+      let isChosen = false;
       for (const subscription of subscriber?.subscriptions ?? []) {
         const due = isMailbox(subscription) ? undefined : dueOf(chat, subscriber as Subscriber, subscription, time);
         if (due?.type === 'paused') this.paused.add(person);
@@ -277,7 +279,8 @@ export class PushRequests {
         if (due.type === 'later') againMs = Math.min(againMs, due.afterMs);
         else if (free > 0) {
           chosen.push({ subscriber: subscriber as Subscriber, subscription, due });
-          [free, isChosen] = [free - 1, true];
+          free = free - 1;
+          isChosen = true;
         }
       }
       if (isIdle || isChosen) people.delete(person);
@@ -293,7 +296,8 @@ export class PushRequests {
   private chooseMails(people: Set<PersonKey>, busy: readonly number[]): { mails: readonly Chosen[]; mailMs: number } {
     const { chat, logClock } = this.context;
     const { time } = logClock.now;
-    const [first, others]: [Chosen[], Chosen[]] = [[], []];
+    const first: Chosen[] = [];
+    const others: Chosen[] = [];
     let mailMs = Number.POSITIVE_INFINITY;
     for (const person of busy.length < MAX_MAILS_IN_FLIGHT ? people : []) {
       const subscriber = chat.table(Pushes).get(person) as Subscriber;
@@ -318,7 +322,8 @@ export class PushRequests {
   }
 
   private mailOf(chosen: Chosen, messages: PushWork['messages'], shown: Filter): DueMail | undefined {
-    const [{ chat }, { subscriber, subscription, due }] = [this.context, chosen];
+    const { chat } = this.context;
+    const { subscriber, subscription, due } = chosen;
     if (!this.stillHolds(chosen)) return undefined;
     if (due.type === 'ended')
       return emptyMail(

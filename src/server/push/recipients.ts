@@ -76,7 +76,8 @@ export function notifyingRanges(chat: ChatState, after: number) {
 export function findNotifications(chat: ChatState, { events, through }: Missed) {
   const audiences = new Map<string, Audience>();
   const notifications: NewNotification[] = [];
-  let [lookedAt, units] = [0, 0];
+  let lookedAt = 0;
+  let units = 0;
   for (const event of events) {
     const room = chat.roomsByKey.get(event.room);
     const isDeletion = event.kind === 'delete';
@@ -100,7 +101,8 @@ export function findNotifications(chat: ChatState, { events, through }: Missed) 
 
 function audienceOf(chat: ChatState, room: Room): Audience {
   const everybody = listenersOf(room).flatMap((key) => {
-    const [subscriber, person] = [chat.table(Pushes).get(key), chat.people.get(key)];
+    const subscriber = chat.table(Pushes).get(key);
+    const person = chat.people.get(key);
     if (!subscriber || !person) return [];
     return { ...subscriber, person, level: levelOf(person, room.key) };
   });

@@ -173,7 +173,8 @@ export class FileWork {
     refuse: (...spent: Spent) => void,
     wait: Running['wait'],
   ): void {
-    let [bytes, steps] = [0, 0];
+    let bytes = 0;
+    let steps = 0;
     const step = (resume: () => IteratorResult<FileTask, Result>): void => {
       let yielded: IteratorResult<FileTask, Result>;
       try {

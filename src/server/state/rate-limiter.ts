@@ -41,7 +41,8 @@ export class RateLimiter {
   admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
     const payer = this.payerOf(session);
     if (payer === undefined) return true;
-    const [bucket, account] = [this.bucketOf(session, nowMs), this.accountOf(payer, nowMs)];
+    const bucket = this.bucketOf(session, nowMs);
+    const account = this.accountOf(payer, nowMs);
     const cost = Math.max(count, bytes / COMMAND_BYTES);
     const sessionMs = bucket.waitMs(count, nowMs);
     const sharedMs = account.bucket.waitMs(cost, nowMs);

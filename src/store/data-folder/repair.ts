@@ -95,7 +95,8 @@ export async function planRepair(
   const isLogWhole = damage === undefined && gapIn(log, log.first) === undefined;
   const { starts, damaged, hasMended } = await inventoryOf(storage, log, isLogWhole, backup);
   if (isLogWhole && damaged.length === 0 && !hasMended && (starts.length > 0 || log.first === 0)) return undefined;
-  const [snapshots, segments] = [await storage.names('snapshots'), await storage.names('history')];
+  const snapshots = await storage.names('snapshots');
+  const segments = await storage.names('history');
   if (backup) refuseOtherChat(backup.snapshot, starts[0]?.snapshot, log, segments);
   const own = bestOf(starts);
   const isBackupAhead = backup && endOf(log, backup.snapshot.round) > (own?.end ?? -1);
@@ -111,7 +112,8 @@ export async function planRepair(
   const other = isOfBackup ? own?.snapshot && { files: storage, snapshot: own.snapshot } : backup;
   const borrowed = await borrowFrom(other, start, storage);
   const lost = snapshot ? lostMessagesOf(snapshot, borrowed) : [];
-  const [chat, history] = [snapshot?.chat ?? new ChatMachine(), historyOf(snapshot)];
+  const chat = snapshot?.chat ?? new ChatMachine();
+  const history = historyOf(snapshot);
   const mustReplay = isOfBackup || later.some(({ round }) => round > start.end);
   const replayed = mustReplay ? replay(chat, history, first, later, founding) : undefined;
   const round = replayed ? 1 + (later.at(-1)?.round ?? first - 1) : first;
@@ -147,7 +149,9 @@ async function inventoryOf(
   isLogWhole: boolean,
   backup?: RepairSource,
 ): Promise<Inventory> {
-  const [damaged, snapshots, starts]: [string[], (Snapshot | undefined)[], Start[]] = [[], [], []];
+  const damaged: string[] = [];
+  const snapshots: (Snapshot | undefined)[] = [];
+  const starts: Start[] = [];
   let hasMended = false;
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openStored(storage, file, 'salvage');

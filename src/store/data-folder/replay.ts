@@ -111,7 +111,8 @@ class Replay {
     const { chat, found } = this;
     const rounds = values.map(({ round, value }) => ({ round, batch: decodeBatch(value) }));
     for (const { batch } of rounds) for (const entry of 'bad' in batch ? [] : batch.entries) this.noteReadable(entry);
-    let [next, epochs] = [first, chat.epochs.list];
+    let next = first;
+    let epochs = chat.epochs.list;
     for (const { round, batch } of rounds) {
       if (round > next && !this.certain) {
         this.certain = new Map([...chat.roomsByKey.values()].map(({ key, messages }) => [key, messages]));

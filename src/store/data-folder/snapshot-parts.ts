@@ -19,7 +19,8 @@ export const PART_COPIES = 2;
  * The minimum and maximum size of a part file, as multiples of `partBytes`. A part's last row may take it over the
  * maximum.
  */
-const [MIN_FACTOR, MAX_FACTOR] = [1 / 2, 4];
+const MIN_FACTOR = 1 / 2;
+const MAX_FACTOR = 4;
 
 export interface SnapshotPart extends KeptFile {
   readonly list: string;

@@ -130,7 +130,8 @@ export class BlockWriter {
 
   private blockOf(rest: Uint8Array): Block {
     const { room, messagesBefore, messages, start, position } = this;
-    const [buffers, bytes] = [[...this.buffers, rest], this.bytes + rest.length];
+    const buffers = [...this.buffers, rest];
+    const bytes = this.bytes + rest.length;
     return { room, messagesBefore, messages, position: start, last: position - 1, buffers, bytes };
   }
 
@@ -220,7 +221,8 @@ export function runsOf(block: Block): readonly EventRun[] {
   const authors: Author[] = [];
   const runs: EventRun[] = [];
   let { position, messagesBefore: messages } = block;
-  let [round, time] = [0, 0];
+  let round = 0;
+  let time = 0;
   for (const reader = new ByteReader(content); !reader.isAtEnd; ) {
     const number = reader.number();
     if (number === authors.length) {

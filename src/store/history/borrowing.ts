@@ -52,7 +52,8 @@ export function* borrow(segments: readonly SegmentInfo[], holes: readonly Hole[]
     const at = left.findIndex(({ room, before }) => room === whole.room && whole.position < before.position);
     const hole = left[at];
     if (!hole || lastPositionOf(whole) <= hole.after.position || whole.kind === 'lost') return;
-    const [from, to] = [hole.after.position + 1 - whole.position, hole.before.position - whole.position];
+    const from = hole.after.position + 1 - whole.position;
+    const to = hole.before.position - whole.position;
     const run = sliceRun(whole, Math.max(0, from), Math.min(whole.texts.count, to));
     const messages = ALL_MESSAGE_KINDS.has(run.kind) ? run.texts.count : 0;
     if (run.index !== (messages > 0 ? hole.from : hole.from - 1)) return;

@@ -108,7 +108,8 @@ export class ByteReader {
   }
 
   number(): number {
-    let [value, unit] = [0, 1];
+    let value = 0;
+    let unit = 1;
     for (;;) {
       const byte = this.bytes[this.skip(1)] as number;
       value += (byte % MORE) * unit;

@@ -51,11 +51,15 @@ interface Reached extends Moment {
  * @param rooms the rooms in that snapshot
  */
 export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly RoomMessages[]): Work<HistoryCheck> {
-  const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
+  const holes: Hole[] = [];
+  const problems: string[] = [];
+  const damaged: SegmentInfo[] = [];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
   const lost: HistoryCheck['lost'][number][] = [];
-  let [bytes, events, salvageable] = [0, 0, 0];
+  let bytes = 0;
+  let events = 0;
+  let salvageable = 0;
   const reachedIn = (room: string): Reached => {
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };

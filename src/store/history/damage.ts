@@ -149,7 +149,8 @@ function* rewriteDamaged(
   for (const run of borrowed) if (run.position > info.after && run.position <= info.through) added.add(run);
   // `added` also has index blocks for the events recovered from the earlier copy. Use an index block only if the
   // damaged segment has lost its own.
-  const [rooms, survived] = [new Set(borrowed.map(({ room }) => room)), new Set(blocks.map(({ room }) => room))];
+  const rooms = new Set(borrowed.map(({ room }) => room));
+  const survived = new Set(blocks.map(({ room }) => room));
   for (const block of added.blocks()) if (rooms.has(block.room) || !survived.has(block.room)) blocks.push(block);
   const others = holes.flatMap((hole) => {
     // The lost messages' positions are unknown, so give the placeholders the earliest positions in the gap that they left.

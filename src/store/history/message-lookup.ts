@@ -23,7 +23,8 @@ type Reached = (message: Pick<ChatEvent, 'position' | 'time'>) => boolean;
  */
 export function* firstMessage({ room, messages, floor }: RoomSpan, history: History, isReached: Reached): Work<number> {
   // Invariant: the result is greater than `low` and at most `high`.
-  let [low, high] = [floor.index, messages + 1];
+  let low = floor.index;
+  let high = messages + 1;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     const block = yield* blockWith(history, room, middle);

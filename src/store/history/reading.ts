@@ -185,7 +185,8 @@ export function thinned(runs: readonly EventRun[], max: number, counts = (_: Eve
 export function* readPage(history: History, query: PageQuery): Work<Page> {
   const { room, before, floor } = query;
   let page: Page = { runs: [], more: false };
-  let [messages, otherBytes] = [0, 0];
+  let messages = 0;
+  let otherBytes = 0;
   /** The message at which reading starts or resumes. */
   let next: number | undefined = before;
   const enough = (block: Block) => {
@@ -229,11 +230,13 @@ export interface PageWithLater extends Page {
 export function* readPageWithLater(history: History, query: PageQuery): Work<PageWithLater> {
   const page = yield* readPage(history, query);
   const messages = page.runs.filter(isMessage);
-  const [first, last] = [messages[0], messages.at(-1)];
+  const first = messages[0];
+  const last = messages.at(-1);
   if (!first || !last) return { ...page, later: [] };
   const to = last.index + last.texts.count - 1;
   let from = first.index;
-  let [later, edits]: [EventRun[], EventRun[]] = [[], []];
+  let later: EventRun[] = [];
+  let edits: EventRun[] = [];
   // Repeat until no new event has arrived during the read. The last pass needs no disk access, so its result is up to
   // date.
   for (let after = first.position; after < history.position; ) {
@@ -382,7 +385,9 @@ export function* readMissed(
 function* readUp(history: History, { room, from, to }: Interval, max: number, page: PageSize): Work<Missed> {
   const hash = hashOf(room);
   const events: ChatEvent[] = [];
-  let [blocks, bytes, isFull] = [0, 0, false];
+  let blocks = 0;
+  let bytes = 0;
+  let isFull = false;
   // Report this room as read up to just before its next unread event. The merged page ends at the lowest `through` of
   // any room, so a lower value would shorten it needlessly.
   const endBefore = (position: number) => ({ events, through: Math.min(to, position - 1) });

@@ -127,7 +127,8 @@ export class Segment {
     private readonly targets = new TargetCache(),
   ) {
     const reader = new ByteReader(directory);
-    const [version, rooms] = [reader.word(), reader.word()];
+    const version = reader.word();
+    const rooms = reader.word();
     const words = directory.length / 4 - HEADER_WORDS - ROOM_WORDS * rooms;
     const isWhole = version === VERSION && words > 0 && words % CHUNK_WORDS === 0;
     this.rooms = reader.words(isWhole ? ROOM_WORDS * rooms : 0);
@@ -293,7 +294,8 @@ export class Events {
   private eventsOf(room: string, hasIndex = false): RoomEvents {
     const known = this.rooms.get(room);
     if (known) return known;
-    const [hash, index] = [hashOf(room), hasIndex ? new TargetIndex(room) : undefined];
+    const hash = hashOf(room);
+    const index = hasIndex ? new TargetIndex(room) : undefined;
     const events = { room, hash, blocks: [], writer: new BlockWriter(), index, lastSearched: 0 };
     this.rooms.set(room, events);
     this.buckets[Math.floor((hash * BUCKETS) / 2 ** HASH_BITS)]?.push(events);
@@ -374,7 +376,8 @@ export function segmentBytesOf(after: number, blocks: Iterable<Block>): number {
 /** Encodes a segment, directory last. The buffer is reused, so each chunk is valid only until the next is requested. */
 function* chunksOf(after: number, blocks: Iterable<Block>, targets: TargetCache): Iterable<Uint8Array> {
   const writer = new ByteWriter(2 * CHUNK_BYTES);
-  const [rooms, table]: [number[], number[]] = [[], []];
+  const rooms: number[] = [];
+  const table: number[] = [];
   const withMessages = (value: number, messages: number) => [value * 256 + Math.floor(messages / 2 ** 32), messages];
   let last: Block | undefined;
   let offset = 0;

@@ -82,7 +82,8 @@ export function* readPageWithThreads(view: RoomView, before: number, limit: numb
   const query = { ...view, before, limit };
   const page = yield* readPageWithLater(view.history, query);
   const messages = page.runs.filter(isMessage);
-  const [first, last] = [messages[0], messages.at(-1)];
+  const first = messages[0];
+  const last = messages.at(-1);
   if (!first || !last) return page;
   const to = last.index + last.texts.count - 1;
   const since = view.history.position;

@@ -179,7 +179,8 @@ export class KeptFiles {
    * @returns whether it is now intact
    */
   private async mend({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets): Promise<boolean> {
-    const [own, received] = [await this.contentOf(name, bytes), await this.contentOf(name + PART, bytes)];
+    const own = await this.contentOf(name, bytes);
+    const received = await this.contentOf(name + PART, bytes);
     if (!received) return false;
     const combined = own ? combine(own, received, sumOf(name), offsetsIn) : received;
     const isWhole = isContentOf(name, combined);
@@ -253,7 +254,9 @@ export class KeptFiles {
 
   /** Encodes chunks as a file and yields one write at a time. The buffer is reused, so consume each before the next. */
   private *writesOf(chunks: Iterable<Uint8Array>, sum: number): Iterable<Buffer> {
-    let [buffer, length, last] = [Buffer.allocUnsafe(2 * MIN_WRITE_BYTES), 0, 0];
+    let buffer = Buffer.allocUnsafe(2 * MIN_WRITE_BYTES);
+    let length = 0;
+    let last = 0;
     let logBytesBefore = this.logBytes;
     for (const chunk of chunks) {
       if (this.isStopping) throw new Error('cannot finish writing a file: the storage is closed');
@@ -359,7 +362,8 @@ function kindOf(name: string): FileKind {
 /** Writes and syncs a file. @returns the hash for the file's name, and the size in bytes */
 async function writeContent(file: DiskFile, writes: Iterable<Buffer>): Promise<{ hash: string; bytes: number }> {
   const hash = createHash('sha256');
-  let [bytes, synced] = [0, 0];
+  let bytes = 0;
+  let synced = 0;
   for (const content of writes) {
     hash.update(content);
     await file.write(bytes, [content]);

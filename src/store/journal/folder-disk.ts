@@ -125,7 +125,8 @@ class FolderFile implements DiskFile {
     let file: number | undefined;
     try {
       file = await open(this.path, fs.constants.O_RDONLY | fs.constants.O_DIRECT);
-      const [start, pieces] = [offset - (offset % PAGE_BYTES), [] as Buffer[]];
+      const start = offset - (offset % PAGE_BYTES);
+      const pieces = [] as Buffer[];
       for (let at = start, more = true; more && at < offset + length; ) {
         const wanted = Math.min(aligned.length, Math.ceil((offset + length - at) / PAGE_BYTES) * PAGE_BYTES);
         const { bytesRead } = await read(file, aligned, 0, wanted, at);

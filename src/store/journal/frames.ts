@@ -143,7 +143,8 @@ export function valuesOf({ bytes, valuesAt, end }: Frame): readonly AcceptedValu
   for (let at = valuesAt; at < end; ) {
     const round = bytes.readDoubleBE(at);
     const ballot = { counter: bytes.readDoubleBE(at + 8), server: bytes.readUInt16BE(at + 16) };
-    const [start, length] = [at + VALUE_HEAD_BYTES, bytes.readUInt32BE(at + 18)];
+    const start = at + VALUE_HEAD_BYTES;
+    const length = bytes.readUInt32BE(at + 18);
     const value = new Uint8Array(bytes.buffer, bytes.byteOffset + start, length);
     if (round !== END_OF_LOG) values.push({ round, ballot, value });
     at = start + length;

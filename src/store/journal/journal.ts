@@ -134,7 +134,9 @@ export class Journal {
     const frames = needed.flatMap((one) => one.frames);
     const values = certainValues(frames, metadata);
     if (!values) throw this.damage('a damaged journal write may have held a vote for an undecided round');
-    [this.parts, this.metadata, this.number] = [needed.map(({ part }) => part), metadata, last.number];
+    this.parts = needed.map(({ part }) => part);
+    this.metadata = metadata;
+    this.number = last.number;
     this.values = values;
     this.logEnd = 1 + Math.max(...this.parts.map(({ highest }) => highest));
     this.lacksFrames = frames.length <= last.number - metadata.oldest;
@@ -153,7 +155,9 @@ export class Journal {
     const frames = (await this.readAll()).flatMap((found) => found.frames);
     const last = frames.at(-1);
     this.number = Math.max(this.lastWriteMarker?.number ?? 0, last?.number ?? 0);
-    [this.parts, this.free, this.values] = [[], [], new Map()];
+    this.parts = [];
+    this.free = [];
+    this.values = new Map();
     return last && storedOf(new Map(frames.flatMap(valuesOf).map((value) => [value.round, value])), metadataOf(last));
   }
 
@@ -183,10 +187,13 @@ export class Journal {
       buffers.push(STEP.subarray(0, part.size - end));
     }
     await (this.file as DiskFile).writeDurably(part.end, buffers);
-    [part.frames, part.lastAt, part.end] = [part.frames + 1, part.end, end];
+    part.frames = part.frames + 1;
+    part.lastAt = part.end;
+    part.end = end;
     part.highest = Math.max(part.highest, highestOf(accepted));
     this.remember(accepted, first);
-    [this.metadata, this.number] = [metadata, number];
+    this.metadata = metadata;
+    this.number = number;
     this.free.push(...this.parts.splice(0, needed));
     this.lastWriteMarker ??= await LastWriteMarker.create(this.disk);
     this.lastWriteMarker.note(number, part.seed);
@@ -209,7 +216,10 @@ export class Journal {
       this.lastWriteMarker = undefined;
     }
     const accepted = [...this.values.values()];
-    [this.parts, this.free, this.uncommittedAtRewrite, this.lacksFrames] = [[], [], new Set(), false];
+    this.parts = [];
+    this.free = [];
+    this.uncommittedAtRewrite = new Set();
+    this.lacksFrames = false;
     await this.write([{ accepted }]);
     for (const name of old) await this.disk.remove(`${JOURNAL}/${name}`);
     for (const folder of [JOURNAL, '']) await this.disk.syncFolder(folder);
@@ -359,7 +369,8 @@ export class Journal {
       frames = framesIn(bytes, key);
     }
     const { at: lastAt = 0, end = 0 } = frames.at(-1) ?? {};
-    const [first, highest] = [frames[0]?.number ?? 0, highestOf(frames.flatMap(valuesOf))];
+    const first = frames[0]?.number ?? 0;
+    const highest = highestOf(frames.flatMap(valuesOf));
     const part = { name, ...key, first, frames: frames.length, lastAt, highest, end, size: bytes.length };
     return { part, frames, mayHideMore: unreadableEnd > end };
   }

@@ -59,7 +59,9 @@ export class LastWriteMarker {
 
   /** Updates the marker in the background, because a busy disk may delay the write. The next `sync` throws any error. */
   note(number: number, seed?: Buffer): void {
-    [this.number, this.slot, this.seed] = [number, 1 - this.slot, seed];
+    this.number = number;
+    this.slot = 1 - this.slot;
+    this.seed = seed;
     const offset = SLOT_OFFSETS[this.slot] as number;
     const bytes = Buffer.alloc(BYTES);
     bytes.writeUIntBE(number, 0, 6);
@@ -87,7 +89,8 @@ export class LastWriteMarker {
 async function newestSlot(file: DiskFile) {
   const { bytes } = await readAround(file, 0, Math.max(...SLOT_OFFSETS) + BYTES);
   const slots = SLOT_OFFSETS.flatMap((at, slot) => {
-    const [checked, seed] = [bytes.subarray(at, at + SEED_AT), bytes.subarray(at + SEED_AT, at + BYTES)];
+    const checked = bytes.subarray(at, at + SEED_AT);
+    const seed = bytes.subarray(at + SEED_AT, at + BYTES);
     if (checked.length < SEED_AT || checked.readUInt32BE(6) !== crc32(checked.subarray(0, 6))) return [];
     const hasSeed = seed.length === SEED_BYTES && seed.some((byte) => byte !== 0);
     return { number: checked.readUIntBE(0, 6), slot, seed: hasSeed ? seed : undefined };

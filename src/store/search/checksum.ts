@@ -87,7 +87,8 @@ export class FileChecksum {
 
 /** Reads `length` bytes at each offset. Bytes beyond the end of the file are zeros. */
 function readEach(file: string, offsets: readonly number[], length: number, map: (bytes: Buffer) => number): number[] {
-  const [descriptor, bytes] = [openSync(file, 'r'), Buffer.alloc(length)];
+  const descriptor = openSync(file, 'r');
+  const bytes = Buffer.alloc(length);
   try {
     return offsets.map((offset) => map(bytes.fill(0, readSync(descriptor, bytes, 0, length, offset))));
   } finally {

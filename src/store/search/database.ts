@@ -329,7 +329,8 @@ class OpenIndex {
     // must increase with the position, because the scan stops at the first message to keep.
     const removeUpTo = (token: string, column: 'position' | 'message_index', max: number) => {
       for (const part of this.parts) {
-        const [matches, rowid] = [`SELECT position FROM ${matchesIn(part)}`, `${tableOf(part)}.rowid`];
+        const matches = `SELECT position FROM ${matchesIn(part)}`;
+        const rowid = `${tableOf(part)}.rowid`;
         const [kept] = this.rows<{ position: number }>(
           `${matches} AND +${column} > ? ORDER BY ${rowid} LIMIT 1`,
           token,
@@ -370,7 +371,8 @@ class OpenIndex {
       this.command(part, 'delete-all');
       return void this.fill(part, part.first);
     }
-    const [table, rows] = [tableOf(part), [...stale.tokens].sort(([a], [b]) => a - b)];
+    const table = tableOf(part);
+    const rows = [...stale.tokens].sort(([a], [b]) => a - b);
     for (const row of rows)
       this.execute(`INSERT INTO ${table} (${table}, rowid, tokens) VALUES ('delete', ?, ?)`, ...row);
     this.command(part, 'flush');

@@ -28,7 +28,9 @@ export function indexInThread(folder: string | undefined, timers: Timers = syste
   let thread: SearchIndex | undefined;
   /** Resolves when the previous thread has exited. Two threads must not have the index file open at once. */
   let ended = Promise.resolve();
-  let [tasks, addedBytes, cancelRest] = [0, 0, () => {}];
+  let tasks = 0;
+  let addedBytes = 0;
+  let cancelRest = () => {};
   const end = () => {
     cancelRest();
     if (thread) ended = thread.close();

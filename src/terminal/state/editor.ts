@@ -140,7 +140,9 @@ export function edit(editor: Editor, cut: string, key: Key, width: number): Edit
 }
 
 function editWithoutKills(editor: Editor, chord: string, key: Key, width: number): Editor | undefined {
-  const [move, erasure, change] = [MOVES.get(chord), ERASURES.get(chord), CHANGES.get(chord)];
+  const move = MOVES.get(chord);
+  const erasure = ERASURES.get(chord);
+  const change = CHANGES.get(chord);
   if (move) return { ...editor, ...moveCursor(editor, move(editor)), lastAction: NO_ACTION };
   if (erasure) return changeDraft(editor, cutTo(editor, erasure(editor)).draft, { type: 'erasing' });
   if (change) return changeDraft(editor, change(editor));

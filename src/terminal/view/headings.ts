@@ -58,7 +58,8 @@ export function columnWidth(format: HeadingFormat): number {
 /** Renders an item's heading. If `isAbove`, it needs a row of its own; otherwise it exactly fills the name column. */
 export function headingOf(item: Item, format: HeadingFormat): { readonly text: string; readonly isAbove: boolean } {
   const { width, profiles, theme, nicks } = format;
-  const [column, time] = [columnWidth(format), timestampOf(item, format)];
+  const column = columnWidth(format);
+  const time = timestampOf(item, format);
   const lead = ` ${time.padStart(timestampWidth(format) - 1)}`.padEnd(1 + timestampWidth(format));
   if (!isPost(item)) return { text: SGR.dim + lead.padEnd(column) + SGR.reset, isAbove: false };
   const [start, end] = aroundNick(item);
@@ -80,7 +81,8 @@ export function headingOf(item: Item, format: HeadingFormat): { readonly text: s
 
 /** A person's display name if it fits into `width` cells, and otherwise their username, which may not fit either. */
 export function fittingName(profiles: HeadingFormat['profiles'], who: Author, width: number): string {
-  const [name, profile] = [printableLine(nameOf(profiles, who)), profileOf(profiles, who)];
+  const name = printableLine(nameOf(profiles, who));
+  const profile = profileOf(profiles, who);
   // Fall back to the username if the display name is too long, or begins with a dash and so looks like a room event.
   // Never do so for somebody whose profile is gone, because their username may now belong to another person.
   return (cellsOf(name) <= width && !name.startsWith('-')) || profile === null

@@ -72,7 +72,8 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
 export function paneOf(state: WindowState, { conversation, thread, height }: Layout = layoutOf(state)): Pane {
   const width = ((state.chat.current.root && thread) || conversation) - MARGIN;
   const { preferences, time: now, position, profiles, openAlerts } = state.chat;
-  const [{ timestamps, joins }, { isPrivate }] = [preferences, state.chat.current];
+  const { timestamps, joins } = preferences;
+  const { isPrivate } = state.chat.current;
   const facts = { now, isPrivate, position, profiles, openAlerts, chat: state.chat };
   return { ...viewerOf(state.chat), width, height, timestamps, joins, ...facts, ...UNSTYLED };
 }

@@ -35,9 +35,15 @@ type Filled = Frame & { readonly message: DisplayedMessage };
 
 /** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
 const PLAIN = 0x80;
-const [BOLD, ITALIC, CODE, STRIKE, DIM] = [1, 2, 4, 8, 16];
+const BOLD = 1;
+const ITALIC = 2;
+const CODE = 4;
+const STRIKE = 8;
+const DIM = 16;
 /** Extra style codes for mentions and for the colours of `SYNTAX`. They are free because `DIM` is never combined. */
-const [OWN_MENTION, MENTION, FIRST_HUE] = [DIM + 1, DIM + 2, DIM + 3];
+const OWN_MENTION = DIM + 1;
+const MENTION = DIM + 2;
+const FIRST_HUE = DIM + 3;
 /** The colour for each of highlight.js's token classes. It matches the web app's style sheet. */
 const SYNTAX = [
   ['purple', /^hljs-(keyword|name|selector-tag|meta)\b/],
@@ -118,7 +124,8 @@ function captionOf({ text, file }: DisplayedMessage): string {
 
 /** Renders a file as one row, in which its name is the link. */
 function fileRow(start: string, file: Attachment, width: number): string {
-  const [left, size] = [width - cellsOf(start), ` ${formatBytes(file.bytes)}`];
+  const left = width - cellsOf(start);
+  const size = ` ${formatBytes(file.bytes)}`;
   const name = truncate(printableLine(file.name), Math.max(left >> 1, left - size.length));
   const hint = [`${size}, /save or /open`, size].find((one) => cellsOf(name + one) <= left) ?? '';
   return truncate(start, width) + styled(file.url ? hyperlink(name, file.url) : name, BOLD) + styled(hint, DIM);

@@ -417,7 +417,8 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
 function linkedRows(one: ReturnType<typeof linkedBy>[number], pane: Pane, isSelected: boolean): readonly string[] {
   const { profiles, now, chat, glyphs } = pane;
   // The preview's bar is drawn in the left margin, so that a block quotation in a message cannot imitate a preview.
-  const [bar, width] = [SGR.dim + gutter(glyphs.quotation), pane.width - GUTTER_WIDTH];
+  const bar = SGR.dim + gutter(glyphs.quotation);
+  const width = pane.width - GUTTER_WIDTH;
   const cut = (text: string) => truncate(printableLine(text), width);
   if (typeof one === 'string') return [cut(NOTES[one]), ''].map((row) => bar + row + SGR.reset);
   const source = [nameOf(profiles, one) + botMark(one), namedLabel(profiles, one.room), clockOrDateOf(one.time, now)];

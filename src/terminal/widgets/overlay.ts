@@ -63,7 +63,8 @@ function onNavigationKey(state: WindowState, overlay: Overlay, key: Key): Window
     return openListed(state, overlay, overlay.at) ?? noEffects({ ...state, overlay: undefined });
   const item = name === 'delete' && overlay.type === 'inbox' && inboxItems(state.chat)[overlay.at];
   if (item) return withChat(state, markDone(state.chat, item));
-  const [page, all] = [pageOf(state), Number.POSITIVE_INFINITY];
+  const page = pageOf(state);
+  const all = Number.POSITIVE_INFINITY;
   const by = { up: -1, down: 1, pageup: -page, pagedown: page, home: -all, end: all }[name];
   return by === undefined ? undefined : scrollOverlay(state, overlay, by);
 }

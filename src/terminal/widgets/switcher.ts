@@ -128,7 +128,8 @@ export function setTyped(state: WindowState, switcher: Switcher, typed: string):
 
 /** The choices that match the typed text, best first. The last one searches the messages for it. */
 export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly Choice[] {
-  const [typed, { forwarded }] = [switcher.typed.trim(), switcher];
+  const typed = switcher.typed.trim();
+  const { forwarded } = switcher;
   if (switcher.listing)
     return switcher.listing.choices.filter(({ label, note }) => simplify(`${label} ${note}`).includes(simplify(typed)));
   const names = [...new Set(switcher.names)].filter((name) => name !== NO_ROOM && name !== `@${chat.nick}`);

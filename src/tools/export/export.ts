@@ -162,7 +162,8 @@ async function* settingsAndPhotosOf(chat: ChatMachine, history: History, backup:
     for await (const chunk of chunksOf(file, history, backup)) chunks.push(chunk);
     return chunks.length < contentChunks(file) ? undefined : Buffer.concat(chunks, file.bytes).toString('base64');
   };
-  const [[branding], [permissions]] = [chat.table(Branding).rows(), chat.table(Permissions).rows()];
+  const [branding] = chat.table(Branding).rows();
+  const [permissions] = chat.table(Permissions).rows();
   const [retention] = chat.table(ChatRetention).rows();
   const mailTexts = chat.table(MailService).of().withTexts ? undefined : false;
   const settings = { permissions, retention, mailTexts };
@@ -178,7 +179,8 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const person of chat.people.values()) {
     const { key, nick, role, state, muted, formerNicks, inviter, allowance, away, awayUntil } = person;
     if (!isMember(chat, key)) continue;
-    const [{ name, realName, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
+    const { name, realName, title } = chat.table(Profiles).of(key);
+    const { timeZone } = chat.table(Settings).of(key);
     const until = chat.table(GuestEndDates).get(key)?.until ?? 0;
     yield {
       type: 'person',
@@ -208,7 +210,8 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
 }
 
 function alertSettingsOf(chat: ChatMachine, { key, number }: Person) {
-  const [rule, heartbeat] = [chat.table(AlertGroups).get(String(number)), chat.table(Heartbeats).get(key)];
+  const rule = chat.table(AlertGroups).get(String(number));
+  const heartbeat = chat.table(Heartbeats).get(key);
   const group = rule && groupNumbered(chat, rule.group);
   return {
     ...(group && { alertGroup: { name: group.name, severity: rule.severity } }),
@@ -238,7 +241,8 @@ function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }:
  * The export fields for a person's e-mail address and single sign-on. The refresh token is a secret, and is left out.
  */
 function signOnOf(chat: ChatMachine, key: PersonKey) {
-  const [address, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
+  const address = chat.table(EmailAddresses).get(key)?.id;
+  const linked = chat.table(Identities).get(key);
   const email = emailOf(chat, key) ? { email: address } : { emailHash: address };
   if (!linked || isLinkEnded(chat, key)) return email;
   const { issuer, id, inAdminGroup, standing } = linked;

@@ -270,7 +270,9 @@ const IF_TOO_OLD = '; if a version before 0.3.0 wrote this file, first import an
 
 /** Reads JSON Lines. @throws ExitError */
 export function* readRecords(file: string, lines: Iterable<string>): Iterable<ChatRecord> {
-  let [number, lacksEnd, advice] = [0, false, ''];
+  let number = 0;
+  let lacksEnd = false;
+  let advice = '';
   for (const line of lines) {
     number += 1;
     if (line.trim() === '') continue;

@@ -156,7 +156,10 @@ async function writeHistory(
     | { readonly room: string; readonly id: number | undefined; readonly message: ImportedMessage | undefined }
     | undefined;
   const nowMs = machine.clock.wallMs();
-  let [done, bytes, orphans, latestMs] = [0, 0, 0, 0];
+  let done = 0;
+  let bytes = 0;
+  let orphans = 0;
+  let latestMs = 0;
   const withSlackLinks: [RecordOf<'message'>, EventRun][] = [];
   /** The first reply of each thread whose root was deleted, by the room and the root's ID. It becomes the thread's root. */
   const newRoots = new Map<string, ImportedMessage | undefined>();

@@ -169,7 +169,8 @@ function ofProcess(name: string, problems: readonly string[]): Verdict {
 }
 
 function ofServer(server: ServerReport, report: ClusterReport, config: ClusterConfig): Check {
-  const [name, host] = [`server ${server.id}`, hostOfServer(config, server.id)];
+  const name = `server ${server.id}`;
+  const host = hostOfServer(config, server.id);
   const isMember = report.members.includes(server.id);
   const verdict = ofProcess(placed(name, host), [
     isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',

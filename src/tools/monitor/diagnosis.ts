@@ -211,7 +211,9 @@ function ofProcesses(checks: readonly Check[], hosts: readonly Host[]): readonly
 function ofRedundancy({ checks, chatHosts }: Examination): readonly Verdict[] {
   const working = (subject: Check['subject']) =>
     checks.flatMap((check) => (check.subject === subject && check.host && !fails(check) ? check.host : []));
-  const [servers, balancers, gateways] = [working('servers'), working('balancers'), working('gateways')];
+  const servers = working('servers');
+  const balancers = working('balancers');
+  const gateways = working('gateways');
   const members = checks.filter(({ subject, host }) => subject === 'servers' && host).length;
   if (2 * servers.length <= members) return [];
   const isServing = (host: string) =>

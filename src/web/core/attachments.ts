@@ -57,7 +57,8 @@ export class Attachments {
 
   add(pane: Pane, files: readonly File[]): void {
     const { toasts, redraw, drafts } = this.chat;
-    const [draft, place] = [drafts.keyOf(pane), this.chat.modelOf(pane).current];
+    const draft = drafts.keyOf(pane);
+    const place = this.chat.modelOf(pane).current;
     if (this.waitingIn(draft).length + files.length > MAX_FILES_PER_DRAFT)
       return toasts.add(`You can send up to ${MAX_FILES_PER_DRAFT} files at a time.`, true);
     for (const file of files) {

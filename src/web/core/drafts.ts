@@ -164,7 +164,9 @@ export class Drafts {
   /** Sends the files that wait in an input, with its text as their caption. */
   private sendFiles(pane: Pane): void {
     const { chat } = this;
-    const [draft, key, { current }] = [this.read(pane), this.keyOf(pane), chat.modelOf(pane)];
+    const draft = this.read(pane);
+    const key = this.keyOf(pane);
+    const { current } = chat.modelOf(pane);
     const text = withEmoji(draft.text.trim());
     if (!this.maySend(say(current.name, text, 'message'), draft.text)) return;
     const reply = { ...replyFieldsOf(current), ...(draft.about && { target: draft.about }) };
@@ -182,7 +184,8 @@ export class Drafts {
    */
   private sendUrgentWithFiles(pane: Pane): void {
     const { chat } = this;
-    const [{ text, about }, { current }] = [this.read(pane), chat.modelOf(pane)];
+    const { text, about } = this.read(pane);
+    const { current } = chat.modelOf(pane);
     if (text.trim() === '')
       return chat.toasts.add('A file cannot be urgent. Write a message too, or turn Urgent off.', true);
     const reply = { ...replyFieldsOf(current), ...(about && { target: about }) };

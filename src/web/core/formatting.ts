@@ -10,7 +10,8 @@ export interface Replacement {
 
 /** Turns bold (`**`) or italic (`*`) on or off for a selection, or else for what the user types next. */
 export function toggleEmphasis(draft: string, start: number, end: number, mark: string): Replacement {
-  let [from, to] = [start, end];
+  let from = start;
+  let to = end;
   const closing = from === to && /[^\s*](\s*|\*+)$/.test(draft.slice(0, to)) && /^\**/.exec(draft.slice(to))?.[0];
   if (closing === mark || closing === '***') {
     // Markdown ignores a closing mark after a space.

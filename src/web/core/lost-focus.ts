@@ -36,7 +36,8 @@ export function watchFocus(): void {
 function noteFocus(): void {
   last = document.activeElement as Element;
   const near: Place[] = [last.closest('.message'), last.closest('.messages')];
-  const [list, panel] = [last.closest('dialog, .panel > .cards, .sidebar'), last.closest('.panel')];
+  const list = last.closest('dialog, .panel > .cards, .sidebar');
+  const panel = last.closest('.panel');
   for (let at = last; list && at !== list; at = at.parentElement as Element)
     near.push(at.nextElementSibling, at.previousElementSibling, at.parentElement);
   near.push(panel?.querySelector('textarea'), panel?.querySelector('h2'));

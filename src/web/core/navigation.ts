@@ -165,7 +165,8 @@ export class Navigation {
   }
 
   private onPopState(): void {
-    const [wasRequested, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
+    const wasRequested = this.isRewinding;
+    const state = history.state as Navigation['entry'] | null;
     this.isRewinding = false;
     // A history entry without a state was created by a click on a link, or by a typed URL.
     this.depth = !state ? this.depth + 1 : state.load === this.load ? state.depth : 0;

@@ -31,7 +31,9 @@ export let pushState: PushState = 'off';
 
 /** Call once, when the client is online. From then on the subscription follows the `notify` preference. */
 export function start(chat: Chat): void {
-  let [wanted, read, renewedMs] = [chat.model.preferences.notify, '', 0];
+  let wanted = chat.model.preferences.notify;
+  let read = '';
+  let renewedMs = 0;
   const onInput = () => {
     read = '';
     chat.client.active(!document.hidden);
@@ -54,7 +56,8 @@ export function start(chat: Chat): void {
     if (data === 'acknowledge') acknowledgeSaved(chat);
   });
   setInterval(() => {
-    const [before, now] = [wanted, String(roomsOf(chat.model).map(({ readThrough }) => readThrough))];
+    const before = wanted;
+    const now = String(roomsOf(chat.model).map(({ readThrough }) => readThrough));
     wanted = chat.model.preferences.notify;
     if (wanted !== before || performance.now() - renewedMs > RENEW_MS) sync(wanted !== before);
     if (now !== read) void closeNotifications((note) => isDealtWith(chat, note));

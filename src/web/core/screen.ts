@@ -9,7 +9,8 @@
 type Size = 'narrow' | 'medium' | 'wide';
 
 /** The breakpoints are in rem, so that a screen with large text counts as narrower. */
-const [MEDIUM_REM, WIDE_REM] = [46, 68];
+const MEDIUM_REM = 46;
+const WIDE_REM = 68;
 /** A viewport that shrinks by more than this has an on-screen keyboard; the browser's toolbars take less. CSS pixels. */
 const KEYBOARD_PX = 120;
 

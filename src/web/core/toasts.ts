@@ -8,7 +8,8 @@ export interface Toast {
 
 const MAX_TOASTS = 3;
 /** How long a toast is shown: a base time, doubled for errors, plus a time per character. */
-const [SHOWN_MS, CHARACTER_MS] = [3500, 50];
+const SHOWN_MS = 3500;
+const CHARACTER_MS = 50;
 /** At most this many characters count towards a toast's time, so that a long text does not cover the screen for minutes. */
 const MAX_READ = 300;
 

@@ -106,7 +106,8 @@ export function Channels() {
 
 export function ChannelsForAdmins() {
   const { requests } = useDialogContext().chat;
-  const [channels, { rows }] = [useChannels(), useRows('channel-problems', {})];
+  const channels = useChannels();
+  const { rows } = useRows('channel-problems', {});
   if (!channels || !rows) return null;
   return (
     <Group title="Notifications">

@@ -25,7 +25,8 @@ export function useHealth() {
   const { rows: [row] = [], refusal } = useRows('health', {});
   // While disconnected, the last response is stale and is not shown.
   if (!row || cluster?.type !== 'cluster' || chat.model.connection.server === 0) return { refusal };
-  const [{ servers, leader }, { lastBackup, alerts: notices }] = [cluster, row];
+  const { servers, leader } = cluster;
+  const { lastBackup, alerts: notices } = row;
   const up = servers.filter(votes).length;
   const isDegraded = up < servers.length || leader === 0 || notices.length > 0 || lastBackup === 0;
   const health = up <= servers.length / 2 ? 'down' : isDegraded ? 'degraded' : 'healthy';

@@ -77,7 +77,8 @@ function useAction(verb: string, details?: ComponentChildren) {
 }
 
 function Confirmation({ text, verb, onAnswer, children }: RenderableProps<Prompt & { verb: string }>) {
-  const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
+  const id = useId();
+  const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
     box.current?.scrollIntoView({ block: 'nearest' });

@@ -25,7 +25,8 @@ export function Invite() {
   const [asGuest, setAsGuest] = useState(false);
   const [entered, setEntered] = useState<ArgsOf<'invitation-effect'>>({});
   const [isMailed, setMailed] = useState(false);
-  const [named, channels] = [useNames(), useChannels()];
+  const named = useNames();
+  const channels = useChannels();
   if (!me) return <Placeholder />;
   const invite = async (nick: string, room: string, until = 0) => {
     if (asGuest) return requests.invite({ type: 'invite-guest', nick, room, until });

@@ -81,7 +81,8 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   const [settings] = useSettings().rows ?? [];
   const name = useNames()(whoOf(person));
   if (!settings || model.current.preview) return null;
-  const [{ name: room, mayModerate, mutedIds }, { person: who }] = [settings, person];
+  const { name: room, mayModerate, mutedIds } = settings;
+  const { person: who } = person;
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
     if (person.bot || !mayAddMembers(settings)) return null;
     return (
@@ -142,8 +143,11 @@ export function Account({ who }: { who: number }) {
 function AccountControls({ account }: { account: RowOf<'account'> }) {
   const { requests, model } = useDialogContext().chat;
   const { name: nick, person: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
-  const [named, profile] = [useNames(), model.profiles?.of(who)];
-  const [name, isSelf, isRemoved] = [named(whoOf(account)), who === model.person, state === 'removed'];
+  const named = useNames();
+  const profile = model.profiles?.of(who);
+  const name = named(whoOf(account));
+  const isSelf = who === model.person;
+  const isRemoved = state === 'removed';
   const isPerson = role === 'member' || role === 'admin' || role === 'guest';
   const onlyAdminsInvite = useRows('permissions', {}).rows?.[0]?.invite === 'admins';
   const mayHaveLocks = useRows('locks', {}).rows?.length !== 0;

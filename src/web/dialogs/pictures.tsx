@@ -62,7 +62,8 @@ async function choosePicture(chat: Chat, use: PictureUse): Promise<Outcome> {
 
 /** Crops a picture to its largest square and scales it. Re-encoding also removes its location and other metadata. */
 async function cropped(file: File, use: PictureUse): Promise<Uint8Array> {
-  const [picture, [pixels, type]] = [await createImageBitmap(file), FORMATS[use]];
+  const picture = await createImageBitmap(file);
+  const [pixels, type] = FORMATS[use];
   const side = Math.min(picture.width, picture.height);
   const canvas = new OffscreenCanvas(pixels, pixels);
   const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D;

@@ -55,7 +55,8 @@ export function Status() {
   const endDay = end ? dateOf(end) : '';
   const endTime = end && end !== endOfDay(endDay) ? clockOf(end) : '';
   const set = async (value: (name: string) => string): Promise<Outcome> => {
-    const [day, time] = [value('day'), value('time')];
+    const day = value('day');
+    const time = value('time');
     const chosen = time ? Date.parse(`${day || dateOf(model.time)}T${time}`) : endOfDay(day);
     // Keep the stored end time if the user did not change it, because the form's fields would drop its seconds.
     const until = day === endDay && time === endTime ? end : chosen;

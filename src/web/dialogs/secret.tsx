@@ -56,7 +56,8 @@ function useArrival({ what, nick }: InvitedEvent, name: string): string {
   const [person] =
     useRows('whois', what === 'invite-person' || what === 'invite-guest' || what === 'recover' ? { nick } : undefined)
       .rows ?? [];
-  const [before, arrival] = [useRef(devices), useRef('')];
+  const before = useRef(devices);
+  const arrival = useRef('');
   before.current ??= devices;
   const added = devices?.find(({ id }) => !before.current?.some((one) => one.id === id));
   arrival.current ||= added ? `${added.name} was added to your devices` : person?.online ? `${name} has joined` : '';

@@ -41,7 +41,8 @@ export function OwnSignOn() {
 export function SignOnOf({ name, person: who }: RowOf<'account'>) {
   const { requests, model } = useDialogContext().chat;
   const [row] = useRows('sign-on', { nick: who }).rows ?? [];
-  const [provider, named] = [useProvider()?.name, useNames()];
+  const provider = useProvider()?.name;
+  const named = useNames();
   if (!row || (!provider && row.status === 'not linked')) return null;
   return (
     <Group

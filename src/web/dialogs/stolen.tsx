@@ -87,7 +87,8 @@ function MadeWith({ selection, select }: { selection: Selection; select(selectio
       <MissingSince set={(since = 0) => select({ ...selection, since })} />
       {!ending && <Placeholder refusal={refusal} />}
       {(all ?? ending)?.map(({ id, name, since, isPerson }) => {
-        const [isKept, ends] = [keep.includes(id), ending?.some((one) => one.id === id)];
+        const isKept = keep.includes(id);
+        const ends = ending?.some((one) => one.id === id);
         const toggle = () => select({ ...selection, keep: isKept ? keep.filter((one) => one !== id) : [...keep, id] });
         return (
           <label key={id} class="entry setting">

@@ -50,7 +50,8 @@ export async function startSignIn(signer: DeviceKey, consent = ''): Promise<Erro
 
 /** Completes a sign-in with the provider's answer, which is in the URL's fragment. Returns an error if that fails. */
 export async function finishSignIn(): Promise<ErrorEvent | undefined> {
-  const [answer, all] = [location.hash.replace('#sign-in=', ''), load<Pending[]>(PENDING_SIGN_INS) ?? []];
+  const answer = location.hash.replace('#sign-in=', '');
+  const all = load<Pending[]>(PENDING_SIGN_INS) ?? [];
   const pending = all.find(({ state }) => state === new URLSearchParams(answer).get('state'));
   history.replaceState(null, '', location.pathname + (pending?.hash ?? ''));
   // Accept only a sign-in that this browser started. Anybody who knows its public key could start one for it, and send

@@ -50,7 +50,8 @@ export function Badges({ chat, message, pane }: Props) {
   if (badges.length === 0) return null;
   const send = (command: object) =>
     chat.post({ ...command, room: chat.model.current.name, index: message.index } as ByName<Command>);
-  const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ opensThread }) => opensThread)];
+  const reactions = badges.filter(({ command }) => command);
+  const replies = badges.find(({ opensThread }) => opensThread);
   const { thread } = message;
   const repliers = withoutIgnored(settings.ignored, thread?.repliers ?? []);
   const labels = badges.filter(({ command, opensThread }) => !command && !opensThread);

@@ -31,7 +31,8 @@ export async function turnOn(chat: Chat): Promise<void> {
 
 export function Bell({ chat }: { chat: Chat }) {
   const { model } = chat;
-  const [isOff, until] = [!canNotify(model), formatPauseEnd(model)];
+  const isOff = !canNotify(model);
+  const until = formatPauseEnd(model);
   const state = isOff ? 'off in this browser' : until && `paused until ${until}`;
   return (
     <IconButton

@@ -31,7 +31,8 @@ import { UnreadBar } from './unread-bar';
 /** The minimum height of a row. */
 const ENTRY_PX = 24;
 /** How many screenfuls of the latest messages are rendered: few for a fast first paint, and more afterwards. */
-const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
+const SCREENS_AT_FIRST = 0.4;
+const SCREENS_AT_END = 1.5;
 /** A scroll position within this distance of the bottom counts as the bottom. */
 const END_PX = 8;
 /** The space above the first unread message when a list opens there. It leaves room for the date and some context. */
@@ -215,7 +216,9 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   private measure(): boolean {
     const { chat, pane } = this.props;
     const field = pane === 'room' ? 'visible' : 'visibleReplies';
-    const [visible, { entries }, { scrollTop, clientHeight }] = [chat[field], this.room, this.element];
+    const visible = chat[field];
+    const { entries } = this.room;
+    const { scrollTop, clientHeight } = this.element;
     const rows = this.visibleRows().filter(indexOf);
     const last = rows.findLast((row) => row.offsetTop + row.offsetHeight < scrollTop + clientHeight + END_PX);
     chat[field] = { entries, range: [indexOf(rows[0]), indexOf(last)] };

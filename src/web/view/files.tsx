@@ -13,7 +13,8 @@ import { focusInput } from '../core/focus';
 import { Icon, IconButton } from '../core/icon';
 
 /** The maximum size of an inline image, in CSS pixels. */
-const [MAX_WIDTH, MAX_HEIGHT] = [480, 300];
+const MAX_WIDTH = 480;
+const MAX_HEIGHT = 300;
 /** An image that exceeds this size and has no preview is shown as a download link instead of inline. */
 const MAX_SHOWN_BYTES = 4 * 1024 * 1024;
 const THUMBNAIL_PX = 192;
@@ -90,7 +91,8 @@ function Thumbnail({ file, preview }: { file: File; preview: Uint8Array | undefi
   useEffect(() => {
     void createImageBitmap(preview ? new Blob([preview.slice()]) : file).then((picture) => {
       const scale = THUMBNAIL_PX / Math.max(picture.width, picture.height);
-      const [width, height] = [Math.ceil(scale * picture.width), Math.ceil(scale * picture.height)];
+      const width = Math.ceil(scale * picture.width);
+      const height = Math.ceil(scale * picture.height);
       if (canvas.current)
         Object.assign(canvas.current, { width, height }).getContext('2d')?.drawImage(picture, 0, 0, width, height);
     });

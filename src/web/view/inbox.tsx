@@ -29,7 +29,9 @@ export function Inbox({ chat }: { chat: Chat }) {
     (room) => !isConversation(room.name) && countsOf(room).unread > countsOf(room).replies,
   );
   const having = (wanted: InboxItem['reason']) => model.inbox?.filter(({ reason }) => reason === wanted) ?? [];
-  const [conversations, threads, saved] = [having('conversation'), having('thread'), having('saved')];
+  const conversations = having('conversation');
+  const threads = having('thread');
+  const saved = having('saved');
   const urgent = having('urgent');
   const unread = having('notified').filter((one) => one.unread && !threads.some((thread) => standsFor(thread, one)));
   const read = having('notified').filter((one) => !one.unread);

@@ -120,7 +120,8 @@ function spanOf(
  * was erased or is hidden from the user.
  */
 function Mention({ text, mention: person, group }: { text: string; mention: number; group: number | undefined }) {
-  const [chat, profiles] = [useContext(CurrentChat), useContext(Profiles)];
+  const chat = useContext(CurrentChat);
+  const profiles = useContext(Profiles);
   const name = sanitizeWithTabs(mentionText(profiles, { text, mention: person }));
   if (!group && (!person || profiles?.of(person) === null)) return <bdi class="mention">{name}</bdi>;
   const title = group ? 'Show who is in this group' : 'View profile';

@@ -34,7 +34,8 @@ export function MessageMenu({ chat, message: opened, near }: Props & { near: DOM
 
 function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const { current, nick, person } = chat.model;
-  const [exists, isOwn] = [!message.deleted, message.author === person];
+  const exists = !message.deleted;
+  const isOwn = message.author === person;
   const mayDelete = isOwn || moderates(chat);
   const mayPin = !current.row?.repliesOnly && !current.preview;
   const pane = chat.drafts.paneOf(message.index);

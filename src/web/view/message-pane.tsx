@@ -37,7 +37,8 @@ function messageGestures(chat: Chat) {
     onFocusIn: setMentionStops,
     onFocusOut: setMentionStops,
     onKeyDown(event: KeyboardEvent) {
-      const [target, list] = [event.target as HTMLElement, event.currentTarget as HTMLElement];
+      const target = event.target as HTMLElement;
+      const list = event.currentTarget as HTMLElement;
       if (event.altKey || target.matches('audio, video')) return;
       if (['Enter', 'ContextMenu'].includes(event.key) && target.matches('.message') && openMenu(target))
         event.preventDefault();

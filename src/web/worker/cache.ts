@@ -64,7 +64,8 @@ async function appFile(event: FetchEvent, name: string): Promise<Response> {
   const fetched = fetch(request).catch(() => Response.error());
   if (!cached) return fetched;
   if (name !== '' || request.mode !== 'navigate') return isDown(await fetched) ? cached : fetched;
-  const [isReload, isOutdated] = [request.cache === 'no-cache', mustUseNetwork];
+  const isReload = request.cache === 'no-cache';
+  const isOutdated = mustUseNetwork;
   mustUseNetwork = false;
   // Prefer the network for a link with a secret. The secret works only once, so its page cannot be reloaded for an
   // update.

@@ -186,7 +186,8 @@ function secretOf(invited: object): string {
 async function fillParts({ cluster }: TeamChat, founders: readonly Api[]): Promise<void> {
   const parts = path.join(cluster.dataDir(1), 'parts');
   for (let count = 0; !existsSync(parts) || readdirSync(parts).length === 0; count += 1) {
-    const [founder, room] = [founders[count % founders.length] as Api, `filler-${count}`];
+    const founder = founders[count % founders.length] as Api;
+    const room = `filler-${count}`;
     await founder.post('join', { room });
     await founder.post('topic', { room, text: 'filler '.repeat(70) });
   }

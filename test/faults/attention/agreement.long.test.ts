@@ -105,7 +105,9 @@ class Scenario {
 
   private async change(step: Step): Promise<void> {
     const { type, by, place, choice, on } = step;
-    const [model, room, device] = [pick(this.rooms, place), this.nameOf(place), pick(this.devices, Number(on))];
+    const model = pick(this.rooms, place);
+    const room = this.nameOf(place);
+    const device = pick(this.devices, Number(on));
     const exists = !model.isDirect || model.messages.length > 0;
     if (type === 'post') return this.post(step);
     // Notification levels and ignored people are evaluated when a push is sent, so first let the sender handle the earlier messages.
@@ -141,7 +143,9 @@ class Scenario {
 
   private async changeMessage(step: Step, message: Message): Promise<void> {
     const { type, place, on } = step;
-    const [model, room, { index, author }] = [pick(this.rooms, place), this.nameOf(place), message];
+    const model = pick(this.rooms, place);
+    const room = this.nameOf(place);
+    const { index, author } = message;
     const root = message.root ?? message;
     switch (type) {
       case 'reply':
@@ -183,7 +187,8 @@ class Scenario {
     const { place, content, choice } = step;
     const model = pick(this.rooms, place);
     const by = model.isDirect && step.by !== READER ? PARTNER : step.by;
-    const [room, inRoom] = [this.nameOf(place, by), choice % 5 === 4];
+    const room = this.nameOf(place, by);
+    const inRoom = choice % 5 === 4;
     if (model.post(by, content, parent, inRoom)) this.pushes.push(this.steps);
     const fields = {
       text: this.textOf(step),
@@ -195,7 +200,8 @@ class Scenario {
 
   /** The reader goes to the end of a room in a window, perhaps opens a thread there, and leaves again. */
   private async view(device: Device, place: number, root?: Message): Promise<void> {
-    const [model, room] = [pick(this.rooms, place), this.nameOf(place)];
+    const model = pick(this.rooms, place);
+    const room = this.nameOf(place);
     await this.compare();
     if (!findRoom(device.model, room)) return;
     device.act((chat) => noEffects(showRoom(chat, room)));

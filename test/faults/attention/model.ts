@@ -47,7 +47,8 @@ export class ModelRoom {
 
   /** @returns whether the reader gets a push */
   post(author: number, content: Content, parent?: Message, inRoom = false): boolean {
-    const [index, root] = [this.messages.length + 1, parent?.root ?? parent];
+    const index = this.messages.length + 1;
+    const root = parent?.root ?? parent;
     const isAddressed = author === READER || isPersonal(content) || (parent !== root && parent?.author === READER);
     const isImplied = !this.threads.has(root) && (this.isDirect || root?.author === READER);
     if (root && (isAddressed || isImplied)) this.follow(root, true, index - 1);

@@ -83,13 +83,17 @@ export class HttpClient {
   async *events(after: number): AsyncIterable<Readonly<Record<string, unknown>>> {
     for (let lastId = String(after); ; this.resumptions += 1) {
       const stream = await this.open(lastId);
-      let [id, data, count] = [lastId, '', 0];
+      let id = lastId;
+      let data = '';
+      let count = 0;
       for await (const line of stream ? messagesOf(stream) : []) {
         if (line.startsWith('id: ')) id = line.slice('id: '.length);
         if (line.startsWith('data: ')) data = line.slice('data: '.length);
         if (line !== '') continue;
         if (data !== '' && JSON.parse(data).type !== 'ready') yield JSON.parse(data);
-        [lastId, data, count] = [id, '', count + 1];
+        lastId = id;
+        data = '';
+        count = count + 1;
         if (count === EVENTS_IN_A_ROW) break;
       }
       stream?.destroy();

@@ -110,7 +110,8 @@ export class Lockers {
       claim: claim.claim,
       ...(isTaking && { leaseMs: claim.leaseMs, wait: type === 'lock' }),
     };
-    const [callMs, resends] = [performance.now(), client.resends];
+    const callMs = performance.now();
+    const resends = client.resends;
     const { status, body } = await client.post(isTaking ? 'lock' : type, fields);
     const isRefused = type !== 'lock' && body.code === (type === 'try' ? 'locked' : 'no-claim');
     if (status !== 200 && !isRefused) throw new Error(`${type} got ${status}: ${JSON.stringify(body)}`);

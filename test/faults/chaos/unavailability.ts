@@ -19,7 +19,9 @@ export function unavailabilityIn(history: History): Unavailability {
   const posted = new Set(history.filter(({ type }) => type === 'post').map(({ text }) => text));
   const earlier = history.filter(({ type, text }) => type === 'ack' && !posted.has(text));
   const waiting = new Map(earlier.map(({ text }) => [text, startMs]));
-  let [stalledSinceMs, everybodyMs, somebodyMs] = [startMs, 0, 0];
+  let stalledSinceMs = startMs;
+  let everybodyMs = 0;
+  let somebodyMs = 0;
   for (const { type, text, atMs } of history) {
     if (type === 'post') {
       if (waiting.size === 0) stalledSinceMs = atMs;

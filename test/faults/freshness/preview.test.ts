@@ -75,7 +75,8 @@ test('a search result opens a room preview that stays current, closes when left 
 test('an open inbox follows edits and deletions of saved messages in rooms that the user has left or never joined', async () => {
   const sim = new PushRun(1, { ...planOf(1, { servers: 1, kinds: [] }), balancers: 1 }, LIMITS);
   sim.cluster.checksRounds = false;
-  const [ann, phone] = [sim.enter('ann', FIRST_ADMIN.number), sim.enter('bea', FIRST_ADMIN.number + 1)];
+  const ann = sim.enter('ann', FIRST_ADMIN.number);
+  const phone = sim.enter('bea', FIRST_ADMIN.number + 1);
   const does = (who: typeof ann, ...commands: Command[]) =>
     sim.settled(Promise.all(commands.map((one) => who.post(one))));
   const edit = (room: string, text: string) => does(ann, { type: 'edit', room, index: 1, text });

@@ -166,7 +166,8 @@ export class Scene {
       await this.wait(50);
     } else if (incident === 'look') {
       const window = pick(random, this.windows);
-      const [room, index] = [pick(random, listedRooms(window.model))?.name, pick(random, [0, 1, 2])];
+      const room = pick(random, listedRooms(window.model))?.name;
+      const index = pick(random, [0, 1, 2]);
       if (!room || window.process.isPaused) return 'nothing';
       window.show(room, index);
       return `${window.model.nick} looks at ${room}, thread ${index}`;
@@ -237,7 +238,8 @@ export class Scene {
   private async differencesInDialogs({ client, model, key }: Window): Promise<readonly string[]> {
     const session = this.sessions[key - FIRST_ADMIN.number] as ChatSession;
     const comparing = this.queries.map(async (call) => {
-      const [was, is] = [client.state.rows.get(call), await session.sendQuery({ type: 'query', ...call })];
+      const was = client.state.rows.get(call);
+      const is = await session.sendQuery({ type: 'query', ...call });
       const fresh = is.type === 'error' ? is.message : { ...is.rows };
       return differencesOf(was?.refusal ?? { ...was?.rows }, fresh, `${model.nick}'s query ${call.what}`);
     });

@@ -19,7 +19,8 @@ afterEach(() => jest.restoreAllMocks());
 
 /** Counts the map lookups and pattern tests in `work`. Jest's spies are unsuitable: they record each call, and use maps themselves. */
 function stepsOf(work: () => void): number {
-  const [{ get, has }, { test }] = [Map.prototype, RegExp.prototype];
+  const { get, has } = Map.prototype;
+  const { test } = RegExp.prototype;
   let steps = 0;
   const counting = (method: (argument: never) => unknown) =>
     function (this: unknown, argument: never) {
@@ -90,7 +91,8 @@ test("repeated lookups of a person's direct message partners scan their conversa
 });
 
 describe('a server with the default rates', () => {
-  const [MAL, ANN] = [1, 2];
+  const MAL = 1;
+  const ANN = 2;
   const text = runOf('1', 8000);
   /** How many such texts one person's burst budget covers. The last one may overdraw the budget. */
   const AFFORDED = Math.ceil(LIMITS.server.answerBytesAtOnce / (MATCHING_COST * text.length));

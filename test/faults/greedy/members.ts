@@ -153,7 +153,8 @@ export class GreedyMember {
   }
 
   private queryAccounts(): Map<string, Seat> {
-    const [{ bots, invitees }, client] = [this.appetite.accounts, this.clients[0] as Client];
+    const { bots, invitees } = this.appetite.accounts;
+    const client = this.clients[0] as Client;
     const wanted = new Map<string, Seat>();
     client.post({ type: 'join', room: HOME }, 'greedy');
     for (let at = 0; at < bots + invitees; at += 1) {
@@ -254,10 +255,8 @@ export class CalmMember {
     this.post({ type: 'invite-person', nick: name, code: hashOfCode(name) });
     this.post({ type: 'uninvite', nick: name });
     this.post({ type: 'leave', room: name, text: '' });
-    const [key, command] = [
-      hashOfCode('key'),
-      { type: 'say', room: 'calm', text: 'only once', kind: 'message' } as const,
-    ];
+    const key = hashOfCode('key');
+    const command = { type: 'say', room: 'calm', text: 'only once', kind: 'message' } as const;
     for (let times = 0; times < 2; times += 1)
       this.post({ type: 'once', key, request: key, keepMs: MAX_KEEP_MS, command }, KEYED);
     const read = async (_: number, length: number) => new Uint8Array(length).fill(1);

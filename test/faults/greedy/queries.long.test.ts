@@ -11,7 +11,9 @@ import { personKey, salt } from '../../support/people';
 import { code } from '../../unit/chat/world';
 import { LIMITS, ServerHarness, say } from '../../unit/server/harness';
 
-const [ANN, MAL, CAT] = [1, 2, 3];
+const ANN = 1;
+const MAL = 2;
+const CAT = 3;
 const HALL = 'announcements';
 const MEMBERS = 100;
 /** A sixteenth of the usual budget, which keeps the tests quick. */
@@ -39,7 +41,8 @@ class Scene extends ServerHarness {
 
   does(who: number, ...commands: Command[]): void {
     for (let from = 0; from < commands.length; from += 100) {
-      const [last, group] = [this.sent.get(who) ?? 1, commands.slice(from, from + 100)];
+      const last = this.sent.get(who) ?? 1;
+      const group = commands.slice(from, from + 100);
       this.sent.set(who, last + group.length);
       this.submit(who, who, last + 1, group, last);
       while (!this.acked(who, who).some(({ firstSeq, count }) => firstSeq + count > last + group.length)) {
@@ -73,7 +76,8 @@ class Scene extends ServerHarness {
   /** Sends a request, and waits for its response. */
   ask(who: number, request: object): void {
     this.requests += 1;
-    const [id, from] = [this.requests, this.told.length];
+    const id = this.requests;
+    const from = this.told.length;
     this.request(who, { ...request, id } as ClientRequest);
     while (!this.told.slice(from).some(({ message }) => 'id' in message && message.id === id)) this.pass(10);
   }
@@ -170,7 +174,8 @@ test("one member's subscriptions to the shared lists of many large rooms do not 
   scene.subscribe(CAT, calls);
   const delays = calls.map(({ what }, at) => {
     scene.pass(2000);
-    const [startMs, from] = [scene.nowMs, scene.toldTo(CAT, 'sync').length];
+    const startMs = scene.nowMs;
+    const from = scene.toldTo(CAT, 'sync').length;
     scene.does(
       ANN,
       at === 0 ? { type: 'set-room-option', room: HALL, option: 'auto-join', on: true } : { type: 'away', text: 'tea' },

@@ -327,7 +327,8 @@ class Run {
   private publishCommitted(server: Server): void {
     const { role, ballot } = server.replica.election;
     for (const entry of server.replica.committedValues(0, LIMITS.pageRounds)) {
-      const [from, committed] = [entry.round, entry.round + 1];
+      const from = entry.round;
+      const committed = entry.round + 1;
       const values: PaxosMessage = { type: 'Values', from, values: [entry], committed, first: 0 };
       this.publish(`Values ${this.numberOf(entry.ballot)} ${from}`, server, values);
       const heartbeat: PaxosMessage = { type: 'Heartbeat', ballot, committed, beat: 1, clients: 0 };

@@ -94,7 +94,8 @@ async function tests({ seed, signal }: Turn): Promise<readonly Finding[]> {
   const paths = listed.output.split('\n').filter((line) => line.startsWith(ROOT));
   const files = shuffled(paths.map((file) => path.relative(ROOT, file)).sort(), seed);
   const findings = new Map<string, Finding>();
-  let [begun, done] = [0, 0];
+  let begun = 0;
+  let done = 0;
   const runSome = async () => {
     while (!signal.aborted && files.length > 0) {
       const file = files[begun % files.length] as string;

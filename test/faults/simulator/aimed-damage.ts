@@ -129,7 +129,8 @@ export class AimedDamage {
     // Neighbouring frames are not enough to go by: a rewritten journal holds committed rounds in frames that they would rule out.
     const isWithin = ({ round }: AcceptedValue) => rounds.from <= round && round < rounds.to;
     const spare = frames.filter((frame, at) => {
-      const [before, after] = [frames[at - 1], frames[at + 1]];
+      const before = frames[at - 1];
+      const after = frames[at + 1];
       const from = before ? metadataOf(before).state.committed : 0;
       return (
         after && from >= rounds.from && (logEndOf(after) as number) <= rounds.to && valuesOf(frame).every(isWithin)
@@ -138,7 +139,8 @@ export class AimedDamage {
     return [...new Set(spare.map(({ file }) => file))].map((file) => {
       const inFile = spare.filter((frame) => frame.file === file);
       const own = inFile.filter(({ number }, at) => number === (inFile[0] as Frame).number + at);
-      const [begin, end] = [own[0] as Frame, own.at(-1) as Frame];
+      const begin = own[0] as Frame;
+      const end = own.at(-1) as Frame;
       const endsFile = frames.findLast((frame) => frame.file === file) === end;
       return { file, from: begin.at, to: endsFile ? slot.disk.files.get(file).size : end.end };
     });

@@ -23,7 +23,8 @@ import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
 
 const ROOM = 'study';
-const [AUTHOR, READER] = [9200, 9201];
+const AUTHOR = 9200;
+const READER = 9201;
 const ACT_MS = 200;
 /**
  * Matches the marks of messages. All versions of an edited message have the same mark. A file repeats its mark, and only the first one in a
@@ -33,7 +34,8 @@ const MARKS = /(?<!erasable-\d+!\xff\d+ )erasable-\d+!/g;
 const EDITS = /erasable-\d+! at [\d.]+;/g;
 const FORGED = 'forged';
 /** How many messages are searched for at the end, and how many files are read. */
-const [FOUND, FILES] = [15, 3];
+const FOUND = 15;
+const FILES = 3;
 const LAST_PAGE = 'last page';
 /** Errors that are normal here: the message was just deleted or belongs to somebody else, or the author cancelled an upload. */
 const EXPECTED_ERRORS = ['no-such-message', 'not-author', 'cancelled'];
@@ -258,7 +260,8 @@ export class Author {
     const { transfers } = this.author.client;
     if (transfers.size > 1) return;
     this.made += 1;
-    const [text, content] = [this.mark, contentOf(this.mark)];
+    const text = this.mark;
+    const content = contentOf(this.mark);
     const read = async (offset: number, length: number) => content.subarray(offset, offset + length);
     transfers.upload({ room: ROOM, name: 'file', text, bytes: content.length, read }, text);
     if (this.random.next() < 0.2)

@@ -305,7 +305,8 @@ export class Checks {
       this.checkPageComplete(server, message);
       // On a slow disk, the reply may have been built a while ago (peer-requests.ts), so compare it with the promise of that time.
       if (compareBallots(message.ballot, message.promised) < 0) {
-        const [low, high] = [showBallot(message.ballot), showBallot(message.promised)];
+        const low = showBallot(message.ballot);
+        const high = showBallot(message.promised);
         throw new Violation('promises', `server ${server.id} promises ${low}, it has promised ${high}`);
       }
       this.promise(server, message.ballot);
@@ -425,7 +426,8 @@ export class Checks {
     this.count += 1;
     const written = this.audited;
     const sum = (count: (one: AdminActions) => number) => adminActions.reduce((total, one) => total + count(one), 0);
-    const [min, max] = [sum(({ acked }) => acked), sum(({ tried, refused }) => tried - refused)];
+    const min = sum(({ acked }) => acked);
+    const max = sum(({ tried, refused }) => tried - refused);
     if (written >= min && written <= max) return;
     throw new Violation('written down', `${written} rulings are in the record, not ${min} to ${max}`);
   }
@@ -761,7 +763,8 @@ export class Checks {
   private keepsPromise(server: Watched, ballot: Ballot): void {
     const promised = this.promised.get(this.incarnationKey(server));
     if (promised && compareBallots(ballot, promised) < 0) {
-      const [low, high] = [showBallot(ballot), showBallot(promised)];
+      const low = showBallot(ballot);
+      const high = showBallot(promised);
       throw new Violation('promises', `server ${server.id} accepts ${low}, it has promised ${high}`);
     }
   }

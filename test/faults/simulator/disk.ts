@@ -186,7 +186,8 @@ export class VirtualDisk {
     } else this.damaged.set(hit, file);
     const { from, to } = within ?? { from: 0, to: file.size };
     const at = randomInt(this.random, from, to);
-    const [page, sector] = [at - (at % PAGE_BYTES), at - (at % SECTOR_BYTES)];
+    const page = at - (at % PAGE_BYTES);
+    const sector = at - (at % SECTOR_BYTES);
     const zeroed = [Math.max(from, sector), Math.min(to, sector + SECTOR_BYTES)] as const;
     if (how >= 0.8 && from === 0 && to === file.size) {
       this.files.rollBack(EMPTY_FOLDER, hit);

@@ -86,7 +86,8 @@ export class Durable {
     const values = new Map(found.accepted.map((value) => [value.round, value]));
     const mayLackBelow = this.isDamaged ? this.state.committed : 0;
     const isRight = (round: Round) => {
-      const [value, known] = [values.get(round), this.values.get(round)];
+      const value = values.get(round);
+      const known = this.values.get(round);
       if (!value) return round < mayLackBelow;
       if (!known || Buffer.compare(value.value, known.value) !== 0) return false;
       // A lost write may have stored a committed value again under a higher ballot, so the ballots of such rounds may differ.

@@ -106,7 +106,8 @@ export async function checkReturns(cluster: VirtualCluster, random: Random, unti
   if (!gateway || !balancer) return;
   for (let failures = 0; failures < 2 && gateway.returnsMs.length < 2 && !cluster.violation; failures += 1) {
     const { probationMs, returnsMs, process } = gateway;
-    const [returns, forMs] = [returnsMs.length, randomInt(random, HOME_FAULT_MS.min, HOME_FAULT_MS.max)];
+    const returns = returnsMs.length;
+    const forMs = randomInt(random, HOME_FAULT_MS.min, HOME_FAULT_MS.max);
     const healedMs = cluster.nowMs + forMs;
     cluster.note('fault', `the home of ${process.host.name} fails for ${forMs} ms`);
     if (random.next() < 0.5) balancer.process?.pause(forMs);
@@ -176,7 +177,8 @@ export function disturbGateway(cluster: VirtualCluster, random: Random): string 
   const at = randomInt(random, 0, cluster.gateways.length);
   const { process, links, home } = cluster.gateways[at] as VirtualGateway;
   const { name } = process.host;
-  const [dice, forMs] = [random.next(), 3000 * random.next() ** 2];
+  const dice = random.next();
+  const forMs = 3000 * random.next() ** 2;
   if (dice < 0.15) {
     process.kill();
     cluster.gateways[at] = new VirtualGateway(cluster, name, undefined, home);

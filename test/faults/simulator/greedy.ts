@@ -10,7 +10,8 @@ import { streamOf } from './plan';
 import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
 
-const [GREEDY, CALM] = [9001, 9002];
+const GREEDY = 9001;
+const CALM = 9002;
 export const GREEDY_KEY = personKey(GREEDY);
 const BURST_MS = 150;
 /** The share of runs in which the greedy member first uses up its room quota. In the other runs, its bursts can still create rooms. */

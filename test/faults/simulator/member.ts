@@ -198,7 +198,8 @@ export class Member {
 
   /** Posts a message that does not fit in one packet. */
   sayLarge(): void {
-    const [text, room] = [this.newText(MTU_BYTES), this.home[0] as string];
+    const text = this.newText(MTU_BYTES);
+    const room = this.home[0] as string;
     this.post(text, room, { type: 'say', room, text, kind: 'message' });
   }
 

@@ -25,8 +25,10 @@ const WEBHOOKS = { monitor: 9400, job: 9401 };
 /** The keys of the alerts that flap, by the title of their card. */
 const FLAPPING = { cpu: ['cpu'], queue: ['queue'], disks: ['disk 1', 'disk 2', 'disk 3'] };
 /** How many cards an author may post in a burst, and how many alerts a simulated alert storm reports. */
-const [BURST, STORM] = [50, 60];
-const [SUMMARY, HEARTBEAT] = ['Further alerts', 'No heartbeat from job'];
+const BURST = 50;
+const STORM = 60;
+const SUMMARY = 'Further alerts';
+const HEARTBEAT = 'No heartbeat from job';
 
 /** The approximate number of random actions during the faults. */
 const ACTS = 40;

@@ -119,7 +119,8 @@ const typesOf = (events: readonly ClientEvent[]) => events.map(({ type }) => typ
 /** Sets up two users in the room "dev": Ann connects directly to a balancer, and Bob through the gateway. */
 async function annAndBob(limits?: Limits) {
   const scene = new Scene(limits);
-  const [ann, bob] = [scene.enter('ann', 1000), scene.hosted('bob')];
+  const ann = scene.enter('ann', 1000);
+  const bob = scene.hosted('bob');
   for (const session of [ann, bob.session]) await scene.does(session, join('dev'));
   await scene.pass(2000);
   bob.events.length = 0;
@@ -321,7 +322,8 @@ describe('access', () => {
 describe('limits', () => {
   test('a client that does not read delays no other, and later catches up from the history', async () => {
     const { scene, ann, bob } = await annAndBob();
-    let [stuck, readOn]: [Promise<void> | undefined, () => void] = [undefined, () => {}];
+    let stuck: Promise<void> | undefined = undefined;
+    let readOn: () => void = () => {};
     const slow = scene.hosted('slow', { ready: () => stuck });
     await scene.does(slow.session, join('dev'));
     stuck = new Promise((resolve) => {
@@ -340,7 +342,8 @@ describe('limits', () => {
 
   test('queries from a client that does not read are held back, but its posts still reach the server', async () => {
     const { scene, ann, bob } = await annAndBob();
-    let [stuck, readOn]: [Promise<void> | undefined, () => void] = [undefined, () => {}];
+    let stuck: Promise<void> | undefined = undefined;
+    let readOn: () => void = () => {};
     const slow = scene.hosted('slow', { ready: () => stuck });
     await scene.does(slow.session, join('dev'));
     for (const letter of 'abcdefgh') await scene.does(ann, say('dev', letter.repeat(60_000)));
@@ -480,10 +483,8 @@ describe('requests and responses that are too large', () => {
 
     test('a client whose delivery is too large catches up in pages, and no other client is affected', async () => {
       const limits = defaultLimits();
-      const [transport, server] = [
-        { ...limits.transport, maxMessageBytes: 20_000 },
-        { ...limits.server, pageEvents: 1 },
-      ];
+      const transport = { ...limits.transport, maxMessageBytes: 20_000 };
+      const server = { ...limits.server, pageEvents: 1 };
       const { scene, ann, bob } = await annAndBob({ ...limits, transport, server });
       const cy = scene.hosted('cy');
       await scene.does(cy.session, join('other'));

@@ -34,7 +34,8 @@ export class NetworkFaults {
   }
 
   delay(fault: Fault): string {
-    const [slow, slowMs] = [MAX_SLOW * fault.how, SLOW_MS.min + SLOW_MS.more * fault.severity];
+    const slow = MAX_SLOW * fault.how;
+    const slowMs = SLOW_MS.min + SLOW_MS.more * fault.severity;
     this.degrade(fault, { slow, slowMs });
     return `${slow.toFixed(2)} by up to ${slowMs.toFixed(0)} ms`;
   }

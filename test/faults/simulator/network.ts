@@ -92,7 +92,8 @@ export class Network {
     onLost: () => void = () => {},
   ): number {
     const { scheduler, conditions } = this;
-    const [source, target] = [from.host.name, to.host.name];
+    const source = from.host.name;
+    const target = to.host.name;
     const caught = channel === 'client' ? undefined : this.messageFilter.catch(source, target, frames);
     const lost = caught?.rule.fate === 'lost' || conditions.isLost(source, target, channel, scheduler.nowMs);
     this.tap.sent(from, target, channel, frames, lost ? 'lost' : 'arrives');

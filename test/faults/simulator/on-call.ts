@@ -241,7 +241,8 @@ export class OnCall {
 
   private act(): void {
     const { admin, model, random } = this;
-    const [dice, somebody] = [random.next(), this.one(this.people)];
+    const dice = random.next();
+    const somebody = this.one(this.people);
     const message = pick([...model.messages.values()], random.next());
     if (dice < 0.15 || !message) {
       if (this.posts < MAX_POSTS)

@@ -20,7 +20,8 @@ export interface Hunt {
 export async function hunt(names: readonly string[], options: Hunt): Promise<{ found: string[]; missed: string[] }> {
   const { threads = availableParallelism(), ...seeds } = options;
   const waiting = [...names];
-  const [found, missed]: [string[], string[]] = [[], []];
+  const found: string[] = [];
+  const missed: string[] = [];
   const unchanged = new Map<number, Promise<unknown>>();
   // If the seed also fails without the planted bug, it has found a different, real bug.
   const passesUnchanged = async (seed: number) => {

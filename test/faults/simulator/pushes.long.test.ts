@@ -7,7 +7,8 @@ import { FaultInjector } from './fault-injector';
 import { planOf } from './plan';
 import { PushRun } from './push-run';
 
-const [WRITER, FIRST_READER] = [9201, 9202];
+const WRITER = 9201;
+const FIRST_READER = 9202;
 /** The recipients. The push service of the first one never answers. */
 const READERS = ['stuck', 'ann', 'bob', 'cy'];
 /** Few enough that a contact method can queue all of them for one room. */

@@ -7,7 +7,8 @@ import { accepted, Bench, ballot } from '../../unit/paxos/bench';
 import { RarePaths } from './rare-paths';
 
 const VECTOR = [1, 1, 2, 1, 1];
-const [EARLIER, LATER] = [ballot(1, 1), ballot(2, 5)];
+const EARLIER = ballot(1, 1);
+const LATER = ballot(2, 5);
 
 function answer(promised: Ballot): RecoverReply {
   return {

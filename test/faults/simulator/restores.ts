@@ -50,7 +50,8 @@ export class Restores {
   }
 
   private async backUp(rounds: number): Promise<KeptFile> {
-    const [chat, history] = [new ChatMachine(), new History([], 0)];
+    const chat = new ChatMachine();
+    const history = new History([], 0);
     for (const [round, value] of this.cluster.checks.chosen.slice(0, rounds).entries()) {
       const batch = decodeBatch(value);
       if (!('bad' in batch)) history.onApplied(chat.apply(round, batch));

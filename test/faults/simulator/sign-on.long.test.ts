@@ -15,7 +15,8 @@ import { PushRun } from './push-run';
 test('no refresh token is used twice, and a suspension ends sessions and pushes', async () => {
   const run = new PushRun(1);
   const { cluster, plan } = run;
-  const [used, disabled] = [[] as string[], new Set<string>()];
+  const used = [] as string[];
+  const disabled = new Set<string>();
   const check = async (grant: Grant): Promise<Checked> => {
     if (disabled.has(grant.subject)) return { result: 'revoked' };
     return { result: 'confirmed', grant: { ...grant, refreshToken: String(used.push(grant.refreshToken)) } };

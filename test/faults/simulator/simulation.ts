@@ -174,7 +174,8 @@ class Run {
   /** Starts the plan's membership changes and upgrades. @returns a function that keeps further ones from starting */
   private startOperators(): () => void {
     const { cluster, plan } = this;
-    const [operator, upgrades] = [new Operator(cluster, plan, this.injector), new Upgrades(cluster, plan)];
+    const operator = new Operator(cluster, plan, this.injector);
+    const upgrades = new Upgrades(cluster, plan);
     if (plan.changesMembers) operator.start();
     if (plan.mixesVersions) upgrades.start();
     return () => {

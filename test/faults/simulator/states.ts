@@ -14,7 +14,8 @@ const LISTS = TABLES.map(({ name, row }) => ({ name, isAlike: encodingComparer(r
 export function firstDifference(a: ChatImage, b: ChatImage): string | undefined {
   if (!isHeadAlike(a.head, b.head)) return 'head';
   return LISTS.find(({ name, isAlike }) => {
-    const [left = [], right = []] = [a.lists[name], b.lists[name]];
+    const left = a.lists[name] ?? [];
+    const right = b.lists[name] ?? [];
     return left.length !== right.length || left.some((item, at) => !isAlike(item, right[at]));
   })?.name;
 }
@@ -66,7 +67,8 @@ invariant(Mark.width === 4, 'areMarksEqual must compare each field of a mark');
 
 /** Compares retention marks, which make up most of a simulated state. One side may hold them packed and the other unpacked. */
 function areMarksEqual(a: Marks, b: Marks): boolean {
-  const [left, right] = [unpackMarks(a), unpackMarks(b)];
+  const left = unpackMarks(a);
+  const right = unpackMarks(b);
   return (
     left.length === right.length &&
     left.every((one, at) => {

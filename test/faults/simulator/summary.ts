@@ -74,7 +74,8 @@ export class Summary {
 
   asJson(): object {
     const seconds = (performance.now() - this.startedAtMs) / 1000;
-    const [faults, rarePaths] = [Object.fromEntries(this.faults), Object.fromEntries(this.paths)];
+    const faults = Object.fromEntries(this.faults);
+    const rarePaths = Object.fromEntries(this.paths);
     return { seeds: this.runs, failed: this.failed, seconds, ...this.totals, faults, rarePaths };
   }
 

@@ -249,7 +249,8 @@ export class TargetedFaults {
   /** Briefly cuts a follower off from the leader, so that it stands for election or supports a candidate. */
   private cutOff(leader: ServerSlot, follower: ServerSlot, forMs = MISSED_MS): void {
     const { conditions, network, nowMs } = this.context.cluster;
-    const [one, other] = [leader.host.name, follower.host.name];
+    const one = leader.host.name;
+    const other = follower.host.name;
     conditions.cut(one, other, nowMs + forMs);
     conditions.cut(other, one, nowMs + forMs);
     for (const connection of [...network.connections]) if (connection.isBetween(one, other)) connection.reset();

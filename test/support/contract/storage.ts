@@ -194,7 +194,9 @@ export function filesContract(name: string, harness: StorageHarness): void {
     });
 
     test('equal content gets the same name, and may be stored twice', async () => {
-      const [one, same, other] = [text('a', 'bc'), text('a', 'bc'), text('ab', 'c')];
+      const one = text('a', 'bc');
+      const same = text('a', 'bc');
+      const other = text('ab', 'c');
       const file = await storage.keep('snapshots', 1, one);
       expect(await storage.keep('snapshots', 1, same)).toEqual(file);
       expect((await storage.keep('snapshots', 1, other)).name).not.toBe(file.name);

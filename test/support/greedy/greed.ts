@@ -38,7 +38,8 @@ const WIDE = '語';
 const BURST_UNITS = 200_000;
 
 /** The longest text and list in a subscription, so that the most subscriptions fit into one request. */
-const [ARGUMENT_UNITS, ARGUMENT_ITEMS] = [40, 2];
+const ARGUMENT_UNITS = 40;
+const ARGUMENT_ITEMS = 2;
 
 /** The nth upper and lower case spelling of a name. Each spelling counts as a separate subscription to the same rows. */
 export function spellingOf(name: string, nth: number): string {

@@ -120,7 +120,8 @@ export class Cluster extends RealCluster {
 
   protected override launchOf(name: string): Launch {
     const { supervised = false } = this.settings;
-    const [disk, clock] = [this.disks.get(name), this.clocks.get(name)];
+    const disk = this.disks.get(name);
+    const clock = this.clocks.get(name);
     return {
       supervised,
       nodeFlags: V8_FLAGS,

@@ -34,7 +34,8 @@ function entriesBelow(folder: string): readonly Dirent[] {
 
 /** The entries of a zip file, as texts by path. */
 export async function unzipped(file: string): Promise<Record<string, string>> {
-  const [zip, texts] = [await openPromise(file), {} as Record<string, string>];
+  const zip = await openPromise(file);
+  const texts = {} as Record<string, string>;
   for await (const entry of zip.eachEntry()) texts[entry.fileName] = await text(await zip.openReadStreamPromise(entry));
   return texts;
 }

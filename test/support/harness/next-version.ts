@@ -19,7 +19,8 @@ export function installNextVersion(folder: string): string {
 }
 
 function raise(root: string, name: string, value: number): void {
-  const [folder, line] = [path.join(root, 'dist/program'), `var ${name} = ${value};`];
+  const folder = path.join(root, 'dist/program');
+  const line = `var ${name} = ${value};`;
   const files = readdirSync(folder).map((one) => path.join(folder, one));
   const [file, ...others] = files.filter((one) => readFileSync(one, 'utf8').includes(line));
   if (!file || others.length > 0) throw new Error(`${folder}: not just one file has "${line}"; run npm run build`);

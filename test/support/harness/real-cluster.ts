@@ -66,7 +66,8 @@ export class RealCluster {
   /** Runs `synod init`. Starts nothing. */
   protected async init(servers: number, balancers: number, ...flags: readonly string[]): Promise<void> {
     const upTo = (length: number) => Array.from({ length }, (_, at) => at + 1);
-    [this.serverIds, this.balancerIds] = [upTo(servers), upTo(balancers)];
+    this.serverIds = upTo(servers);
+    this.balancerIds = upTo(balancers);
     const basePort = await freePorts(2 * (servers + balancers));
     const words = [`--servers=${servers}`, `--balancers=${balancers}`, `--base-port=${basePort}`, ...flags];
     if (this.isOpen) words.push('--open');

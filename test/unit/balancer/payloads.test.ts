@@ -56,7 +56,8 @@ describe('messages through the balancer', () => {
   test('for an assignment that has ended reach nobody, and the server is told', () => {
     const world = World.open();
     const client = world.join('alice');
-    const [one, two] = [world.server(1), world.server(2)];
+    const one = world.server(1);
+    const two = world.server(2);
     const { assignment } = client;
     world.effects.length = 0;
     world.fromServer(two, { type: 'data', to: [{ assignment, number: 1 }] }, BYTES); // A client of another server.

@@ -496,7 +496,11 @@ const namesIn = (table: string) => new Set([...rowsOf(table).keys()].map((name) 
  * @param from the current position of the sender's event consumer
  */
 function commandsFor(room: string, own: string, from: number): Readonly<Record<string, Command>> {
-  const [who, nick, text, on, hash] = ['dora', 'dora', 'text', true, { code: code('another') }];
+  const who = 'dora';
+  const nick = 'dora';
+  const text = 'text';
+  const on = true;
+  const hash = { code: code('another') };
   const message = { type: 'say', room, text, kind: 'message' } as const;
   const all: readonly Command[] = [
     ...(['tags', 'leave', 'topic'] as const).map((type) => ({ type, room, text })),
@@ -638,7 +642,8 @@ function worldOf(mode: AccessRules['mode'], kinds: readonly Kind[]): World {
 
 /** Adds a gateway that sends mail. If `by` is an admin, member or guest, also gives them an address and a pending confirmation code. */
 function addMail(state: ChatMachine, round: number, by: string): void {
-  const [session, { role = 'anonymous' } = {}] = [id(0xd00), state.people.get(by)];
+  const session = id(0xd00);
+  const { role = 'anonymous' } = state.people.get(by) ?? {};
   const gateway = new World().opening(session, '', { visit: 'reading' });
   const rules = { ...state.access, gatewayKey: gateway.key };
   state.apply(round, { time: 0, monotonicTime: 0, entries: [{ type: 'access', rules }, gateway] });
@@ -651,7 +656,8 @@ function addMail(state: ChatMachine, round: number, by: string): void {
 }
 
 describe('for commands,', () => {
-  const [open, closed] = [worldOf('open', ['reader']), worldOf('closed', KINDS)];
+  const open = worldOf('open', ['reader']);
+  const closed = worldOf('closed', KINDS);
 
   test('the access table has a row for every command', () => {
     expect(namesIn(COMMANDS)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
@@ -670,10 +676,8 @@ describe('for commands,', () => {
         ]);
         // Fakes the server's lookup of message 1, written by the sender or, for `:other`, by Dora.
         const writer = name.endsWith(':other') ? state.nicks.holderOf('dora') : own?.person;
-        const [room = '', author = 0] = [
-          state.resolveRoom(own?.person ?? '', place),
-          state.people.get(writer ?? '')?.number,
-        ];
+        const room = state.resolveRoom(own?.person ?? '', place) ?? '';
+        const author = state.people.get(writer ?? '')?.number ?? 0;
         const messages = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
         const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
         state.table(Files).put(file);
@@ -720,7 +724,8 @@ describe("an admin's credential that is limited to the scope `chat`", () => {
         const state = stateAs(role);
         const command = commandsFor(place, 'admin', 0)[name] as Command;
         const group = groupOf(session, (state.sessions.get(session)?.lastSeq ?? 0) + 1, 0, [command]);
-        const [room = '', author = 0] = [state.resolveRoom(device, place), state.personNamed('dora')?.number];
+        const room = state.resolveRoom(device, place) ?? '';
+        const author = state.personNamed('dora')?.number ?? 0;
         const messages = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
         const entries = [{ type: 'resolved', resolved: [], group, messages, erasedAt: 0 }] as const;
         const applied = state.apply(world.round, { time: 0, monotonicTime: 0, entries });
@@ -1067,7 +1072,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
 }
 
 describe('for queries,', () => {
-  const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
+  const open = serverOf('open', ['reader']);
+  const closed = serverOf('closed', KINDS);
 
   test('the access table has a row for every query', () => {
     const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
@@ -1086,7 +1092,8 @@ describe('for queries,', () => {
 });
 
 describe('when a login request also carries a read and posts,', () => {
-  const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
+  const open = serverOf('open', ['reader']);
+  const closed = serverOf('closed', KINDS);
   const serverFor = (who: Kind) => (who === 'reader' ? open : closed);
   const assignmentOf = (who: Kind) => 1000 + numberOf(who);
   beforeAll(() => {

@@ -9,7 +9,8 @@ import { keyFor } from '../../support/people';
 import { listMembers, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
-const [PHONE, NEW] = [id(1), id(2)];
+const PHONE = id(1);
+const NEW = id(2);
 const LINK = { code: code('link') };
 const remove = (who: string, text = ''): Command => ({ type: 'remove-person', who, text });
 const recover = (nick: string): Command => ({ type: 'recover', nick, ...LINK });
@@ -231,7 +232,8 @@ describe("admin rescue with a server's key", () => {
     ["from a member's account", (world) => world.apply(rescue(world, 'bob'))],
     ['by the configuration', (world) => world.governedBy(BOB)],
   ])('revokes the first-admin link once an admin was created %s', (_, makeAdmin) => {
-    const [world, logged] = [new World(), { code: code('logged') }];
+    const world = new World();
+    const logged = { code: code('logged') };
     world.open(BOB, 'bob');
     world.apply({ type: 'rescue', rescue: { nick: 'admin', ...logged, isFirst: true }, audited: 0 });
     expect(verdicts(world.does(BOB, { type: 'invite-person', nick: 'admin', ...LINK }))).toEqual(['nick-in-use']);

@@ -87,10 +87,8 @@ describe('an alert', () => {
 
   test('shares a card with the other alerts of its group, and the card counts those that still fire', () => {
     const world = monitored();
-    const [one, two] = [
-      { key: 'a', label: 'web1' },
-      { key: 'b', label: 'web2' },
-    ];
+    const one = { key: 'a', label: 'web1' };
+    const two = { key: 'b', label: 'web2' };
     const more = { card: { title: 'Down' }, cardKey: 'group' };
     report(world, one, more);
     // The monitor's routes were edited, so the key of its group has changed.

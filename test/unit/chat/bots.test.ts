@@ -12,7 +12,10 @@ import { brokenPromises } from './promises';
 import { formattedQuery, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
-const [CAROL, BOT, WEBHOOK, NEXT] = [id(0xc), id(0xb07), id(0x400), id(0x401)];
+const CAROL = id(0xc);
+const BOT = id(0xb07);
+const WEBHOOK = id(0x400);
+const NEXT = id(0x401);
 
 function add(role: 'bot' | 'webhook', nick: string, room = 'lobby'): Command {
   return { type: `add-${role}`, nick, room, renew: false, code: code(nick) };
@@ -132,7 +135,8 @@ describe('a bot', () => {
 
   test('cannot get another device, a role or a sign-in link, and cannot invite people', () => {
     const world = scene();
-    const [hash, name] = [code('new'), 'x'];
+    const hash = code('new');
+    const name = 'x';
     const own = world.does(
       BOT,
       { type: 'invite', code: hash },

@@ -60,7 +60,8 @@ class Team {
 
   /** Opens one more session of a bot. @returns `in`, or the code of the refusal */
   knock(nick: string): string {
-    const [{ state }, { key }] = [this.world, this.person(nick)];
+    const { state } = this.world;
+    const { key } = this.person(nick);
     const [device] = [...state.credentialsOf(key), ...state.revokedOf(key)].map((row) => row.key);
     return this.world.knock(this.newId(), '', { key: device as string });
   }
@@ -388,7 +389,9 @@ test('a removal frees the uploads, locks and idempotency keys of the person and 
   for (const nick of ['mal', 'robot', 'calm']) team.does(nick, upload(nick), lock(nick), keyed(1));
   team.does('alice', remove('mal'));
   const { state } = team.world;
-  const [files, locks, usedKeys] = [state.table(Files), state.table(Locks), state.table(UsedKeys)];
+  const files = state.table(Files);
+  const locks = state.table(Locks);
+  const usedKeys = state.table(UsedKeys);
   expect([files.used, [...locks.byKey.keys()], usedKeys.size]).toEqual([MIN_FILE_BYTES, ['calm'], 1]);
 });
 

@@ -151,10 +151,8 @@ describe('when retention deletes a message,', () => {
 
   test('an open alert gets a placeholder card, keeps paging, and regains its text when it is reported again', () => {
     const world = monitored();
-    const [event, card] = [
-      { key: 'k', severity: 'critical', label: 'secret host' } as const,
-      { title: 'secret title' },
-    ];
+    const event = { key: 'k', severity: 'critical', label: 'secret host' } as const;
+    const card = { title: 'secret title' };
     world.does(ALICE, forChat(MINUTE_MS));
     report(world, event, { card });
     expect(urgencies(pass(world, 90_000))).toEqual(['2 waiting']);
@@ -211,7 +209,8 @@ describe('when retention deletes a message,', () => {
   });
 
   test('a summary card or unanswered urgent message is dropped with one notice if the retention limit is below an hour', () => {
-    const [alerting, calling] = [monitored(), team()];
+    const alerting = monitored();
+    const calling = team();
     for (const world of [alerting, calling]) world.does(ALICE, forChat(10 * MINUTE_MS));
     report(alerting, { key: 'k' }, { card: undefined });
     expect(texts(pass(alerting, HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);

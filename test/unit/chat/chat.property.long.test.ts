@@ -143,7 +143,8 @@ function play(
   const clients = new Clients();
   for (const who of SESSIONS) world.open(who, `n${SESSIONS.indexOf(who)}`);
   // The second person has two devices, a consumer and a bot.
-  const [other, code] = [id(0xee), CODES[0] as string];
+  const other = id(0xee);
+  const code = CODES[0] as string;
   world.open(other, '', { key: keyFor(id(2)) });
   const bot = { type: 'add-bot', nick: 'robot', room: '', renew: false, code: hashOf('token') } as const;
   world.does(other, { type: 'invite', code }, { type: 'add-consumer', name: 'main' }, bot, { type: 'close' });

@@ -11,7 +11,11 @@ import { keyFor } from '../../support/people';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, id, say, verdicts, World } from './world';
 
-const [PHONE, TOKEN, EVE, KEN, OTHER] = [id(1), id(2), id(3), id(4), id(5)];
+const PHONE = id(1);
+const TOKEN = id(2);
+const EVE = id(3);
+const KEN = id(4);
+const OTHER = id(5);
 const invite = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
 const remove = (device: string, more: Partial<CommandOf<'remove-device'>> = {}): Command => ({
   type: 'remove-device',

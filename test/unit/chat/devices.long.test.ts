@@ -235,7 +235,8 @@ describe('a device', () => {
 });
 
 describe('a password', () => {
-  const [IRC, PASSWORD] = [id(0xa4), code('password')];
+  const IRC = id(0xa4);
+  const PASSWORD = code('password');
   const add: Command = { type: 'add-password', name: '', code: PASSWORD };
 
   test('does not expire before its first use, and is then bound to the key that used it', () => {

@@ -54,7 +54,8 @@ test("the digest covers a person's profile, keywords and away text, and reveals 
     world.does(ALICE, { type: 'erase-person', who: 'bob', confirmed: true });
     return { before, after: world.state.digest() };
   };
-  const [one, other] = [digestsWith('tulip'), digestsWith('daisy')];
+  const one = digestsWith('tulip');
+  const other = digestsWith('daisy');
   expect(one.before).not.toBe(other.before);
   expect(one.after).toBe(other.after);
 });

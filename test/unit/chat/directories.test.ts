@@ -19,7 +19,8 @@ const CROWD = DIRECTORY_ROWS + 10;
 /** A chat with the admin Alice, Bob, and many more people, each of whom has one item of every kind that a query can list. */
 const crowd = World.withTwo({ people: 9999, sessions: 9999, rooms: 9999 }).governedBy(ALICE);
 for (let at = 1; at <= CROWD; at += 1) {
-  const [who, name] = [id(0x1000 + at), at === CROWD ? 'nna' : `anna${at}`];
+  const who = id(0x1000 + at);
+  const name = at === CROWD ? 'nna' : `anna${at}`;
   crowd.open(who, name);
   crowd.does(
     who,
@@ -66,7 +67,8 @@ test('a list near the size limit has all its rows and fits in one message, whate
   fc.assert(
     fc.property(fc.constantFrom('t', 'é', '語', '😀'), fc.integer({ min: 90, max: 110 }), (letter, percent) => {
       const { state } = World.withTwo();
-      const [lobby, topic] = [state.roomsByKey.get('lobby') as Room, letter.repeat(1000)];
+      const lobby = state.roomsByKey.get('lobby') as Room;
+      const topic = letter.repeat(1000);
       const length = Math.floor((MAX_RESULT_BYTES * percent) / 100 / Buffer.byteLength(topic));
       for (let at = 1; at < length; at += 1) state.addRoom({ ...lobby, key: `r${at}`, name: `r${at}`, topic });
       const { answer } = answerQuery(queryOf('rooms'), { state, ...sender(keyFor(BOB)) });

@@ -61,7 +61,8 @@ test('a rollback that loses only commands without events, such as read markers, 
 
 test('a client resumes after a rollback if it saw none of the lost events', () => {
   const world = World.withTwo();
-  const [copy, seen] = [copyOf(world), seenIn(world)];
+  const copy = copyOf(world);
+  const seen = seenIn(world);
   world.does(BOB, say('lobby', 'one'));
   expect(comeBack(restarted(world, copy), seen).opened[0]?.refusal).toBeUndefined();
 });

@@ -12,7 +12,9 @@ import { valuesOf } from '../lib/values';
 import { queriesWith, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, sweepDue, told, verdicts, World } from './world';
 
-const [CAROL, GUS, DAN] = [id(0xc), id(0x6), id(0xd)];
+const CAROL = id(0xc);
+const GUS = id(0x6);
+const DAN = id(0xd);
 const add = (nick: string, room = 'project'): Command => ({ type: 'add-to-room', room, nick });
 const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'hi', kind: 'message' });
 const makeGuest = (who: string, until = 0): Command => ({ type: 'make-guest', who, until });

@@ -11,7 +11,9 @@ import { keyFor, sender } from '../../support/people';
 import { queriesWith } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, sweepDue, verdicts, World } from './world';
 
-const [HOST, OTHER, NEW] = [id(1), id(2), id(3)];
+const HOST = id(1);
+const OTHER = id(2);
+const NEW = id(3);
 
 function grant({ state }: World, secret: string): Entry {
   return { type: 'rescue', rescue: { nick: HOST_ADMIN_NICK, code: code(secret) }, audited: auditedMessages(state) };

@@ -14,7 +14,12 @@ import { formattedQuery, runQuery } from './queries';
 import { checking, RULES, vouching } from './vouching';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
-const [GATEWAY, MARIA, PHONE, OTHER, BOT, WEBHOOK] = [id(0xd00), id(1), id(2), id(3), id(4), id(5)];
+const GATEWAY = id(0xd00);
+const MARIA = id(1);
+const PHONE = id(2);
+const OTHER = id(3);
+const BOT = id(4);
+const WEBHOOK = id(5);
 const email = 'maria@example.org';
 
 /** Alice is the admin, and Bob a member who joined before single sign-on was set up. */
@@ -120,7 +125,8 @@ test("an erased guest's email address cannot be used to join through single sign
 });
 
 test("linking an identity to an account needs the member's consent, and again after a recovery", () => {
-  const [chat, consent] = [new Chat(), code('consent')];
+  const chat = new Chat();
+  const consent = code('consent');
   expect(chat.signIn('robert', BOB)).toMatch(/link that account/);
   chat.ok(BOB, { type: 'invite', code: consent });
   expect(chat.signIn('robert', BOB, { consent: code('guess') })).toMatch(/link that account/);
@@ -301,7 +307,8 @@ test("taking over a suspended person's bot does not revive the token that they k
 });
 
 test('a suspended person stays suspended after a recovery if their identity was linked more than 30 days ago', () => {
-  const [chat, consent] = [new Chat(), code('consent')];
+  const chat = new Chat();
+  const consent = code('consent');
   chat.ok(BOB, { type: 'invite', code: consent });
   chat.signIn('robert', BOB, { consent });
   chat.timeMs += THEFT_MS;
@@ -422,7 +429,8 @@ describe("when a thief has used a stolen phone to link their own single sign-on 
 });
 
 test('suspending a person revokes the join link with which they joined', () => {
-  const [chat, consent] = [new Chat(), code('consent')];
+  const chat = new Chat();
+  const consent = code('consent');
   chat.ok(ALICE, { type: 'add-join-link', days: 7, uses: 9, rooms: [], code: code('team') });
   chat.open(MARIA, 'maria', { code: code('team') });
   chat.ok(MARIA, { type: 'invite', code: consent });

@@ -5,7 +5,9 @@ import { keyFor } from '../../support/people';
 import { ALICE, audited, BOB, code, id, told, verdicts, World } from './world';
 
 const DAY = 24 * 3600 * 1000;
-const [PHONE, LAPTOP, TABLET] = [id(1), id(2), id(3)];
+const PHONE = id(1);
+const LAPTOP = id(2);
+const TABLET = id(3);
 const invite = (nick = 'eve', link = 'link'): Command => ({ type: 'invite-person', nick, code: code(link) });
 const uninvite: Command = { type: 'uninvite', nick: 'eve' };
 const visit = (world: World, session: string, link = 'link') => world.knock(session, '', { code: code(link) });

@@ -131,7 +131,8 @@ test('/people link parses its days, number of uses and rooms, and rejects values
 
 describe('when a member has joined with one of two join links,', () => {
   const OTHER = { code: code('other') };
-  const [OPEN, ENDED] = ['in', 'bad-code'];
+  const OPEN = 'in';
+  const ENDED = 'bad-code';
   const remove = (who: string): Command => ({ type: 'remove-person', who, text: '' });
 
   function afterCommand(command: Command, version?: number): readonly string[] {

@@ -41,7 +41,8 @@ test('the limits survive a snapshot', () => {
 });
 
 test('states with different limits have different digests', () => {
-  const [one, other] = [World.withTwo(), World.withTwo()];
+  const one = World.withTwo();
+  const other = World.withTwo();
   one.apply({ type: 'limits', limits: { ...LIMITS, rooms: LIMITS.rooms + 1 } });
   other.apply({ type: 'limits', limits: LIMITS });
   expect(one.state.digest()).not.toBe(other.state.digest());

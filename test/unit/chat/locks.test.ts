@@ -6,7 +6,8 @@ import { keyFor } from '../../support/people';
 import { formattedQuery, runQuery } from './queries';
 import { ALICE, BOB, code, type Done, id, restored, verdicts, World } from './world';
 
-const [CAROL, BOT] = [id(0xc), id(0xb07)];
+const CAROL = id(0xc);
+const BOT = id(0xb07);
 const LEASE = { claim: 'job', leaseMs: 5000 };
 
 function lock(more: Partial<CommandOf<'lock'>> = {}): Command {

@@ -11,7 +11,9 @@ import { VAPID } from './subscribing';
 import { RULES, vouching } from './vouching';
 import { ALICE, BOB, code, id, told, verdicts, World } from './world';
 
-const [FIRST, SECOND, EVE] = [id(0xd00), id(0xd01), id(0xe)];
+const FIRST = id(0xd00);
+const SECOND = id(0xd01);
+const EVE = id(0xe);
 const offer = (problem = ''): Command => ({ type: 'send-mail', problem });
 
 /** Creates a chat with two gateways, of which the first is the sender of push notifications. */

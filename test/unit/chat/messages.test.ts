@@ -54,14 +54,16 @@ test('messages batched into one command have the same effect as messages sent on
   fc.assert(
     fc.property(cases, (one) => {
       const { texts, room, repeated } = one;
-      const [together, alone] = [worldOf(one), worldOf(one)];
+      const together = worldOf(one);
+      const alone = worldOf(one);
       const known = texts.slice(0, repeated);
       if (known.length > 0) bobs(together, known, room, 2);
       const all = bobs(together, texts, room, 2);
       const each = texts.map((said, at) => bobs(alone, [said], room, 2 + at));
       expect(verdicts(all)).toEqual(each.flatMap(verdicts));
       const told = ({ texts: _, round, ...event }: Record<string, unknown>) => event;
-      const [news, seqs] = [all.events, new Set(all.events.map(({ seq }) => seq))];
+      const news = all.events;
+      const seqs = new Set(all.events.map(({ seq }) => seq));
       expect(news.map((event) => told({ ...event }))).toEqual(
         each.flatMap(({ events }) => events.filter(({ seq }) => seqs.has(seq)).map((event) => told({ ...event }))),
       );

@@ -287,7 +287,8 @@ describe('admins', () => {
       [4, 1],
     ]);
     const { state } = world;
-    const [alice, bob] = [keyFor(ALICE), keyFor(BOB)];
+    const alice = keyFor(ALICE);
+    const bob = keyFor(BOB);
     expect(state.resolveRoom(alice, AUDIT)).toBe(AUDIT);
     expect([mayRead(state, asPerson(alice), AUDIT), mayRead(state, asPerson(bob), AUDIT)]).toEqual([true, false]);
     expect(listRooms(state, bob).map(({ name }) => name)).toEqual(['lobby']);
@@ -347,7 +348,8 @@ describe("an event's author ID", () => {
   });
 
   test('is not reused after an anonymous user leaves, or after the log is rolled back', () => {
-    const [world, older] = [World.withTwo(), World.withTwo()];
+    const world = World.withTwo();
+    const older = World.withTwo();
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     for (const anonymous of [CAROL, id(0xd)]) {
       world.open(anonymous, 'carol', { anonymous: true });

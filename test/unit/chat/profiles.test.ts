@@ -146,7 +146,8 @@ describe('when the user bob has the display name bobby and the full name Bob Oka
     const world = World.withTwo();
     world.does(BOB, set({ name: 'bobby', realName: 'Bob Okafor' }));
     world.does(ALICE, set({ name: ownName }));
-    const [state, args] = [restored(world.state), { room: 'lobby', nicks: text.split('@').slice(1) }];
+    const state = restored(world.state);
+    const args = { room: 'lobby', nicks: text.split('@').slice(1) };
     const { mentions } = resolveMentions(state, asPerson(keyFor(ALICE)), text);
     const rows = runQuery(state, keyFor(ALICE), 'absent', args) ?? [];
     return {

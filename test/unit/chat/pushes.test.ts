@@ -16,7 +16,9 @@ import { fullDigest } from './full-digest';
 import { endpointOf, subscribing, VAPID } from './subscribing';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 
-const [GATEWAY, OTHER_GATEWAY, PHONE] = [id(0xd00), id(0xd01), id(0xf0)];
+const GATEWAY = id(0xd00);
+const OTHER_GATEWAY = id(0xd01);
+const PHONE = id(0xf0);
 const AS_GATEWAY = { key: keyFor(GATEWAY), visit: 'reading' } as const;
 const SEND: Command = { type: 'send-pushes', vapid: VAPID, position: 0 };
 

@@ -90,7 +90,8 @@ test('a command with a repeated sequence number does not move the read marker', 
 });
 
 test("read markers change the state's digest, and survive a snapshot", () => {
-  const [one, other] = [talked(), talked()];
+  const one = talked();
+  const other = talked();
   one.does(ALICE, read('lobby', 1));
   other.does(ALICE, read('lobby', 2));
   expect(one.state.digest()).not.toBe(other.state.digest());

@@ -46,7 +46,11 @@ function logOfTheft(): readonly Batch[] {
       return super.apply(...entries);
     }
   })({ sessions: 30, sessionsPerPerson: 9, people: 30 });
-  const [TOKEN, PHONE, IMITATION, EVE, GATEWAY] = [id(1), id(2), id(3), id(4), id(5)];
+  const TOKEN = id(1);
+  const PHONE = id(2);
+  const IMITATION = id(3);
+  const EVE = id(4);
+  const GATEWAY = id(5);
   const remove = (device: string, stolen: boolean): Command => ({ type: 'remove-device', device, stolen });
   const addDevice = (maker: string, added: string) => {
     world.does(maker, { type: 'invite', code: code(added) });

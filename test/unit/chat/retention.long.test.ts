@@ -288,7 +288,8 @@ describe('the log ranges that a person has missed', () => {
     const left = world.state.position;
     world.does(ALICE, say('lobby', 'unheard'), { type: 'say', room: '@bob', text: 'x', kind: 'message' });
     world.join(BOB, 'garden');
-    const [bob, conversation] = [keyFor(BOB), conversationKey(keyFor(ALICE), keyFor(BOB))];
+    const bob = keyFor(BOB);
+    const conversation = conversationKey(keyFor(ALICE), keyFor(BOB));
     const all = missedRanges(world.state, bob, 0);
     expect(all.map(({ room, to }) => [room, to])).toEqual([
       ['garden', Number.MAX_SAFE_INTEGER],

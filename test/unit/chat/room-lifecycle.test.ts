@@ -229,7 +229,8 @@ describe('the rooms that new people start in', () => {
 
   test('cannot be private or archived, and are limited in number', () => {
     const world = World.withTwo({ roomsPerPerson: 100, rooms: 100 }).governedBy(ALICE);
-    const [closed, start] = [option('lobby', 'invite-only'), option('lobby', 'auto-join')];
+    const closed = option('lobby', 'invite-only');
+    const start = option('lobby', 'auto-join');
     const done = world.does(
       ALICE,
       closed,

@@ -135,7 +135,8 @@ function logOf(seed: number): readonly Round[] {
 test('after random commands, no table mutates a row in place, and the state matches one restored from a snapshot', () => {
   const unchanged = new Set(TABLES.map(({ name }) => name));
   for (let seed = 1; seed <= 8; seed += 1) {
-    const [state, watcher] = [new ChatMachine(), new RowWatcher()];
+    const state = new ChatMachine();
+    const watcher = new RowWatcher();
     const references = Array.from({ length: REFERENCES }, () => new ChatMachine());
     for (const [round, batch] of batchesOf(logOf(seed)).entries()) {
       for (const one of [state, ...references]) one.apply(round, batch);

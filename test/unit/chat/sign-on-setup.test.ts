@@ -5,7 +5,11 @@ import { runQuery } from './queries';
 import { checking, issuer as OLD, RULES, vouching } from './vouching';
 import { ALICE, id, restored, verdicts, World } from './world';
 
-const [GATEWAY, MARIA, DAN, PHONE, OTHER] = [id(0xd00), id(1), id(2), id(3), id(4)];
+const GATEWAY = id(0xd00);
+const MARIA = id(1);
+const DAN = id(2);
+const PHONE = id(3);
+const OTHER = id(4);
 const NEW = 'https://new.example.org';
 
 /** Maria and Dan have signed in at the old issuer, and Dan was removed. */

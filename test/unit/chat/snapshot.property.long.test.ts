@@ -92,7 +92,8 @@ test('tables reuse the rows that have not changed, and neither mutate a row nor 
     JSON.stringify(TABLES.map((declared, at) => lists[at]?.map((row) => toRow(declared.row, row))));
   fc.assert(
     fc.property(logs, (log) => {
-      const [state, batches] = [new ChatMachine(), batchesOf(log)];
+      const state = new ChatMachine();
+      const batches = batchesOf(log);
       for (const [round, batch] of batches.entries()) {
         const rows = rowsOf(state);
         const before = encoded(rows);
@@ -142,11 +143,13 @@ test('servers whose states differ at a round have different digests there', () =
     fc.property(logs, cutAt, (log, where) => {
       const batches = batchesOf(log);
       const at = Math.floor(where * batches.length);
-      const [one, other] = [new ChatMachine(), new ChatMachine()];
+      const one = new ChatMachine();
+      const other = new ChatMachine();
       for (const [round, batch] of batches.entries()) {
         one.apply(round, batch);
         other.apply(round, round === at ? { ...batch, entries: batch.entries.slice(1) } : batch);
-        const [{ chain: _, ...first }, { chain: __, ...second }] = [everything(one), everything(other)];
+        const { chain: _, ...first } = everything(one);
+        const { chain: __, ...second } = everything(other);
         if (JSON.stringify(first) === JSON.stringify(second)) continue;
         expect(one.digest()).not.toBe(other.digest());
         expect(fullDigest(one)).not.toBe(fullDigest(other));

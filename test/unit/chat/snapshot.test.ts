@@ -104,7 +104,8 @@ describe('a restored state', () => {
   test('has each conversation once, also one with oneself', () => {
     const world = World.withTwo();
     world.does(ALICE, direct('bob'), direct('alice'), direct('bob'));
-    const [alice, bob] = [keyFor(ALICE), keyFor(BOB)];
+    const alice = keyFor(ALICE);
+    const bob = keyFor(BOB);
     const keys = [conversationKey(bob, alice), conversationKey(alice, alice)];
     const restored = fromChunks(chunksOf(world.state.beginSnapshot(), 9));
     for (const state of [world.state, restored]) {
@@ -260,7 +261,8 @@ describe('a state change that emits no event', () => {
       },
     ],
   ])('still changes the state digest: %s', (_, entry) => {
-    const [one, other] = [alone(), alone()];
+    const one = alone();
+    const other = alone();
     expect(one.state.digest()).toBe(other.state.digest());
     one.timeMs = 5;
     other.timeMs = 5;
@@ -270,7 +272,8 @@ describe('a state change that emits no event', () => {
   });
 
   test.each(['nick', 'away'] as const)('gives different digests for different %s values', (type) => {
-    const [one, other] = [alone(), alone()];
+    const one = alone();
+    const other = alone();
     const command = (text: string): Command => (type === 'nick' ? { type, nick: text } : { type, text });
     expect(verdicts(one.does(ALICE, command('a')))).toEqual(verdicts(other.does(ALICE, command('b'))));
     expect(one.state.digest()).not.toBe(other.state.digest());
@@ -283,11 +286,9 @@ describe('a state change that emits no event', () => {
 
 test('only the state machine can change people, sessions and rooms', () => {
   const { state } = World.withTwo();
-  const [person, session, room] = [
-    state.people.get(keyFor(ALICE)),
-    state.sessions.get(ALICE),
-    state.roomsByKey.get('lobby'),
-  ];
+  const person = state.people.get(keyFor(ALICE));
+  const session = state.sessions.get(ALICE);
+  const room = state.roomsByKey.get('lobby');
   const attempts = () => {
     // @ts-expect-error: read-only
     if (person) person.nick = 'x';

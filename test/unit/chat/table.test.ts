@@ -31,7 +31,9 @@ test('after any writes, the rows, indexes, quotas, changes and hash of a table m
   const hash = hasherOf(Row, 'things');
   fc.assert(
     fc.property(fc.array(fc.array(writes)), (rounds) => {
-      const [things, model, replica] = [new Table(Things), new Map<string, Row>(), new Map<string, Row>()];
+      const things = new Table(Things);
+      const model = new Map<string, Row>();
+      const replica = new Map<string, Row>();
       let sum = 0;
       for (const round of rounds) {
         things.beginRound();

@@ -80,7 +80,8 @@ class Chat extends World {
 
   /** Tries every way in which a stolen device could hide the security notices from Bob. */
   hideNotices(device: string): void {
-    const [room, index] = ['@bob', this.state.roomsByKey.get(NOTICES)?.messages ?? 0];
+    const room = '@bob';
+    const index = this.state.roomsByKey.get(NOTICES)?.messages ?? 0;
     for (const type of ['read', 'close-conversation'] as const) this.sends(device, { type, room, index });
     this.sends(device, { type: 'read', room, index, onlyDelivered: true });
     this.sends(device, { type: 'level', room, level: 'muted' });

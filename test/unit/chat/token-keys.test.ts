@@ -5,7 +5,8 @@ import { hashOfKey } from '../../../src/chat/values/codes';
 import { keyFor } from '../../support/people';
 import { ALICE, BOB, code, id, verdicts, World } from './world';
 
-const [PROGRAM, OTHER] = [id(0xa4), id(0xa5)];
+const PROGRAM = id(0xa4);
+const OTHER = id(0xa5);
 const KEY = keyFor(PROGRAM);
 const addToken = (key = KEY): Command => ({ type: 'add-token', name: '', code: key });
 const addBot = (key = KEY, renew = false): Command => ({ type: 'add-bot', nick: 'ci', room: '', renew, code: key });

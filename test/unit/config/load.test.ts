@@ -76,7 +76,8 @@ describe('a configuration is accepted', () => {
   test('without an access mode, which defaults to invitation only', () => {
     const without = (config: Written) => Object.assign(config, { access: undefined, people: undefined });
     expect(load(written(without)).access).toEqual({ mode: 'closed', unlimited: [], anonymousUsers: false });
-    const [firstAdmin, url] = ['A'.repeat(43), 'https://chat.example.org'];
+    const firstAdmin = 'A'.repeat(43);
+    const url = 'https://chat.example.org';
     const open = load(written((config) => Object.assign(config, { access: 'open', url, people: { firstAdmin } })));
     expect(open).toMatchObject({ url, access: { mode: 'open', firstAdmin } });
   });

@@ -96,7 +96,8 @@ test.each([
 
 describe('with real sockets', () => {
   let listener: Listener;
-  let [seen, warned] = [[] as string[], [] as string[]];
+  let seen = [] as string[];
+  let warned = [] as string[];
   const onClient: OnClient = ({ address }) => ({
     onLine: (line) => seen.push(`${address} ${line.slice(0, 6)}`),
     onWriteFailed: () => {},
@@ -107,8 +108,10 @@ describe('with real sockets', () => {
     return new Response('');
   };
   const open = async (kind: 'irc' | 'web', proxies: readonly string[]) => {
-    [seen, warned] = [[], []];
-    const [place, warn] = [{ host: '127.0.0.1', port: 0, proxies }, (text: string) => void warned.push(text)];
+    seen = [];
+    warned = [];
+    const place = { host: '127.0.0.1', port: 0, proxies };
+    const warn = (text: string) => void warned.push(text);
     listener = await (kind === 'irc'
       ? listenForIrc(place, onClient, warn)
       : listenForWeb(place, onClient, warn, onRequest));

@@ -5,7 +5,8 @@ import { systemTimers } from '../../../src/lib/machine';
 test("the concurrency limiter runs 128 tasks at a time, favours logged-in clients, and frees a slow task's slot after 1 s", async () => {
   jest.useFakeTimers();
   const limiter = new ConcurrencyLimiter(systemTimers);
-  const [begun, ends]: [string[], (() => void)[]] = [[], []];
+  const begun: string[] = [];
+  const ends: (() => void)[] = [];
   const pass = (who: 'in' | 'new') =>
     void limiter.pass(who, () => new Promise<void>((resolve) => begun.push(who) && ends.push(resolve)));
   for (let count = 0; count < 400; count += 1) pass('new');

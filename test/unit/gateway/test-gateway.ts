@@ -156,7 +156,8 @@ export class TestGateway {
           return cancel;
         },
         every: (ms, act) => {
-          const [timer, stop] = [{ ms, act }, ms < MIN_TIMEOUT_MS ? timers.every(ms, act) : () => {}];
+          const timer = { ms, act };
+          const stop = ms < MIN_TIMEOUT_MS ? timers.every(ms, act) : () => {};
           this.timers.add(timer);
           return ending(() => {
             this.timers.delete(timer);
@@ -240,7 +241,8 @@ export async function withGateway(
   story: (gateway: TestGateway, enter: (nick: string) => string[], room: string) => Promise<void>,
 ) {
   runs += 1;
-  const [gateway, room] = [new TestGateway(), `#room${runs}`];
+  const gateway = new TestGateway();
+  const room = `#room${runs}`;
   try {
     await story(gateway, (nick) => [`NICK ${nick}${runs}`, `USER ${nick} 0 * :${nick}`, `JOIN ${room}`], room);
   } finally {
@@ -254,7 +256,8 @@ export async function register(
   entering: readonly string[],
   password = 'sesame',
 ): Promise<readonly string[]> {
-  const [bob, nick] = [gateway.client(), `bob${runs}`];
+  const bob = gateway.client();
+  const nick = `bob${runs}`;
   gateway.keys.set(nick, await keyOfPassword(Buffer.alloc(32), nick, password));
   bob.send(...entering, 'QUIT');
   await bob.gets('*closed');

@@ -33,7 +33,8 @@ test.each([1, 2, 3, 4, 5].flatMap((call) => ['a', 'a/b', 'a/b/c'].map((made) => 
 );
 
 test('shareIdentity succeeds if another process creates the same link to the key file first', () => {
-  const [file, other] = [path.join(folder, 'bob.pem'), path.join(folder, 'robert.pem')];
+  const file = path.join(folder, 'bob.pem');
+  const other = path.join(folder, 'robert.pem');
   fs.writeFileSync(file, 'key');
   jest.spyOn(fs, 'linkSync').mockImplementation((from, to) => {
     linkSync(from, to);

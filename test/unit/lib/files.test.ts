@@ -47,7 +47,8 @@ test('makeFolder creates a folder and its parents, and accepts an existing one',
 });
 
 test('makeFolder fails at once if a file or a broken link is in the way, or if the system allows no folders', () => {
-  const [file, link] = [path.join(folder, 'file'), path.join(folder, 'link')];
+  const file = path.join(folder, 'file');
+  const link = path.join(folder, 'link');
   writeFileSync(file, '');
   symlinkSync(path.join(folder, 'nothing'), link);
   expect(() => makeFolder(file)).toThrow('EEXIST');

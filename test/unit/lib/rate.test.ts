@@ -16,7 +16,8 @@ describe('a token bucket', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 30 }), takes, (rate, burst, all) => {
         const bucket = new TokenBucket(rate, burst, 0);
-        let [nowMs, taken] = [0, 0];
+        let nowMs = 0;
+        let taken = 0;
         for (const { afterMs, count } of all) {
           nowMs += afterMs;
           const waitMs = bucket.waitMs(count, nowMs);

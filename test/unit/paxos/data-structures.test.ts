@@ -202,7 +202,9 @@ describe('the backlog of commands to propose', () => {
   });
 
   test('takes one command of each server in turn', () => {
-    const [long, short, none] = [new Backlog(10_000), new Backlog(10_000), new Backlog(10_000)];
+    const long = new Backlog(10_000);
+    const short = new Backlog(10_000);
+    const none = new Backlog(10_000);
     long.add(['1', '2', '3', '4'].map((one) => bytes(one)));
     short.add(['a', 'b'].map((one) => bytes(one)));
     const take = (max: number) => Buffer.concat(takeBatch([long, none, short], max)).toString();

@@ -62,7 +62,8 @@ describe('no chosen value is lost', () => {
       proposeSome(cluster, leader.id, between(random, 0, 6));
       cluster.run(30);
       const followers = shuffled(random, others(cluster, leader.id));
-      const [deaf, hearing] = [followers.slice(0, cluster.f), followers.slice(cluster.f)];
+      const deaf = followers.slice(0, cluster.f);
+      const hearing = followers.slice(cluster.f);
       divide(cluster, [leader.id], deaf);
       if (random.next() < 0.5) divide(cluster, hearing, deaf);
       for (let times = between(random, 1, 5); times > 0; times -= 1) {

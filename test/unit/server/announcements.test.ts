@@ -4,7 +4,8 @@ import type { Command } from '../../../src/chat/api/commands';
 import { eventsOf } from '../../../src/chat/values/events';
 import { ServerHarness, UNLIMITED_QUERIES } from './harness';
 
-const [ANN, BOB] = [1, 2];
+const ANN = 1;
+const BOB = 2;
 const room = 'lobby';
 const MESSAGE = { type: 'say', room, text: 'mine', kind: 'message' } as const;
 const REPLY = { ...MESSAGE, target: 1 };

@@ -8,7 +8,9 @@ import { NOTHING_SEEN, personKey, sessionId } from '../../support/people';
 import { code } from '../chat/world';
 import { ServerHarness, say } from './harness';
 
-const [ADMIN, MAL, HONEST] = [1, 2, 3];
+const ADMIN = 1;
+const MAL = 2;
+const HONEST = 3;
 const SECONDS = 20;
 const POSTS_PER_SECOND = 10;
 const QUERIES_PER_SECOND = 40;

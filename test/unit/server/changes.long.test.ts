@@ -13,7 +13,8 @@ import { personKey } from '../../support/people';
 import { searchRequest } from '../store/search/in-memory';
 import { LIMITS, ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
-const [ANN, BOB] = [1, 2];
+const ANN = 1;
+const BOB = 2;
 const SECRET = 'tulip-4711';
 const edit = (index: number, text: string, room = 'lobby'): Command => ({ type: 'edit', room, index, text });
 const remove = (index: number, room = 'lobby'): Command => ({ type: 'delete', room, index });

@@ -7,7 +7,9 @@ import { KeywordIndex } from '../../../src/chat/values/keywords';
 import { hashOfCode } from '../../../src/protocol/wire/proof';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
-const [ANN, BOB, EVE] = [1, 2, 3];
+const ANN = 1;
+const BOB = 2;
+const EVE = 3;
 const room = 'lobby';
 const reply = (target: number, text = 'yes'): Command => ({
   type: 'say',

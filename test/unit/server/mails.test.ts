@@ -17,7 +17,10 @@ import { personKey } from '../../support/people';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
-const [ANN, BOB, BOBS_PHONE, GATEWAY] = [1, 2, 3, 9];
+const ANN = 1;
+const BOB = 2;
+const BOBS_PHONE = 3;
+const GATEWAY = 9;
 const ANNS_PHONE = 4;
 const ADDRESS = 'bob@example.org';
 const SET_ADDRESS: Command = { type: 'set-mailbox', email: ADDRESS };

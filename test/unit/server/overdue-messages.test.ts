@@ -97,7 +97,8 @@ test.each([
   ['a recent one does not expire', NOW, 1],
   ['an expired one expires too', 2, 3],
 ])('a message that was lost to disk damage and comes before %s', (_, time, floor) => {
-  const [room, events] = [conversationKey(personKey(1), personKey(2)), new Events(0)];
+  const room = conversationKey(personKey(1), personKey(2));
+  const events = new Events(0);
   const message = (index: number) =>
     ({ ...EXPIRED_FIELDS, kind: 'message', room, index, position: index, time: 1, texts: Texts.of(['a']) }) as const;
   for (const run of [message(1), { ...message(2), kind: 'lost' }, { ...message(3), time }] as const) events.add(run);

@@ -9,7 +9,9 @@ import { personKey } from '../../support/people';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
-const [ANN, BOB, GATEWAY] = [1, 2, 9];
+const ANN = 1;
+const BOB = 2;
+const GATEWAY = 9;
 
 /** Ann and Bob are in the lobby, and Bob has a push subscription. */
 class Story {

@@ -174,7 +174,8 @@ export class VirtualCluster {
 
   /** Copies the folder of a stopped server. @returns a function that rolls back to the copy */
   async save(id: number): Promise<() => void> {
-    const [from, copy] = [this.disk(id), new MemoryDisk()];
+    const from = this.disk(id);
+    const copy = new MemoryDisk();
     const folders = [JOURNAL, ...KINDS];
     for (const folder of ['', ...folders]) {
       for (const name of (await from.list(folder)).filter((one) => !folders.includes(one))) {

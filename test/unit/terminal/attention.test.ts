@@ -49,7 +49,8 @@ describe('a message', () => {
   });
 
   test('with a table that is too wide for the pane shows each cell on its own line', () => {
-    const [id, link] = ['a'.repeat(30), `https://example.org/${'b'.repeat(10)}`];
+    const id = 'a'.repeat(30);
+    const link = `https://example.org/${'b'.repeat(10)}`;
     const story = Story.online({ columns: 43, rows: 24 }).hear(said(`Id | Log\n--|--\n${id} | ${link}\nc | d`));
     expect(
       rows(story)

@@ -13,7 +13,9 @@ import { OWN, roomEvent, TIME } from '../client/events';
 import { idOfRoom } from '../client/rows';
 import { Story } from './window-model';
 
-const [LOBBY, INCIDENT, OTHER_ID] = [idOfRoom('lobby'), idOfRoom('incident'), 987_654];
+const LOBBY = idOfRoom('lobby');
+const INCIDENT = idOfRoom('incident');
+const OTHER_ID = 987_654;
 const REMEMBERED: Remembered = {
   nick: 'alice',
   rooms: [

@@ -218,7 +218,8 @@ async function checkAll(place: TextSite, size: Size, texts: readonly string[]): 
     shown.paint();
     const found = await shown.screen.allCells();
     // If the text fills the screen, several reference screens match.
-    const [to, status] = [goesOnAt(found), statusAt(found)];
+    const to = goesOnAt(found);
+    const status = statusAt(found);
     const alike = calm.filter((screen) => screen.to === to && screen.status === status);
     const changes = alike.map((like) => changedCells(place, size, like, found));
     const [changed = ['it goes on nowhere']] = changes.sort((one, other) => one.length - other.length);

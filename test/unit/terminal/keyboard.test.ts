@@ -70,7 +70,8 @@ test('five lines at once are a paste, even if the terminal does not mark it', as
   const terminal = new Terminal();
   const { keyboard, heard } = keyboardOf(terminal);
   keyboard.start();
-  const [start, end] = [Buffer.from('one\rtwo\r\rthree\rfour\rfive\rsi'), Buffer.from('x é\rseven')];
+  const start = Buffer.from('one\rtwo\r\rthree\rfour\rfive\rsi');
+  const end = Buffer.from('x é\rseven');
   terminal.write(Buffer.concat([start, end.subarray(0, 3)]));
   await new Promise(setImmediate);
   terminal.write(end.subarray(3));

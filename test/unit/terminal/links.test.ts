@@ -80,7 +80,8 @@ describe('/open', () => {
 
 test("the download token is added to an attachment's link, but never to a link to another host", () => {
   const plain = 'https://chat.example/files/f/a';
-  const [url, foreign] = [`${plain}?ticket=1.x`, `https://evil.example/?${plain}`];
+  const url = `${plain}?ticket=1.x`;
+  const foreign = `https://evil.example/?${plain}`;
   const text = `${foreign} ${plain}`;
   expect(shownText({ text, file: { id: 'f', name: 'a', bytes: 1, type: '', url } })).toBe(`${foreign} ${url}`);
   expect(withLinks([markLinks(text)], url)[0]?.match(/(?<=id=synod;)[!-~]+/g)).toEqual([foreign, url]);

@@ -31,7 +31,8 @@ function serve(story: Story, last = 3): Story {
   const messages = [ROOT, ...Array.from({ length: last - 2 }, (_, at) => reply(at + 3))];
   const answers = story.effects().flatMap((effect): ClientEvent[] => {
     if (effect.type !== 'query') return [];
-    const [{ query }, origin] = [effect, idOf({ ...effect, line: 0 })];
+    const { query } = effect;
+    const origin = idOf({ ...effect, line: 0 });
     if (query.type === 'thread')
       return [{ type: 'thread', ...origin, room: 'lobby', root: 2, messages, more: false, moreAfter: false }];
     return [];

@@ -16,7 +16,8 @@ function everyRow(story: Story): ReadonlySet<string> {
   const rows = new Set<string>();
   for (let shown = conversation(story), before: readonly string[] = []; shown.join() !== before.join(); ) {
     for (const row of shown.slice(1)) rows.add(row);
-    [before, shown] = [shown, conversation(story.press('pagedown'))];
+    before = shown;
+    shown = conversation(story.press('pagedown'));
   }
   return rows;
 }
@@ -99,10 +100,8 @@ test('in a narrow window, the help screen puts each explanation below its comman
   const narrow = Story.online({ columns: 20, rows: 24 }).press('f1');
   expect(conversation(narrow).slice(1, 4)).toEqual(['Write', 'Enter, Alt-Enter', '  send; insert a']);
   const wide = conversation(Story.online({ columns: 80, rows: 300 }).press('f1', 'f1'));
-  const [at, next] = [
-    wide.findIndex((row) => row.startsWith('/create')),
-    wide.findIndex((row) => row.startsWith('/leave')),
-  ];
+  const at = wide.findIndex((row) => row.startsWith('/create'));
+  const next = wide.findIndex((row) => row.startsWith('/leave'));
   expect(wide.slice(at, next)).toEqual([
     expect.stringMatching(/^\/create ROOM +create a room/),
     expect.stringMatching(/^ {38}enter \/private on$/),

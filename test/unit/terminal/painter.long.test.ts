@@ -66,10 +66,8 @@ test.each([
     Object.assign(screen.output, size);
     screen.output.emit('resize');
   }
-  const [later, last] = [
-    { columns: expected[0], rows: expected[1] },
-    { columns: 40, rows: 12 },
-  ];
+  const later = { columns: expected[0], rows: expected[1] };
+  const last = { columns: 40, rows: 12 };
   expect(sizes).toEqual([{ columns: 80, rows: 24 }, later, last]);
   Object.assign(screen.output, { columns, rows });
   const atOnce = new Painter({ output: screen.output, unicode: true, links: true });

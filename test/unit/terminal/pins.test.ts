@@ -11,7 +11,8 @@ const screen = (story: Story) =>
     .replace(/\u001b\[[\d;]*m/g, '');
 const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
 const about = (event: string, target: number) => roomEvent({ event, position: 100, index: 3, target } as RoomEvent);
-const [second, third] = [message({ index: 2, text: 'the plan' }), message({ index: 3, text: 'other' })];
+const second = message({ index: 2, text: 'the plan' });
+const third = message({ index: 3, text: 'other' });
 
 test('the pin key pins or unpins the selected message; without a selection, /pin pins the last message', () => {
   const story = Story.online().hear(second, third).press('C-up', 'C-up', 'M-p').enter('').hear(about('pin', 2));

@@ -83,11 +83,9 @@ test.each([
   'a link is underlined in the theme %s, also without hyperlinks, and its label is not',
   async (theme, colour) => {
     const shown = painted(hearing('[label](https://example.org) after', {}, theme), { links: false });
-    const [link, label, after] = [
-      await cellOf(shown, 'example'),
-      await cellOf(shown, 'label'),
-      await cellOf(shown, 'after'),
-    ];
+    const link = await cellOf(shown, 'example');
+    const label = await cellOf(shown, 'label');
+    const after = await cellOf(shown, 'after');
     expect([link, label, after].map((cell) => Boolean(cell?.isUnderline()))).toEqual([true, false, false]);
     expect(link?.getFgColor()).toBe(colour);
   },
@@ -164,7 +162,8 @@ describe('composite emoji', () => {
 });
 
 describe('in a terminal that reorders right-to-left text,', () => {
-  const [NAME, TEXT] = ['مریم', 'سلام'];
+  const NAME = 'مریم';
+  const TEXT = 'سلام';
   const rowWith = async (story: Story) => (await painted(story).lines()).find((line) => line.includes(TEXT));
 
   test('a left-to-right blank keeps a name, its message and the member list from swapping places', async () => {

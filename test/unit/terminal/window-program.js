@@ -23,7 +23,9 @@ process.stdout.on('error', (error) => {
   throw error;
 });
 
-const [nick, room, server] = ['alice', 'lobby', 1];
+const nick = 'alice';
+const room = 'lobby';
+const server = 1;
 
 function connect(onEvent) {
   // Simulates the echo of a focus report that arrives before the terminal is in raw mode.

@@ -109,7 +109,8 @@ test.each([
 );
 
 test('/devices stolen first lists what it would revoke, and runs when entered again', () => {
-  const [client, typed] = [TestClient.online(), '/devices stolen my phone since 2026-11-24 keep 4, 7'];
+  const client = TestClient.online();
+  const typed = '/devices stolen my phone since 2026-11-24 keep 4, 7';
   const args = { device: 'my phone', since: new Date(2026, 10, 24).getTime(), keep: [4, 7] };
   expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'made-with', args } }]);
   // Nothing can be confirmed before the list has arrived.
@@ -136,7 +137,8 @@ test.each(['/bot add x', '/webhook add x', '/people invite x guest'])(
   'the command %s needs confirmation only in a private room',
   (typed) => {
     const effect = typed.endsWith('guest') ? [{ query: { what: 'invitation-effect' } }] : [];
-    const [client, invitation] = [TestClient.online(), [...effect, { invitation: { room: 'lobby' } }]];
+    const client = TestClient.online();
+    const invitation = [...effect, { invitation: { room: 'lobby' } }];
     expect(client.enter(typed).effects()).toMatchObject(invitation);
     client.hear(sidebar({ private: true })).effects();
     expect(client.enter(typed).effects()).toEqual([]);

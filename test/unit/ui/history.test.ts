@@ -123,7 +123,8 @@ test('fetched messages are inserted in order, whatever is loaded already', () =>
 
 describe('a message', () => {
   test('of 64 KB counts by its size against the limit of messages in memory', () => {
-    const [client, text] = [TestClient.online(), 'x'.repeat(65_536)];
+    const client = TestClient.online();
+    const text = 'x'.repeat(65_536);
     for (let index = 2; index < 300; index += 1) client.hear(said(text, index));
     expect(client.chat.current.entries.length).toBe(125);
   });

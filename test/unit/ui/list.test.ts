@@ -22,10 +22,8 @@ test('List is immutable, and behaves like an array', () => {
         };
         if (add === null) all.push({ list: list.last(max), array: array.slice(-max) });
         else if (before) {
-          const [start, end] = [
-            from % (array.length + 1),
-            Math.min(array.length, (from % (array.length + 1)) + (max % 3)),
-          ];
+          const start = from % (array.length + 1);
+          const end = Math.min(array.length, (from % (array.length + 1)) + (max % 3));
           const items = [add, max];
           all.push({
             list: list.replaced(start, end, items),

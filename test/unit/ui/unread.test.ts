@@ -144,10 +144,8 @@ test('a room that is never read tracks a bounded number of unread messages, incl
 });
 
 test('direct messages are listed by recency, and renamed and closed on all devices', () => {
-  const [bob, eve] = [
-    { room: '@bob', roomId: 7, latest: 5, read: 1 },
-    { room: '@eve', latest: 6, read: 1 },
-  ];
+  const bob = { room: '@bob', roomId: 7, latest: 5, read: 1 };
+  const eve = { room: '@eve', latest: 6, read: 1 };
   const client = coming(['lobby']).hear(sidebar(bob, eve));
   const names = () => client.rooms.map(({ name }) => name).join(' ');
   expect(names()).toBe('lobby @eve @bob');

@@ -59,7 +59,8 @@ test('an urgent draft is still urgent after a reload, and after its thread was c
   expect(openThread(closed, 'lobby', 2).model.thread?.isUrgent).toBe(true);
 });
 
-const [PLAIN, URGENT] = [inLobby('help'), [{ name: 'lobby', text: 'help', isUrgent: true as const }]];
+const PLAIN = inLobby('help');
+const URGENT = [{ name: 'lobby', text: 'help', isUrgent: true as const }];
 
 test.each([
   ['the other tab has turned it on', PLAIN, false, URGENT, URGENT],

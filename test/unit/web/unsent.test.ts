@@ -41,7 +41,8 @@ test('a failed urgent reply returns to its thread, and the notice does not claim
 });
 
 test('a tab does not save its failed posts again after another tab has signed out and deleted them', () => {
-  const [chat, outbox] = [tab([{ text: 'secret' }]), { unsentKey: 'unsent' }];
+  const chat = tab([{ text: 'secret' }]);
+  const outbox = { unsentKey: 'unsent' };
   saveUnsent(chat, outbox);
   expect(JSON.stringify(mockStored.get('unsent'))).toContain('secret');
   mockStored.clear();

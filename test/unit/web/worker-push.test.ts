@@ -30,7 +30,9 @@ function pending(result: unknown, handler: 'onsuccess' | 'oncomplete', fields = 
 
 beforeEach(() => {
   jest.useFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick', 'setImmediate'] });
-  [onScreen, alerts, tabs] = [new Map(), [], []];
+  onScreen = new Map();
+  alerts = [];
+  tabs = [];
   openWindow.mockClear();
   let tags: unknown;
   const store = { get: () => pending(tags, 'onsuccess'), put: (value: unknown) => (tags = value) };

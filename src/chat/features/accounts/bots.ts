@@ -49,7 +49,8 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   const fields = { nick: nameOrId, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
   return command(type, fields, (request, { nick: who, room: name, renew, code }): Result => {
     const { application, state, person: owner, actor, author } = request;
-    const [known, nick] = [findPerson(state, who), typeof who === 'string' ? who : ''];
+    const known = findPerson(state, who);
+    const nick = typeof who === 'string' ? who : '';
     // An import cannot tell webhooks from bots, so an imported account without an owner may be revived as either.
     const fits = known?.role === role || (known?.state === 'removed' && known.inviter === '');
     const existing = fits && mayManageBot(state, actor, known) ? known : undefined;

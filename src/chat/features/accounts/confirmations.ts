@@ -62,7 +62,8 @@ function openRequests(state: ChatState) {
 
 /** Finds the unclaimed imported account that probably belongs to a newcomer with this nick and full name. */
 function importedAs(state: ChatState, nick: string, fullName: string): Person | undefined {
-  const [profiles, words] = [state.table(Profiles), nick.split(/[-._]/)];
+  const profiles = state.table(Profiles);
+  const words = nick.split(/[-._]/);
   const byNick = [nick, ...['', '-', '.', '_'].map((gap) => words.join(gap))].map((one) => state.personNamed(one));
   const byName = [fullName, nick].flatMap((one) => [...profiles.keys('name', comparableName(one))].sort());
   // If only a nickname was imported, `bob-okafor` may be `bob`.
@@ -86,12 +87,14 @@ export function requestAccount(
   const { key, nick, fullName = '' } = open;
   const person = importedAs(state, nick, fullName);
   if (!person) return undefined;
-  const [requests, pending] = [state.table(AccountRequests), new Set(openRequests(state))];
+  const requests = state.table(AccountRequests);
+  const pending = new Set(openRequests(state));
   application.work.chargeScan(key, requests.size);
   requests.deleteAll(requests.rows().filter((row) => !pending.has(row)));
   if (requests.get(key)?.person !== person.key) {
     if (requests.size >= MAX_REQUESTS) return refuse('too-many-account-requests');
-    const [id, name] = [state.newCredentialId(), state.freeDeviceName(person.key, open.device)];
+    const id = state.newCredentialId();
+    const name = state.freeDeviceName(person.key, open.device);
     requests.put({ id, key, name, person: person.key, link: link.hash, until: monotonicTime + LINK_MS });
     state.markUsed(link);
     const advice = `Ask them whether they see the number ${id}. Then confirm it under People, or with /people confirm ${id}`;

@@ -47,7 +47,8 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   const isOwn = found?.key === person.key;
   const denied = (isOwn ? undefined : requireAdmin(state, actor, 'other')) ?? (found && refuseNonMember(found));
   if (denied || !found) return denied ?? refuse('no-such-person', who);
-  const [grants, now] = [state.table(ExportGrants), application.monotonicTime];
+  const grants = state.table(ExportGrants);
+  const now = application.monotonicTime;
   const recent = grants.get(person.key)?.sentAt.filter((at) => at > now - GRANT_MS) ?? [];
   const allowance = MAX_EXPORTS[state.actsAsAdmin(actor) ? 'admin' : 'member'];
   if (recent.length >= allowance) return refuse('too-many-exports', allowance, GRANT_MS / HOUR_MS);

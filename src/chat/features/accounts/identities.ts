@@ -100,8 +100,10 @@ const vouch = gatewayCommand(
     const person = found
       ? state.editPerson(found.key)
       : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
-    const [isNew, author] = [person.state === 'invited', withoutCommand(person.nick, person.number)];
-    const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
+    const isNew = person.state === 'invited';
+    const author = withoutCommand(person.nick, person.number);
+    const identities = state.table(Identities);
+    const profiles = state.table(Profiles);
     const before = identities.get(person.key);
     if (before?.id !== id && state.credentialWithKey(key) && state.isEnabled(VERSION_0_5)) {
       dropLinkedAddress(state, person.key);
@@ -150,7 +152,8 @@ function signInDevice(
   isSameIdentity: boolean,
 ): void {
   const { state } = application;
-  const [device, code] = [state.credentialWithKey(vouched.key), state.codeOf(person.key)];
+  const device = state.credentialWithKey(vouched.key);
+  const code = state.codeOf(person.key);
   const [earlier] = state.credentialsOf(person.key, 'single sign-on');
   if (earlier && !isSameIdentity) state.revoke(earlier);
   const link =
@@ -164,7 +167,8 @@ function signInDevice(
 /** Finds the account that a sign-in belongs to. Returns undefined if a new account should be created, or a refusal. */
 function accountFor({ state }: Application, vouched: Vouched): Person | Refusal | undefined {
   const { issuer, id, attempt, key, consent, email } = vouched;
-  const [known, owner] = [holderOfId(state, Identities, id), state.people.get(state.personOf(key))];
+  const known = holderOfId(state, Identities, id);
+  const owner = state.people.get(state.personOf(key));
   const refusal = refuseAttempt(state, key, attempt, issuer);
   if (refusal) return refusal;
   if (known) {
@@ -204,7 +208,8 @@ const hashOf = (email: string) => sha256(new TextEncoder().encode(email));
  * sign-on to join as a new member.
  */
 function eraseAddress(state: ChatState, { key: person }: Person): void {
-  const [addresses, email] = [state.table(EmailAddresses), emailOf(state, person)];
+  const addresses = state.table(EmailAddresses);
+  const email = emailOf(state, person);
   if (email === '') return;
   if (addresses.first('id', hashOf(email))) addresses.delete(person);
   else addresses.put({ person, id: hashOf(email) });
@@ -307,7 +312,8 @@ const reportCheck = gatewayCommand(
   },
   (application, { id, batch, result, token, groups, inAdminGroup }): Result => {
     const { state, monotonicTime: now } = application;
-    const [identities, provider] = [state.table(Identities), state.table(IdentityProvider)];
+    const identities = state.table(Identities);
+    const provider = state.table(IdentityProvider);
     const { checkIntervalMs } = provider.of().rules;
     const person = holderOfId(state, Identities, id);
     const row = person && identities.get(person.key);
@@ -365,7 +371,9 @@ function suspectProvider(application: Application): void {
  * Sets or clears a person's e-mail address. The audit room's record omits the address, so that it can be erased later.
  */
 const setEmail = adminCommand('set-email', { who: nameOrId, email: text }, ({ state }, { who, email }): AdminResult => {
-  const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
+  const person = findPerson(state, who);
+  const addresses = state.table(EmailAddresses);
+  const id = email.toLowerCase();
   if (!person || isBot(person) || person.role === 'anonymous') return refuse('no-such-person', who);
   if (email !== '' && !EMAIL_ADDRESS.test(email)) return refuse('bad-email');
   const holder = holderOfId(state, EmailAddresses, id) ?? person;
@@ -427,7 +435,8 @@ const signOn = query('sign-on', {
 });
 
 function signOnRow(state: ChatState, { key, nick: name }: Person) {
-  const [{ issuer }, row] = [signInRules(state), state.table(Identities).get(key)];
+  const { issuer } = signInRules(state);
+  const row = state.table(Identities).get(key);
   const email = emailOf(state, key);
   const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({ name, issuer, status, until, email });
   if (row?.standing.isSuspended) return shown('suspended');

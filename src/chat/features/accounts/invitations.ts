@@ -138,7 +138,8 @@ const effect = query('invitation-effect', {
   args: { nick: optional(text), rooms: optional(listOf(text, JOIN_LINKS.maxRooms)), guest: optional(flag) },
   row: { role: Role, privateRooms: listOf(text) },
   answer: ({ state, person, actor }, { nick = '', rooms = [], guest }) => {
-    const [inviter, named] = [state.people.get(person), state.personNamed(nick)];
+    const inviter = state.people.get(person);
+    const named = state.personNamed(nick);
     const known = inviter && named && !refuseNewLink(state, actor, named) ? named : undefined;
     const chosen = rooms.map((name) => state.roomNamed(name));
     const opens = (room: Room) =>

@@ -50,7 +50,8 @@ const TELL_AGAIN_MS = 12 * HOUR_MS;
  * the limits keep the chat from being used for spam.
  */
 function refuseLetter({ state, person, actor }: Request, address: string): Result {
-  const [letters, isAdmin] = [state.table(Letters), state.actsAsAdmin(actor)];
+  const letters = state.table(Letters);
+  const isAdmin = state.actsAsAdmin(actor);
   if (!MAIL_ADDRESS.test(address)) return refuse('bad-email');
   if (presentMailer(state) === '') return refuse('no-mailer');
   const own = isAdmin ? LETTERS_OF_ADMIN : LETTERS_OF_MEMBER;
@@ -59,7 +60,9 @@ function refuseLetter({ state, person, actor }: Request, address: string): Resul
 }
 
 function addLetter({ state, application, person }: Request, to: string, invitation = 0, room = ''): undefined {
-  const [id, by, at] = [state.newNumber(), person.key, application.monotonicTime];
+  const id = state.newNumber();
+  const by = person.key;
+  const at = application.monotonicTime;
   return state.table(Letters).put({ id, by, at, to, invitation, room, status: 'waiting', problem: '', hash: '' });
 }
 
@@ -141,7 +144,8 @@ const enabledVersion = query('enabled-version', {
  */
 const sendMail = gatewayCommand('send-mail', { problem: Problem }, (application, { problem }, session): Result => {
   const { state, monotonicTime: now } = application;
-  const [service, mailer] = [state.table(MailService), presentMailer(state)];
+  const service = state.table(MailService);
+  const mailer = presentMailer(state);
   const mayTakeOver = mailer === '' || (problem === '' && service.of().problem !== '');
   if (presentSender(state) === '' || (mailer !== session && !mayTakeOver)) return refuse('not-push-sender');
   state.table(PushSender).merge({ session });

@@ -457,7 +457,8 @@ const accounts = query('accounts', {
   maxRows: PEOPLE_ROWS,
   answer: (context, args) => {
     if (!maySee(context)) return notAdmin(context);
-    const [{ state }, after] = [context, fold(args.after ?? '')];
+    const { state } = context;
+    const after = fold(args.after ?? '');
     const later = state.nicks.holdersWith('').filter(({ folded }) => folded > after);
     return firstOf(later, PEOPLE_ROWS, (a, b) => (a.folded < b.folded ? -1 : 1)).map(({ key }) =>
       accountRow(state, state.people.get(key) as Person),
@@ -481,7 +482,8 @@ const account = query('account', {
   },
   answer: (context, { nick }) => {
     if (!maySee(context)) return notAdmin(context);
-    const [{ state }, person] = [context, findPerson(context.state, nick)];
+    const { state } = context;
+    const person = findPerson(context.state, nick);
     if (!person) return explain(refuse('no-such-person', nick)).message;
     const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();
     return [

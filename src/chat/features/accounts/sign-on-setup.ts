@@ -19,7 +19,8 @@ const reportRefusal = gatewayCommand(
 );
 
 const acceptIssuer = adminCommand('accept-issuer', { sameAs: ISSUER }, ({ state }, { sameAs }): AdminResult => {
-  const [{ issuer }, links] = [signInRules(state), state.table(Identities).rows()];
+  const { issuer } = signInRules(state);
+  const links = state.table(Identities).rows();
   if (sameAs !== '' && !links.some((link) => link.issuer === sameAs)) return refuse('unused-issuer');
   if (sameAs !== '' && issuer === '') return refuse('unknown-provider');
   // Mark the provider as suspect: after a move it may refuse its old refresh tokens, and that must not suspend anybody.
@@ -32,7 +33,8 @@ const health = query('sign-on-health', {
   row: { linked: count, checked: count, undecided: listOf(ISSUER), lack: text, at: count },
   isForGateways: true,
   answer: ({ state }) => {
-    const [issuer, links] = [issuerOfLinks(state), state.table(Identities).rows()];
+    const issuer = issuerOfLinks(state);
+    const links = state.table(Identities).rows();
     const active = links.filter((one) => !one.standing.isSuspended && state.people.get(one.person)?.state === 'active');
     const checked = active.filter((one) => one.issuer === issuer && one.token !== '' && one.standing.graceUntil === 0);
     const { lack, lackedAt: at } = state.table(IdentityProvider).of();

@@ -133,7 +133,8 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   const { state, monotonicTime } = application;
   const { card, content, status, news } = takeChanges(application, before, by);
   state.table(AlertCards).put(card);
-  const [room, target] = [state.editRoom(card.room), card.index];
+  const room = state.editRoom(card.room);
+  const target = card.index;
   const sender = state.personNumbered(card.author);
   const author = withoutCommand(sender?.nick ?? NOTICE_SENDER_NICK, card.author);
   const text = fitted(state, textOfAlert(status, content));

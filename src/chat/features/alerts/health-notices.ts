@@ -89,7 +89,8 @@ export function recordBackup(state: ChatState, round: number): void {
 }
 
 export function applyBackupReport(state: ChatState, { subject, problem, isOnDataDisk }: BackupReport): void {
-  const [reports, at] = [state.table(BackupReports), state.monotonicTime];
+  const reports = state.table(BackupReports);
+  const at = state.monotonicTime;
   const [oldest] = reports.rows().toSorted((a, b) => a.at - b.at);
   if (oldest && !reports.has(subject) && reports.size >= MAX_BACKUP_SUBJECTS) reports.delete(oldest.subject);
   const succeededAt = problem === '' ? at : (reports.get(subject)?.succeededAt ?? 0);
@@ -129,7 +130,8 @@ const health = query('health', {
   row: { lastBackup: count, alerts: listOf(text) },
   answer: ({ state, actor }) => {
     if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and health notices');
-    const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(HealthNotices).rows()];
+    const { round, time } = state.table(LastBackup).of();
+    const all = state.table(HealthNotices).rows();
     const incidents = openIncidents(state, state.monotonicTime).map(formatIncident);
     const notices = all.flatMap((one) => (one.announced.length > 0 ? one.text : []));
     return [{ lastBackup: round && time, alerts: [...incidents, ...notices] }];

@@ -59,7 +59,8 @@ export const Heartbeats = table('heartbeats', {
 /** Starts the interval of a webhook's heartbeat, or with 0 seconds removes it. Either resolves its alert. */
 export function expectHeartbeat(application: Application, webhook: Person, seconds: number, lastAt?: number): void {
   const { state, time, monotonicTime } = application;
-  const [heartbeats, { key }] = [state.table(Heartbeats), webhook];
+  const heartbeats = state.table(Heartbeats);
+  const { key } = webhook;
   const before = heartbeats.get(key);
   if (before?.isOverdue) report(application, before, 'resolved');
   if (seconds === 0) return heartbeats.delete(key);

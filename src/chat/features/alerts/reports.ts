@@ -141,7 +141,8 @@ class ReportReader {
     const { state, time, monotonicTime } = this.application;
     // A start that lies far ahead comes from a wrong clock, and would make all later outages look old.
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
-    const [alerts, known] = [state.table(Alerts), this.known(event)];
+    const alerts = state.table(Alerts);
+    const known = this.known(event);
     const change = changeBy(event, known, monotonicTime);
     // Renew the record of a resolved alert whenever its end is repeated, as Alertmanager does while one of its webhook
     // addresses is down. If the record expired, the next repetition would look like a new outage.
@@ -180,7 +181,8 @@ class ReportReader {
     };
     const reports = known && isSame ? known.reports : 0;
     if (change === 'end') {
-      const [severity, lastAt] = [(known ?? event).severity, Math.min(event.endsAt || time, time)];
+      const severity = (known ?? event).severity;
+      const lastAt = Math.min(event.endsAt || time, time);
       return alerts.put({
         ...row,
         state: 'resolved',

@@ -245,11 +245,13 @@ const madeWithDevice = query('made-with', {
   advice: 'say since when the device has been missing',
   answer: (context, selection) => {
     if (onlyChats(context)) return NEEDS_FULL_SCOPE;
-    const [{ state, person }, { roots, tree, affected }] = [context, select(context, selection)];
+    const { state, person } = context;
+    const { roots, tree, affected } = select(context, selection);
     if (roots.length === 0) return explain(refuse('no-such-device')).message;
     const unlisted = new Set(affected.map((row) => holderOf(state, row)));
     return tree.flatMap((row) => {
-      const [{ id, since }, holder] = [row, holderOf(state, row)];
+      const { id, since } = row;
+      const holder = holderOf(state, row);
       const isPerson = holder !== person;
       if (isPerson ? !unlisted.delete(holder) : row.isRevoked) return [];
       return [{ id, name: nameFor(state, person, row), since, isPerson }];

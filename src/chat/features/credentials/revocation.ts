@@ -70,7 +70,8 @@ export function withDescendants(
   roots: readonly Credential[],
   isKept = (_: Credential) => false,
 ): readonly Credential[] {
-  const [found, mayLock] = [new Set(roots), lockableBy(state, victim)];
+  const found = new Set(roots);
+  const mayLock = lockableBy(state, victim);
   for (const { id } of found)
     for (const child of state.table(Credentials).find('parent', id))
       if (!isKept(child) && mayLock(child)) found.add(child);

@@ -74,7 +74,8 @@ export function raiseMailAlarm(application: Application, maker: Credential, how:
  * the same kind.
  */
 export function raiseActionAlarm(application: Application, maker: Credential, kind: Action['kind'], text: string) {
-  const [{ state }, { id, owner }] = [application, maker];
+  const { state } = application;
+  const { id, owner } = maker;
   const alarms = state.table(Alarms);
   alarms.deleteAll(alarms.find('owner', owner).filter(({ action }) => action?.kind === kind));
   raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, { kind, credential: id });
@@ -91,7 +92,8 @@ function raiseAlarm(
   text: string,
   action?: Action,
 ): void {
-  const [{ state }, { id, owner }] = [application, added];
+  const { state } = application;
+  const { id, owner } = added;
   const others = state.credentialsOf(owner).filter((row) => row.id !== id && row !== maker && opensSessions(row));
   const isAlwaysAnnounced = action?.kind === 'export' || action?.kind === 'sign-out';
   if ((others.length === 0 && !isAlwaysAnnounced) || owner === HOST_ADMIN) return;
@@ -236,7 +238,8 @@ export function tellQuietly(
   text: string,
   knownTo: readonly PersonKey[],
 ): MessageId {
-  const [{ state }, room] = [application, conversationKey(person, person)];
+  const { state } = application;
+  const room = conversationKey(person, person);
   const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1;
   tell(application, person, text, NOTICE_SENDER_NICK, { knownTo });
   if ((markerOf(state, person, room) ?? 0) === index - 1) setMarker(state, person, room, index);

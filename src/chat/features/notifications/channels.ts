@@ -44,7 +44,8 @@ function nameOf(state: ChatState, subscription: Subscription): string {
 }
 
 const test = command('test-notifications', {}, ({ application, state, person: { key: person }, actor }): Result => {
-  const [tests, now] = [state.table(NotificationTests), application.monotonicTime];
+  const tests = state.table(NotificationTests);
+  const now = application.monotonicTime;
   const { subscriptions = [] } = state.table(Pushes).get(person) ?? {};
   const recent = tests.get(person)?.startedAt.filter((at) => at > now - HOUR_MS) ?? [];
   if (subscriptions.length === 0) return refuse('no-channel');
@@ -105,7 +106,8 @@ const own = query('notification-channels', {
  */
 function problemsOf({ state, time = state.time }: QueryContext, isConfigured = false) {
   const found = (text: string, advice: string, isProblem = false) => ({ text, advice, isProblem });
-  const [{ refusal }, subscribers] = [state.table(MailService).of(), state.table(Pushes).rows()];
+  const { refusal } = state.table(MailService).of();
+  const subscribers = state.table(Pushes).rows();
   const checkMail = 'check the mail server, and mail in cluster.json';
   const hasMailboxes = subscribers.some(({ subscriptions }) => subscriptions.some(isMailbox));
   const problem = isConfigured || hasMailboxes || presentMailer(state) ? mailProblem(state) : '';

@@ -136,10 +136,12 @@ export function setRecipients(state: ChatState, item: Omit<Item, 'part'>): void 
 
 function addRecipients(state: ChatState, item: Omit<Item, 'part'>, firstPart: number): void {
   const inbox = state.table(Inbox);
-  const [allLate, allAddressed] = [new Set(item.late), new Set(item.addressed)];
+  const allLate = new Set(item.late);
+  const allAddressed = new Set(item.addressed);
   for (let part = 0; part * RECIPIENTS_PER_ROW < item.to.length; part += 1) {
     const to = item.to.slice(part * RECIPIENTS_PER_ROW, (part + 1) * RECIPIENTS_PER_ROW);
-    const [late, addressed] = [to.filter((one) => allLate.has(one)), to.filter((one) => allAddressed.has(one))];
+    const late = to.filter((one) => allLate.has(one));
+    const addressed = to.filter((one) => allAddressed.has(one));
     inbox.put({ ...item, part: firstPart + part, to, late, addressed });
   }
   // Trim the recipients' inboxes. People who share a row tend to drop it together, so collect them and write each row
@@ -248,7 +250,8 @@ export function attentionIn(state: ChatState, person: Person, room: string) {
 
 /** Records that a person has dealt with a message. Does nothing unless it is in their inbox. */
 export function settle(application: Application, person: Person, { room, index }: MessageId): void {
-  const [{ state }, { key, number }] = [application, person];
+  const { state } = application;
+  const { key, number } = person;
   const rows = state.table(Inbox).ofMessage({ room, index });
   const item = rows.find(({ to }) => to.includes(number)) ?? rows.find(({ to }) => to.includes(WHOLE_ROOM));
   if (!item || item.author === number) return;

@@ -50,7 +50,8 @@ export function resolveMentions(
       if (!phrase[to - 1]?.trim() || !isWordEnd(phrase, to)) continue;
       letters += simplify(phrase.slice(from, to)).replaceAll(' ', '');
       if (letters.length > MAX_LETTERS) break;
-      [from, lookups] = [to, lookups - 1];
+      from = to;
+      lookups = lookups - 1;
       const keys = byName.get(letters);
       if (keys && to >= minLength) ends.unshift([to, keys]);
     }

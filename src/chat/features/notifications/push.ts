@@ -193,7 +193,8 @@ export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
  */
 const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (request, wanted): Result => {
   const { state, person, actor, credential } = request;
-  const [pushes, sender] = [state.table(Pushes), state.table(PushSender)];
+  const pushes = state.table(Pushes);
+  const sender = state.table(PushSender);
   const { endpoint, p256dh, auth, form, vapid } = wanted;
   if (person.role === 'anonymous' || isBot(person)) return refuse('only-members-get-pushes');
   if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth)) return refuse('bad-subscription');
@@ -238,7 +239,8 @@ const sendPushes = gatewayCommand(
   { vapid: textTo(87), position: count },
   ({ state }, { vapid, position }, session): Result => {
     if ((presentSender(state) || session) !== session) return refuse('not-push-sender');
-    const [pushes, before] = [state.table(Pushes), state.table(PushSender).of()];
+    const pushes = state.table(Pushes);
+    const before = state.table(PushSender).of();
     // If the signing key has changed, remove all push contact methods: a push service accepts only the key for which it
     // created the endpoint.
     if (vapid !== before.vapid) for (const { person } of pushes.rows()) endPushes(state, person, () => true);

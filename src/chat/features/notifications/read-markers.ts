@@ -95,7 +95,8 @@ export function setMarker(
   index: number | undefined,
   kind: MarkerKind = 'read',
 ): undefined {
-  const [ofPeople, ofConversations] = [state.table(ReadMarkers), state.table(ConversationMarkers)];
+  const ofPeople = state.table(ReadMarkers);
+  const ofConversations = state.table(ConversationMarkers);
   if (isConversation(room))
     return ofConversations.merge({ room, [kind]: withPair(ofConversations.of(room)[kind], key, index) });
   const row = { ...ofPeople.of(key), key, [kind]: withPair(ofPeople.of(key)[kind], room, index) };

@@ -138,7 +138,8 @@ export function touchThread(state: ChatState, { room, root }: ThreadId): void {
 }
 
 export function setReader(state: ChatState, reader: Reader): void {
-  const [readers, { person }] = [state.table(ThreadReaders), reader];
+  const readers = state.table(ThreadReaders);
+  const { person } = reader;
   if (!readerOf(state, reader, person) && readers.count('person', person) >= MAX_THREADS_OF_ONE) {
     const all = threadsOf(state, person);
     const unread = new Set(all.filter((one) => unreadReplies(state, one) > 0));
@@ -201,7 +202,9 @@ const follow = roomCommand(
 const readThread = roomCommand('read-thread', { root: count, index: count }, (request, sent, room): Result => {
   const { application, state, person } = request;
   return changeMarker(request, room, sent.index, ({ room, index }) => {
-    const [{ root }, { number }, readers] = [sent, person, state.table(ThreadReaders)];
+    const { root } = sent;
+    const { number } = person;
+    const readers = state.table(ThreadReaders);
     for (const reader of root === 0 ? threadsOf(state, number, room) : [readerOf(state, { room, root }, number)]) {
       if (!reader) continue;
       state.table(MarkedReplies).deleteAll(markedBy(state, reader).filter((reply) => reply.index <= index));

@@ -61,7 +61,8 @@ export function refuseUrgent({ role }: Person): Result {
 export function onPosted(application: Application, senderKey: PersonKey, isUrgent: boolean): void {
   const { state, runs } = application;
   if (!isUrgent && state.table(UrgentMessages).size === 0) return;
-  const [sender, at] = [state.people.get(senderKey) as Person, runs.length - 1];
+  const sender = state.people.get(senderKey) as Person;
+  const at = runs.length - 1;
   const message = runs[at] as EventRun;
   // A notice is an automatic reply, so it does not count as an acknowledgement.
   if (message.kind !== 'notice') acknowledgeByReply(application, sender, message);
@@ -132,7 +133,8 @@ function newRow(
 ): UrgentMessage | 'no-recipient' | 'over-allowance' {
   if (people.length + numbers.length === 0) return 'no-recipient';
   const { payer, allowance, sentAt } = allowanceOf(state, sender.key, now);
-  const [allowances, messages] = [state.table(UrgentAllowances), state.table(UrgentMessages)];
+  const allowances = state.table(UrgentAllowances);
+  const messages = state.table(UrgentMessages);
   if (sentAt.length >= allowance) return 'over-allowance';
   allowances.put({ payer, sentAt: [...sentAt, now] });
   const finished = messages.find('payer', payer).filter((row) => row.state !== 'waiting');
@@ -175,7 +177,8 @@ function call(application: Application, row: UrgentMessage): void {
   const callable = (people: readonly number[]) =>
     people.filter((one) => mayBeCalled(state, state.personNumbered(one), room, row.author));
   const groups = [...row.groups];
-  const [fallbacks, emptyGroups]: [string[], string[]] = [[], []];
+  const fallbacks: string[] = [];
+  const emptyGroups: string[] = [];
   const lists = [callable(row.people)];
   let dueAt = now + URGENT_REPEAT_MS - ((now - postedAt) % URGENT_REPEAT_MS);
   // The loop also visits the fallbacks that it appends, so a chain of groups escalates one after the other.

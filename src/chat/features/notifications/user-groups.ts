@@ -154,7 +154,8 @@ const setFallback = adminCommand(
 ).publish('choose the group that is paged too if nobody acknowledges an urgent message in time; for admins');
 
 const removeGroup = adminCommand('remove-group', { group: Name }, ({ state }, { group: name }): AdminResult => {
-  const [groups, group] = [state.table(UserGroups), findGroup(state, name)];
+  const groups = state.table(UserGroups);
+  const group = findGroup(state, name);
   if ('code' in group) return group;
   const dependent = groups.rows().find(({ fallback }) => fallback?.group === group.number);
   if (dependent) return refuse('group-is-fallback', group.name, dependent.name);

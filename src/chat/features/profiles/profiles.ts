@@ -115,7 +115,8 @@ export function updateProfile(
   const clean = (given: string) => cleanProfileText(given.split(AT_SIGN, 1).join());
   const realName = clean(change.realName ?? before.realName);
   const name = clean(change.name ?? before.name) || realName;
-  const [title, photo] = [cleanProfileText(change.title ?? before.title), change.photo ?? before.photo];
+  const title = cleanProfileText(change.title ?? before.title);
+  const photo = change.photo ?? before.photo;
   if (name || title || photo) profiles.put({ key, name, realName, title, photo });
   else profiles.delete(key);
 }
@@ -210,8 +211,10 @@ const WHOLE_ROW = { ...PROFILE_ROW, status: optional(text), statusUntil: optiona
 export type Profile = ValuesOf<typeof WHOLE_ROW>;
 
 export function profileRow(state: ChatState, person: Person): Profile {
-  const [{ key, nick, number, role }, profiles] = [person, state.table(Profiles)];
-  const [{ name, realName, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
+  const { key, nick, number, role } = person;
+  const profiles = state.table(Profiles);
+  const { name, realName, title, photo } = profiles.of(key);
+  const { timeZone } = state.table(Settings).of(key);
   return {
     nick,
     person: number,

@@ -229,7 +229,8 @@ const rooms = query('rooms', {
     return roomRows(context, active);
   },
   format: (rows, { room: name = '' }) => {
-    const [label, topic] = [roomLabel(name), rows[0]?.topic];
+    const label = roomLabel(name);
+    const topic = rows[0]?.topic;
     if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
     return listed('rooms', rows, formatRoom);
   },

@@ -18,7 +18,8 @@ const retain = roomChange(
   { ageMs: count, confirmed: flag },
   (request, { ageMs, confirmed }, room): Result => {
     const { application, state, person, actor, author } = request;
-    const [beforeMs, nowMs] = [retentionOf(state, room), retentionOf(state, { key: room.key, retentionMs: ageMs })];
+    const beforeMs = retentionOf(state, room);
+    const nowMs = retentionOf(state, { key: room.key, retentionMs: ageMs });
     const isLess = isShorter(nowMs, beforeMs);
     const refusal =
       refuseMuted(state, person.key) ??
@@ -28,7 +29,8 @@ const retain = roomChange(
       (isLess && !confirmed ? refuseDeletion(application, [room], ageMs, room.name) : undefined) ??
       refuseInRoom(state, room, actor);
     if (refusal) return refusal;
-    const [before, now] = [retentionText(beforeMs), retentionText(nowMs)];
+    const before = retentionText(beforeMs);
+    const now = retentionText(nowMs);
     const isAudited = isShorter(ageMs, room.retentionMs);
     room.retentionMs = ageMs;
     request.emit(room, { kind: 'retain', ageMs: nowMs });
@@ -80,7 +82,8 @@ export const retention = feature({
  */
 function refuseDeletion(application: Application, rooms: readonly Room[], ageMs: number, name = ''): Result {
   const { time, monotonicTime } = application;
-  let [now, afterwards] = [0, 0];
+  let now = 0;
+  let afterwards = 0;
   for (const room of rooms) {
     const { through, later } = forecast(room, ageMs, monotonicTime);
     now += through - room.floor.index;

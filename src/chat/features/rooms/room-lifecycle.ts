@@ -94,7 +94,8 @@ const similar = query('similar', {
 function isLike(requested: string, name: string): boolean {
   let same = 0;
   while (same < requested.length && requested[same] === name[same]) same += 1;
-  const [a, b] = [requested.slice(same), name.slice(same)];
+  const a = requested.slice(same);
+  const b = name.slice(same);
   if (a === '' || b === '') return same >= 3 || a === b;
   const isSwap = a[0] === b[1] && a[1] === b[0] && a.slice(2) === b.slice(2);
   return requested.length >= 3 && (isSwap || a.slice(1) === b.slice(1) || a.slice(1) === b || a === b.slice(1));

@@ -231,7 +231,8 @@ const invited = query('invited', {
   args: { room: text },
   row: MEMBER_ROW,
   answer: (context, { room: name }) => {
-    const [{ state }, room] = [context, readableRoom(context, name)];
+    const { state } = context;
+    const room = readableRoom(context, name);
     if (!room) return noSuchRoom(name);
     return invitedTo(state, room).map((key) => memberRow(state, key, room.moderators.includes(key)));
   },
@@ -254,9 +255,11 @@ const settings = query('settings', {
     mayDeleteHistory: flag,
   },
   answer: (context, args) => {
-    const [{ state, person, actor }, room] = [context, readableRoom(context, args.room)];
+    const { state, person, actor } = context;
+    const room = readableRoom(context, args.room);
     if (!room || isConversation(room.key)) return noSuchRoom(args.room);
-    const [{ name, options }, retentionMs] = [room, retentionOf(state, room)];
+    const { name, options } = room;
+    const retentionMs = retentionOf(state, room);
     const muted = room.quiet.filter((key) => maySee(state, person, key)).flatMap((key) => state.people.get(key) ?? []);
     const may = (check: typeof requireModerator) =>
       state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, actor, 'other');

@@ -35,7 +35,9 @@ export function truncateJson(
   whole: unknown,
   first: readonly string[],
 ): { readonly value: unknown; readonly isCut: boolean } {
-  let [units, values, isCut] = [MAX_UNITS + RESERVED_UNITS, MAX_VALUES, false];
+  let units = MAX_UNITS + RESERVED_UNITS;
+  let values = MAX_VALUES;
+  let isCut = false;
   const takeText = (text: string) => {
     const start = text.slice(0, Math.max(units - RESERVED_UNITS, Math.min(units, SHORT_UNITS)));
     units -= start.length;

@@ -281,7 +281,9 @@ export class MessageReader {
 
   /** @param context the text converted so far, which is not repeated */
   private file(file: Fields, context: string): string {
-    const [name, title, address] = [stringOf(file.name), this.mrkdwn(file.title), stringOf(file.permalink)];
+    const name = stringOf(file.name);
+    const title = this.mrkdwn(file.title);
+    const address = stringOf(file.permalink);
     const label = covers(name, title) ? name : [title, name].filter(Boolean).join(', ');
     // Snippets, emails and posts include a preview of their beginning. A post's preview is HTML.
     const preview = stringOf(file.plain_text ?? file.preview_plain_text ?? file.preview);

@@ -197,7 +197,9 @@ function entriesOf(
 }
 
 async function listTargets(connection: Connection, params: readonly string[], reply: Reply): Promise<void> {
-  const [one, other, limit] = [timeIn(params[1]), timeIn(params[2]), numberIn(params[3])];
+  const one = timeIn(params[1]);
+  const other = timeIn(params[2]);
+  const limit = numberIn(params[3]);
   if (one === undefined || other === undefined || limit === 0)
     return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Invalid timestamp or limit');
   const { session } = connection;

@@ -84,7 +84,8 @@ async function inbox(connection: Connection): Promise<void> {
 /** Acknowledges an urgent message; the room event confirms it. One that is already acknowledged or resolved gets a notice instead. */
 async function acknowledge(connection: Connection, { params: [target = '', number = ''] }: Call): Promise<void> {
   if (!/^[1-9]\d{0,14}$/.test(number)) return connection.notice('Usage: ACKNOWLEDGE #room|nick number');
-  const [room, index] = [roomOrNickIn(target), Number(number)];
+  const room = roomOrNickIn(target);
+  const index = Number(number);
   const before = await connection.session.urgencyOf(room, index);
   if (before?.state === 'acknowledged' || before?.state === 'resolved')
     return connection.notice(`that message was already ${formatUrgency(before)}`);

@@ -50,7 +50,8 @@ function* fromDevices(person: Person, record: PersonRecord): Iterable<Omit<NewCr
   const { devices = [], removedDevices = [], identity } = record;
   for (const key of removedDevices) yield { kind: 'device', key, isRevoked: true };
   for (const { key, name, since, lastUse = since, origin, publicKey } of devices) {
-    const [hash, common] = [key.slice(0, 32), { name, since, lastUse, isSuspended: identity?.suspended ?? false }];
+    const hash = key.slice(0, 32);
+    const common = { name, since, lastUse, isSuspended: identity?.suspended ?? false };
     if (origin && publicKey) yield { ...common, kind: 'passkey', hash, passkey: { origin, publicKey } };
     else if (key.endsWith('-password-0')) yield { ...common, kind: 'token', hash };
     else yield { ...common, kind: isBot(person) ? 'token' : 'device', key };

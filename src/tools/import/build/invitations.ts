@@ -61,7 +61,8 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
       csv: csvLine(nick, chat.table(Profiles).of(key).name, emailOf(chat, key), role, link, expires),
     };
   });
-  const [own, stranded] = [rows.find(({ key }) => key === me), withMethod('none').map(({ nick }) => nick)];
+  const own = rows.find(({ key }) => key === me);
+  const stranded = withMethod('none').map(({ nick }) => nick);
   const lines = [
     ended.length > 0 &&
       `These guests get no link, as their end date has passed: ${ended.map((key) => chat.nickOf(key)).join(', ')}`,

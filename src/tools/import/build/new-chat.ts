@@ -135,7 +135,8 @@ export class NewChat {
     state.limits = limits;
     state.cluster = newCluster(PROTOCOL_VERSION);
     this.naming = new Naming(limits, catalogue.origin, options.tell);
-    const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
+    const people = catalogue.people.all();
+    const rooms = catalogue.rooms.all();
     const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
     // If two people have the same name, an active one gets it before a removed one. A Synod export has no such
     // conflicts.
@@ -317,7 +318,8 @@ export class NewChat {
 
   private addFile(application: Application, content: Uint8Array, owner = ''): StoredFile | undefined {
     const { state, options } = this;
-    const [id, chunkBytes] = [hexOf(options.machine.randomBytes(16)), state.limits.fileChunkBytes];
+    const id = hexOf(options.machine.randomBytes(16));
+    const chunkBytes = state.limits.fileChunkBytes;
     beginFile(application, { id, bytes: content.length, previewBytes: 0, chunkBytes }, state.people.get(owner));
     const { number } = state.table(Files).get(id) as StoredFile;
     for (let at = 0, index = 1; at < content.length; at += chunkBytes, index += 1)
@@ -425,7 +427,8 @@ export class NewChat {
 
   private addGroups(): void {
     const { state, options } = this;
-    const [groups, entries] = [state.table(UserGroups), this.naming.inOrder('nick', this.catalogue.groups.all())];
+    const groups = state.table(UserGroups);
+    const entries = this.naming.inOrder('nick', this.catalogue.groups.all());
     for (const entry of entries) {
       const name = this.giveNick(entry, (one) => !refuseNick(state, one, '') && !WHOLE_ROOM_NAME.test(one));
       const numbersOf = (listed: readonly string[] | undefined, fits: (person: Person) => boolean, max: number) => {
@@ -442,7 +445,8 @@ export class NewChat {
     }
     for (const { id, name, record } of entries) {
       if (!record?.fallback) continue;
-      const [group, next] = [this.groupOf(id) as UserGroup, this.groupOf(record.fallback.name)];
+      const group = this.groupOf(id) as UserGroup;
+      const next = this.groupOf(record.fallback.name);
       if (!next || next === group)
         throw badInput(`the group ${shown(name)}`, 'its fallback has to be another group of the import');
       groups.put({ ...group, fallback: { group: next.number, afterMinutes: record.fallback.afterMinutes } });
@@ -471,7 +475,9 @@ export class NewChat {
     const { emailHash, email = emailHash, identity, removed } = record;
     if (isBot(person)) return;
     const { state } = this;
-    const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];
+    const addresses = state.table(EmailAddresses);
+    const identities = state.table(Identities);
+    const now = state.monotonicTime;
     const other = holderOfId(state, EmailAddresses, email ?? '') ?? holderOfId(state, Identities, identity?.id ?? '');
     if (other)
       throw badInput(
@@ -481,7 +487,8 @@ export class NewChat {
     if (email) addresses.put({ person: person.key, id: email });
     if (!identity) return;
     const { suspended: isSuspended, origin, ...linked } = identity;
-    const [dueAt, standing] = [isSuspended || removed ? 0 : now, { ...confirmedAt(now), isSuspended }];
+    const dueAt = isSuspended || removed ? 0 : now;
+    const standing = { ...confirmedAt(now), isSuspended };
     identities.put({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
   }
 

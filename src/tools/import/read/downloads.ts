@@ -61,7 +61,8 @@ export class Downloads {
   async get(download: Download): Promise<ArchiveFile | string> {
     const { folder } = this.options;
     const address = new URL(download.url);
-    const [{ host }, file] = [address, this.fileOf(address)];
+    const { host } = address;
+    const file = this.fileOf(address);
     if (existsSync(file)) return fileOnDisk(file);
     const failures = () => this.failuresByHost.get(host) ?? 0;
     const content = failures() < MAX_FAILURES ? await this.withRetries(download) : FAILED;

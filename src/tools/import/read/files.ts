@@ -119,6 +119,7 @@ export class Sorter<Item> {
       writeFileSync(file, lines.join(''));
     });
     this.files.push(file);
-    [this.waiting, this.size] = [[], 0];
+    this.waiting = [];
+    this.size = 0;
   }
 }

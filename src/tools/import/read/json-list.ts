@@ -22,7 +22,8 @@ export function* parseList<Item>(
   if (at < 0 && text(0) === 'null') return;
   if (at < 0 || text(0, at) !== '') throw badInput(file, 'is not a JSON list of records; export it again');
   for (let number = 1; json[at] !== CLOSE_LIST; number += 1) {
-    const [start, where] = [at + 1, `${file}: record ${number}`];
+    const start = at + 1;
+    const where = `${file}: record ${number}`;
     at = endOfElement(json, start);
     if (at < 0) throw badInput(where, 'is cut off, or lacks a quote or a bracket; export it again');
     if (!isText && !isUtf8(json.subarray(start, at))) throw badInput(where, 'is not UTF-8 text; convert the file');

@@ -76,7 +76,9 @@ export class ChannelHistory {
 
   *convert(message: SlackMessage, workspace: Workspace, where: string): Iterable<ChatRecord> {
     const { authors, files, links, report, room } = this.context;
-    const [id = 0, root = id, nick] = [idOf(message.ts), idOf(message.thread_ts), authors.of(message)];
+    const id = idOf(message.ts) ?? 0;
+    const root = idOf(message.thread_ts) ?? id;
+    const nick = authors.of(message);
     const checksum = crc32(`${nick} ${message.text}`) | 0;
     const refusal = refuseMessage(message) ?? (this.imported.get(id) === checksum ? 'listed twice' : undefined);
     if (refusal) return this.skip(message, refusal, where);

@@ -13,7 +13,8 @@ const UNSUPPORTED_FIELDS = ['status_text', 'status_emoji', 'phone', 'skype', 'pr
 /** @returns the people by their Slack IDs */
 export function peopleOf(users: readonly User[], report: ImportReport): Map<string, RecordOf<'person'>> {
   const people = new Map<string, RecordOf<'person'>>();
-  const [home, addresses] = [homeOf(users), addressesOf(users, report)];
+  const home = homeOf(users);
+  const addresses = addressesOf(users, report);
   for (const user of users) {
     const { id, profile, tz, deleted } = user;
     const role = roleOf(user, home);

@@ -31,7 +31,9 @@ jest.mock('../../../../src/lib/machine', () => ({
 }));
 
 const [OUR_KEY, THEIR_KEY, CLIENT_KEY] = [1, 2, 3].map((n) => z85(Buffer.alloc(32, n))) as [string, string, string];
-const [OUR_BALANCER, THEIR_BALANCER, NOWHERE] = ['tcp://ours:1', 'tcp://theirs:1', 'tcp://nowhere:1'];
+const OUR_BALANCER = 'tcp://ours:1';
+const THEIR_BALANCER = 'tcp://theirs:1';
+const NOWHERE = 'tcp://nowhere:1';
 const OUR_URLS = ['https://chat/', 'https://moved/'] as const;
 const THEIR_URLS = ['https://stranger/', 'http://localhost:1/'] as const;
 const NONCE = new Uint8Array(32);

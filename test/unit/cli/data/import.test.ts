@@ -46,7 +46,8 @@ test.each([
 );
 
 test('an import writes the same snapshot for all hosts, and is refused for only one of them', async () => {
-  const [out, { from }] = [newFolder(), await imported(FILES)];
+  const out = newFolder();
+  const { from } = await imported(FILES);
   await init({ hosts: 'h1,h2,h3', basePort: 7400, out });
   const flags = { config: out, me: 'ann', download: false };
   expect(await importChat(from, { ...flags, dryRun: true })).toContain('can be imported');

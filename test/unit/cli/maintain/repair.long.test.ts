@@ -45,7 +45,8 @@ const BOUNDARIES = [200, 400, 500];
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-repair-'));
 const config = path.join(root, 'cluster.json');
-const [good, folder] = [path.join(root, 'good'), path.join(root, 'server-1')];
+const good = path.join(root, 'good');
+const folder = path.join(root, 'server-1');
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 beforeAll(async () => {
@@ -347,7 +348,8 @@ describe('with a backup', () => {
   /** Replaces the backup with one of these rounds, all in one segment. */
   async function backUpRounds(count: number): Promise<void> {
     rmSync(from, { recursive: true });
-    const [{ chat, runs }, history] = [played(rounds.slice(0, count)), new History([], 0)];
+    const { chat, runs } = played(rounds.slice(0, count));
+    const history = new History([], 0);
     history.append(runs);
     await withBackup(from, 'write', (backup) => backup.commit(chat, history, count));
   }

@@ -28,7 +28,8 @@ const FIRST = [
   encodeEntry({ type: 'version', version: PROTOCOL_VERSION }),
 ];
 const rounds = roundsOf(MESSAGES).with(0, encodeBatch({ time: 0, monotonicTime: 0 }, FIRST));
-const [OLDER, LATEST] = [200, 300];
+const OLDER = 200;
+const LATEST = 300;
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-verify-'));
 const file = path.join(root, 'cluster.json');

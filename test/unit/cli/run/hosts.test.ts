@@ -64,7 +64,8 @@ test("the gateway's user gets private copies of its files, no key of a server or
 
 test('deploy refuses a mail password that is missing or that others can read, and a host gets a private one', async () => {
   await init({ hosts: 'x,y,z', admin: 'A'.repeat(43), basePort: 7400, out: at('mail') });
-  const [config, file] = [at('mail/cluster.json'), at('mail/keys/mail.password')];
+  const config = at('mail/cluster.json');
+  const file = at('mail/keys/mail.password');
   const mail = { url: 'smtps://chat@mail.example.org', from: 'chat@example.org' };
   writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(config, 'utf8')), mail }));
   await expect(deploy([], { config })).rejects.toThrow('put the password for the mail server into it');

@@ -85,7 +85,8 @@ test.each([
   [{}, 'closed', 'Only people who are invited get in'],
   [{ open: true }, 'open', 'Everybody with keys/client.key gets in'],
 ])('with the flags %j, access to the cluster is %s, and init says so', async (flags, mode, expected) => {
-  const [out, firstAdmin] = [next(), 'A'.repeat(43)];
+  const out = next();
+  const firstAdmin = 'A'.repeat(43);
   expect(await init({ servers: 1, basePort: 40_000, out, admin: firstAdmin, ...flags })).toContain(expected);
   expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstAdmin, anonymousUsers: false });
 });
@@ -174,7 +175,8 @@ describe('in synod init with --url,', () => {
   ])(
     'a chat under a private host name gets its certificates as --certificates %s says, on one host and on three',
     async (certificates, line, advice) => {
-      const [one, three] = [next(), next()];
+      const one = next();
+      const three = next();
       const flags = {
         url: 'https://chat.corp.internal',
         nick: 'ann',

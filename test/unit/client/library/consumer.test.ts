@@ -81,7 +81,8 @@ test('an event consumer saves its position once for many events without replies,
 
 test('a second instance of an event consumer stays on standby, and takes over when the first one stops', async () => {
   const log = new Log();
-  const [first, second] = [log.copy(), log.copy(() => sleep(10))];
+  const first = log.copy();
+  const second = log.copy(() => sleep(10));
   for (const text of ['!1', 'a', '!2', 'b', 'c', 'd', 'e', '!3']) {
     log.say(text);
     await pass(text === '!2' ? 60_000 : 700);

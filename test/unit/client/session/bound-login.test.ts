@@ -2,7 +2,8 @@
 import { isProof } from '../../../../src/protocol/wire/proof';
 import { eventsIn, NONCE, requestsIn, Script, SESSION } from './script';
 
-const [CHAT, RELAY] = ['https://chat/', 'https://relay/'];
+const CHAT = 'https://chat/';
+const RELAY = 'https://relay/';
 
 /** Returns the URL that each login since the last `script.look()` has signed, or '' for a login that signed none. */
 function signedUrls(script: Script): readonly (string | undefined)[] {

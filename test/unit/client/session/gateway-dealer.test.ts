@@ -13,7 +13,8 @@ function dialled() {
   const told: string[] = [];
   const addEventListener = (type: string, listener: () => void) => type === 'message' && listeners.push(listener);
   const send = jest.fn();
-  const [urls, delivered]: [string[], unknown[]] = [[], []];
+  const urls: string[] = [];
+  const delivered: unknown[] = [];
   const openSocket = (url: string) => urls.push(url) && { addEventListener, send, close() {} };
   const dealer = new GatewayDealer('https://chat/', {
     machine: thisMachine,

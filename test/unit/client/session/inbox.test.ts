@@ -2,7 +2,9 @@ import { jsonFormat } from '../../../../src/terminal/headless/formats';
 import { inboxEvent, message } from '../events';
 
 test('--json prints the inbox as five lists, with the oldest mention first', () => {
-  const [first, second, third] = [message({ index: 1 }), message({ index: 2 }), message({ index: 3 })];
+  const first = message({ index: 1 });
+  const second = message({ index: 2 });
+  const third = message({ index: 3 });
   const lists = {
     urgent: [],
     conversations: [

@@ -69,7 +69,8 @@ test('a lock is held while renewals are confirmed, and lost when one is refused'
 });
 
 test.each(['other-log', 'log-rolled-back'])("a lock's holder and waiter both give up on the error %s", async (code) => {
-  const [holder, waiter] = [leaseOf(), leaseOf(true)];
+  const holder = leaseOf();
+  const waiter = leaseOf(true);
   await pass(1);
   for (const { lease } of [holder, waiter]) lease.onEvent({ type: 'error', code, message: '' });
   expect(holder.told).toEqual([7, code]);
@@ -103,7 +104,8 @@ test('a lock granted with an expired lease is renewed before it is reported as h
 });
 
 test("when aborted, a client leaves a lock's queue, but keeps a lock that it holds until it releases it", async () => {
-  const [waiter, holder] = [leaseOf(true), leaseOf()];
+  const waiter = leaseOf(true);
+  const holder = leaseOf();
   await pass(1);
   for (const { lease } of [waiter, holder]) lease.stop({ type: 'error', code: 'closed', message: '' });
   await pass(LEASE_MS);

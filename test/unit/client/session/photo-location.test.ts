@@ -29,7 +29,8 @@ test.each([
   ['HEIC', '\0\0\0\x18ftypheic'],
   ['TIFF', ''],
 ])('removing the location from a %s photo clears its Exif GPS data, and changes nothing else', async (_, start) => {
-  const [first, second] = [exif('II'), exif('MM')];
+  const first = exif('II');
+  const second = exif('MM');
   const zeros = '\0'.repeat(first[1].length);
   const clean = `${start}${first[0]}${zeros}pixels${second[0]}${zeros}pixels`;
   expect(await cleaned(`${start}${first.join('')}pixels${second.join('')}pixels`)).toBe(clean);

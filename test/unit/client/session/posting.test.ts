@@ -38,7 +38,8 @@ describe('when a client posts,', () => {
       while (limiter.onFrame(0, 0) === 'ok');
       const command = { type: 'say', room: 'lobby', text: 'x'.repeat(bytes), kind: 'message' } as const;
       script.command(command).flush().frame({ type: 'throttled', framesPerSec }).look();
-      let [acknowledged, frames] = [0, 0];
+      let acknowledged = 0;
+      let frames = 0;
       while (script.nowMs < 5000 && frames <= 5 * framesPerSec) {
         while (script.session.unconfirmed < atOnce) script.command(command).flush();
         const sent = script.look();

@@ -21,7 +21,9 @@ afterEach(() => client.dispose());
 async function withBob(onlyJoined: boolean) {
   const model = new ModelTransport();
   const { cluster } = model;
-  const [story, events, session] = [new Story(), [] as ClientEvent[], sessionId(2, 1)];
+  const story = new Story();
+  const events = [] as ClientEvent[];
+  const session = sessionId(2, 1);
   const who = { session, key: personKey(2), device: '', code: '', nick: 'bob', named: true, anonymous: false };
   const nothing = { position: 0, epoch: '', settled: 0 };
   cluster.apply({ type: 'open', ...who, server: 1, assignment: 'bob', resume: false, ...nothing });

@@ -137,7 +137,7 @@ describe('a restarted client', () => {
 
   test('resumes the same session, resends the same commands in order, and continues reading where it stopped', () => {
     const script = reopened(left());
-    const [start] = [script.look()];
+    const start = script.look();
     expect(eventsIn(start, 'restored')).toMatchObject([
       {
         posts: [

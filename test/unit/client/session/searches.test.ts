@@ -35,7 +35,8 @@ test('a search parses its filters, marks the matches, and reports an incomplete 
   script.look();
   const text = 'from:@Bob in:#dev has:link after:2026-11 before:2027 "in:x" TEA';
   script.did(script.session.sendQuery({ type: 'search', room: '', text, before: 0, limit: 3 }, script.nowMs));
-  const [since, until] = [new Date(2026, 10, 1).getTime(), new Date(2027, 0, 1).getTime()];
+  const since = new Date(2026, 10, 1).getTime();
+  const until = new Date(2027, 0, 1).getTime();
   expect(requestsIn(script.look(), 'search')).toMatchObject([
     { text: '     "in:x" TEA', from: 'Bob', room: 'dev', hasLink: true, hasFile: false, since, until },
   ]);

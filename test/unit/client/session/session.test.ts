@@ -597,7 +597,8 @@ function textsIn(root: unknown): readonly string[] {
 }
 
 test('an idle session sleeps until its next ping, or on a shared connection until the next event', () => {
-  const [own, shared] = [new Script().online(), new Script({ isOnSharedConnection: true }).online()];
+  const own = new Script().online();
+  const shared = new Script({ isOnSharedConnection: true }).online();
   expect([own.session.tickMs, shared.session.tickMs]).toEqual([1000, Number.POSITIVE_INFINITY]);
   expect([own, shared].map((script) => script.post('hello').session.tickMs)).toEqual([100, 100]);
 });

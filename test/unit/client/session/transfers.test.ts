@@ -21,7 +21,8 @@ async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEven
 }
 
 test('an upload succeeds even if the server rejects chunks that arrive out of order', async () => {
-  let [chunks, requested] = [0, 0];
+  let chunks = 0;
+  let requested = 0;
   const outcome = await outcomeOf((index) => {
     requested += 1;
     // The first chunk is dropped once, so the following ones are out of order.
@@ -45,7 +46,9 @@ test('after an upload loses a chunk, only the chunks that were in flight are res
   expect(sent).toEqual([0, 1, 2, 3, 1, 2, 3, 4, 5, 6]);
 });
 
-const [CHUNK_BYTES, PART_BYTES, FILE_BYTES] = [64 * 1024, 256 * 1024, 10_000_000];
+const CHUNK_BYTES = 64 * 1024;
+const PART_BYTES = 256 * 1024;
+const FILE_BYTES = 10_000_000;
 
 /** Simulates a server behind a network link of limited bandwidth, on a virtual clock. The link sends one request at a time. */
 class Line {

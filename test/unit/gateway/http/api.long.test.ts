@@ -72,7 +72,8 @@ function withPrograms(
 
 async function sceneOf(gateway: TestGateway, room: string, make: (invitation: Invitation) => Promise<string>) {
   const { url, port, close } = await listening(gateway);
-  const [botNick, webhookNick] = [`bot${runs}`, `webhook${runs}`];
+  const botNick = `bot${runs}`;
+  const webhookNick = `webhook${runs}`;
   const token = await make({ type: 'add-bot', nick: botNick, room, renew: false });
   const webhookPath = await make({ type: 'add-webhook', nick: webhookNick, room, renew: false });
   const request = (path: string, init: RequestInit = {}, as = token) =>
@@ -546,7 +547,9 @@ describe('a webhook', () => {
 
   test('gets 422 if it reuses an idempotency key for a different form', () =>
     withPrograms(async ({ webhook, texts }) => {
-      const [a, b, headers] = [new File(['a'], 'a'), new File(['b'], 'b'), { 'idempotency-key': 'one' }];
+      const a = new File(['a'], 'a');
+      const b = new File(['b'], 'b');
+      const headers = { 'idempotency-key': 'one' };
       await webhook(formOf({ a }), { headers });
       expect((await webhook(formOf({ a, b }), { headers })).status).toBe(422);
       expect(await texts()).toEqual(['a']);
@@ -659,7 +662,8 @@ describe('a gateway shutdown', () => {
 
   test('makes an EventSource client reconnect and miss no message, even if it had received none yet', () =>
     withPrograms(async ({ gateway, url, token, room, does }) => {
-      const [texts, statuses] = [[] as string[], [] as number[]];
+      const texts = [] as string[];
+      const statuses = [] as number[];
       const source = new EventSource(`${url}/api/events`, {
         async fetch(address, init) {
           const headers = { ...init.headers, authorization: `Bearer ${token}` };
@@ -913,7 +917,8 @@ describe('in the HTTP API,', () => {
         const answer = await request(`upload?room=${room}&name=${name}`, { method: 'POST', body: name });
         return new URL(((await answer.json()) as Json).url).pathname;
       };
-      const [shared, own] = [await upload('shared'), await upload('own')];
+      const shared = await upload('shared');
+      const own = await upload('own');
       gateway.setCut(true);
       const flood = Array.from({ length: 300 }, () =>
         raw(`GET ${shared} HTTP/1.0\r\nAuthorization: Bearer ${token}\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n`),
@@ -1109,7 +1114,8 @@ describe('with a group that a bot manages,', () => {
     story: (scene: Parameters<Parameters<typeof withPrograms>[0]>[0], group: string, invitee: string) => Promise<void>,
   ) =>
     withPrograms(async (scene) => {
-      const [group, invitee] = [`oncall${runs}`, `new${runs}`];
+      const group = `oncall${runs}`;
+      const invitee = `new${runs}`;
       await scene.make({ type: 'invite-person', nick: invitee });
       await scene.does({ type: 'set-group', group, nicks: [] });
       await scene.does({ type: 'set-group-managers', group, nicks: [scene.botNick] });

@@ -82,7 +82,8 @@ test.each([
 });
 
 test.each(['/', '/?from=mail'])('GET %s serves the web app with its version filled in', async (address) => {
-  const [{ status, headers, body }, version] = [await sendRequest(`GET ${address}`), await sendRequest('GET /version')];
+  const { status, headers, body } = await sendRequest(`GET ${address}`);
+  const version = await sendRequest('GET /version');
   expect({ status, ...headers }).toMatchObject({ status: 200, ...GUARDED, 'content-type': 'text/html; charset=utf-8' });
   expect(String(version.body)).toMatch(/^[\w-]{43}$/);
   expect(String(body)).toBe(String(built('index.html')).replace('version=""', `version="${version.body}"`));

@@ -10,7 +10,8 @@ import { thisMachine } from '../../../../src/lib/machine';
 import { keyFor, sender } from '../../../support/people';
 import { ALICE, BOB, code, id, verdicts, World } from '../../chat/world';
 
-const [GATEWAY, TERMINAL] = [id(1), id(2)];
+const GATEWAY = id(1);
+const TERMINAL = id(2);
 const SECRET = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGG';
 
 function scene() {

@@ -120,7 +120,8 @@ test("an unauthenticated browser learns the gateway's readiness, but no statisti
 });
 
 test('the cluster is told when a browser leaves, but not when the gateway disconnects it to shut down', async () => {
-  const [left, disconnected] = [assigned(), assigned()];
+  const left = assigned();
+  const disconnected = assigned();
   await disconnected.connection.shutdown();
   for (const { connection } of [left, disconnected]) connection.onClose();
   expect([left, disconnected].map(({ close }) => close.mock.calls.length)).toEqual([1, 0]);

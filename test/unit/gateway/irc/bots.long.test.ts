@@ -73,7 +73,8 @@ describe('an IRC client that reconnects', () => {
 
 test('a reaction refers to its message by an ID that both clients know, live and in CHATHISTORY', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     const wanted = caps('batch echo-message message-tags draft/chathistory draft/event-playback');
     await ann.does(...wanted, ...enter('ann'));
     await bob.does(...wanted, ...enter('bob'));
@@ -101,7 +102,8 @@ test('a reaction refers to its message by an ID that both clients know, live and
 
 test('replies, edits and deletions reach each client in a form that it supports, live and in history', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, old] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const old = gateway.client();
     await ann.does(
       ...caps('batch echo-message message-tags draft/chathistory draft/message-redaction'),
       ...enter('ann'),
@@ -130,7 +132,8 @@ test('replies, edits and deletions reach each client in a form that it supports,
 
 test('a reply in a direct conversation quotes its parent only if other messages came in between', () =>
   withGateway(async (gateway, enter) => {
-    const [ann, old] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const old = gateway.client();
     await ann.does(...caps('message-tags'), ...enter('ann'));
     // WeeChat asks for these capabilities, but does not show the reply tag.
     await old.does(...caps('message-tags server-time'), ...enter('old'), `PRIVMSG ann${runs} :lunch?`);
@@ -157,7 +160,9 @@ test.each([
 
 test('a group direct message is a channel; typing, mentions, LEVEL and IGNORE work over IRC', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob, cy] = [gateway.client(), gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
+    const cy = gateway.client();
     await ann.does(...caps('message-tags'), ...enter('ann'));
     await bob.does(...caps('message-tags'), ...enter('bob'));
     await cy.does(...enter('cy'), 'AWAY :lunch');
@@ -185,7 +190,8 @@ test('a group direct message is a channel; typing, mentions, LEVEL and IGNORE wo
 
 test('CHATHISTORY keeps the tags of its first message, and omits current away messages', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     await ann.does(...caps('batch message-tags away-notify draft/chathistory draft/event-playback'), ...enter('ann'));
     await ann.does(`PRIVMSG ${room} :one`);
     await bob.does(...caps('message-tags'), ...enter('bob'), `@+draft/reply=1-1 PRIVMSG ${room} :two`, 'AWAY :lunch');
@@ -197,8 +203,10 @@ test('CHATHISTORY keeps the tags of its first message, and omits current away me
 
 test('a person keeps one host name across nick changes, in all replies and in CHATHISTORY', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
-    const [nick, next] = [`ann${runs}`, `anna${runs}`];
+    const ann = gateway.client();
+    const bob = gateway.client();
+    const nick = `ann${runs}`;
+    const next = `anna${runs}`;
     const host = hostIn(withText(await ann.does(...enter('ann'), `PRIVMSG ${room} :before`), ' 001 '));
     const other = await bob.does(...caps('userhost-in-names draft/event-playback'), ...enter('bob'));
     expect([host, hostIn(withText(other, ' 001 '))]).toEqual([
@@ -216,7 +224,8 @@ test('a person keeps one host name across nick changes, in all replies and in CH
 
 test('an IRC line of maximum length, with tags of maximum length, is relayed in full', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     await ann.does(...caps('message-tags'), ...enter('ann'));
     await bob.does(...caps('message-tags'), ...enter('bob'));
     const tags = '@+long='.padEnd(4095, 't');
@@ -254,7 +263,8 @@ test('MODE accepts modes that are already set, and applies known modes among unk
 
 test('in a moderated (+m) channel, a member can send a tagged reply, but no top-level message or notice', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     await ann.does(...enter('ann'), `MODE ${room} +m`);
     await bob.does(...caps('message-tags'), ...enter('bob'));
     await ann.does(`PRIVMSG ${room} :news`);
@@ -285,7 +295,8 @@ describe('an IRC login', () => {
   test('works with PASS in all its forms, with any nick, and in a cluster without anonymous users', () =>
     withGateway(async (gateway, enter) => {
       const sasl = await register(gateway, enter('bob'), 'open:sesame now');
-      const [bob, pass] = [`bob${runs}`, `PASS :bob${runs}:open:sesame now`];
+      const bob = `bob${runs}`;
+      const pass = `PASS :bob${runs}:open:sesame now`;
       await gateway.client().does(...enter('ann'));
       gateway.requestsAnonymous = true;
       for (const lines of [
@@ -331,12 +342,14 @@ describe('an IRC login', () => {
 
 test('a bot that logs in to IRC with its token gets the bot mode, which any client may also set', () =>
   withGateway(async (gateway, enter, room) => {
-    const [nick, secret] = [`ci${runs}`, 'abcdefghjkmnpqrstuvwxyz2'];
+    const nick = `ci${runs}`;
+    const secret = 'abcdefghjkmnpqrstuvwxyz2';
     await withAdmin(async (does) => {
       await does({ type: 'join', room: room.slice(1) });
       await does({ type: 'add-bot', nick, room: room.slice(1), renew: false, code: hashOfCode(secret) });
     });
-    const [ann, bot] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bot = gateway.client();
     expect(withText(await ann.does(...caps('message-tags echo-message'), ...enter('ann')), 'BOT=B')).toBeDefined();
     expect(commandsIn(await gateway.client().does(`PASS ${secret}`, ...enter('ci')))).toContain('464');
     await bot.does(`PASS synod_${secret}.way`, ...enter('ci'), `PRIVMSG ${room} :passed`);
@@ -355,7 +368,8 @@ test('a bot that logs in to IRC with its token gets the bot mode, which any clie
 
 test('LOCK queues a second client until UNLOCK, with notices in the room', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     await ann.does(...enter('ann'), `LOCK ${room} staging new release`);
     await bob.does(...enter('bob'), 'LOCK staging');
     await ann.gets(`NOTICE ${room} :bob${runs} waits for the lock staging, which ann${runs} holds`);

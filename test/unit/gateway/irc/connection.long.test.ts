@@ -5,7 +5,8 @@ import { register, runs, withGateway } from '../test-gateway';
 
 test('labeled posts, batches and other commands get their replies in order', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     await ann.does('CAP REQ :echo-message labeled-response batch', 'CAP END', ...enter('ann'));
     await bob.does(...enter('bob'));
     const said = Array.from({ length: 8 }, (_, number) => String(number));
@@ -46,7 +47,8 @@ test('the echo of a long labeled message is sent as a multiline batch that is ne
 
 test('the last messages that an IRC client sends before it disconnects are posted', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, script] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const script = gateway.client();
     await ann.does(...enter('ann'));
     script.send(...enter('script'), `PRIVMSG ${room} :the backup is done`);
     script.close(true);
@@ -60,7 +62,8 @@ test.each([
 ])('a shutdown finishes accepted posts, and after the restart an IRC client that %s', (_, answers, texts) =>
   withGateway(async (gateway, enter, room) => {
     const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     await bob.does(...login);
     await ann.does(...enter('ann'), `PRIVMSG ${room} :before`);
     await bob.gets('before');
@@ -83,7 +86,8 @@ test.each([
 test('a message that an IRC client missed during a shutdown is replayed, even if the client posted after it', () =>
   withGateway(async (gateway, enter, room) => {
     const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     await bob.does(...login);
     await ann.does(...enter('ann'));
     const closed = gateway.connections.close();
@@ -113,7 +117,9 @@ test.each([
   ['were read before a disconnect are not replayed', true, ['later']],
 ])('when an IRC client reconnects, only undelivered messages are replayed: those that %s', (_, isWritten, texts) =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob, again] = [gateway.client(), gateway.client(isWritten), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client(isWritten);
+    const again = gateway.client();
     bob.send(...enter('bob'));
     await bob.gets(' 366 ');
     ann.send(...enter('ann'), `PRIVMSG ${room} :stuck`);
@@ -130,7 +136,8 @@ test.each([
 
 test('an invalid line gets an error reply, and is not relayed', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     ann.send('CAP REQ setname', 'CAP END', ...enter('ann'));
     await ann.gets(' 366 ');
     const bad = [
@@ -155,7 +162,8 @@ test('an HTTP request cannot register as an IRC client by using an overlong URL'
 
 test('IRC colour codes are stripped from every text, so that the chat does not refuse it', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     ann.send(...enter('ann'));
     await ann.gets(' 366 ');
     bob.send(...enter('bob'));
@@ -170,7 +178,8 @@ test('IRC colour codes are stripped from every text, so that the chat does not r
 
 test('a direct message that arrives while its recipient is logging in is delivered', () =>
   withGateway(async (gateway, enter) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     bob.send(...(await register(gateway, enter('bob'))));
     await bob.gets(' 903 ');
     ann.send(...enter('ann'), `PRIVMSG bob${runs} :there you are`, 'LIST', 'PING done');
@@ -182,7 +191,8 @@ test('a direct message that arrives while its recipient is logging in is deliver
 
 test('a client that logs in later gets its rooms and the messages that it missed', () =>
   withGateway(async (gateway, enter, room) => {
-    const [ann, bob] = [gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
     const login = await register(gateway, enter('bob'));
     ann.send(...enter('ann'), `PRIVMSG ${room},bob${runs} :missed`, 'PING done');
     await ann.gets('PONG');
@@ -194,7 +204,8 @@ test('a client that logs in later gets its rooms and the messages that it missed
 
 test('other users cannot make the send queue of an IRC client that does not read grow without limit', () =>
   withGateway(async (gateway, enter) => {
-    const [ann, bob] = [gateway.client(), gateway.client(false)];
+    const ann = gateway.client();
+    const bob = gateway.client(false);
     bob.send('CAP REQ setname', 'CAP END', ...enter('bob'));
     await bob.gets(' 366 ');
     ann.send(...enter('ann'), ...Array(1000).fill('SETNAME '.padEnd(480, 'x')), 'PING done');
@@ -248,7 +259,9 @@ test('long IRC lists are sent in full, split over several replies', () =>
 test("confirmed messages are not replayed, even while the client's broken connection is still open", () =>
   withGateway(async (gateway, enter, room) => {
     const login = await register(gateway, enter('bob'));
-    const [ann, bob, again] = [gateway.client(), gateway.client(), gateway.client()];
+    const ann = gateway.client();
+    const bob = gateway.client();
+    const again = gateway.client();
     await bob.does(...login, 'CAP END', ...enter('bob'));
     await ann.does(...enter('ann'), `PRIVMSG ${room} :first`);
     await bob.gets('first');

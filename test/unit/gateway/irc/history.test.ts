@@ -16,7 +16,8 @@ test('CHATHISTORY takes ranges by message ID or time, and counts the limit from 
     const ids: string[] = [];
     for (let at = 0; at < 8; at += 1)
       ids.push(/msgid=[^; ]+/.exec(String(await ann.does(`PRIVMSG ${room} :${at}`)))![0]);
-    const [early, late] = ['timestamp=2000-01-01T00:00:00.000Z', 'timestamp=2200-01-01T00:00:00.000Z'];
+    const early = 'timestamp=2000-01-01T00:00:00.000Z';
+    const late = 'timestamp=2200-01-01T00:00:00.000Z';
     const selected = async (verb: string, ...params: unknown[]) => {
       const lines = await ann.does(`CHATHISTORY ${verb} ${room} ${params.join(' ')}`);
       return lines.flatMap((line) => / PRIVMSG \S+ :(.*)/.exec(line)?.[1] ?? []).join('');
@@ -38,7 +39,8 @@ test('CHATHISTORY takes ranges by message ID or time, and counts the limit from 
 test('CHATHISTORY TARGETS lists a group conversation only once', () =>
   withGateway(async (gateway, enter) => {
     for (const nick of ['bob', 'cy']) await gateway.client().does(...enter(nick));
-    const [ann, group] = [gateway.client(), `#bob${runs}+cy${runs}`];
+    const ann = gateway.client();
+    const group = `#bob${runs}+cy${runs}`;
     await ann.does(...enter('ann'), `JOIN ${group}`, `PRIVMSG ${group} :hello`);
     const lines = await ann.does('CHATHISTORY TARGETS timestamp=2000-01-01 timestamp=2200-01-01 9');
     expect(lines.filter((line) => line.includes(group))).toHaveLength(1);

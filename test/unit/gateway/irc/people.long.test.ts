@@ -11,7 +11,9 @@ test('the record of delivered messages follows a renamed room, and does not appl
   withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
       const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
-      const [bob, again, name] = [gateway.client(), gateway.client(), `new${runs}`];
+      const bob = gateway.client();
+      const again = gateway.client();
+      const name = `new${runs}`;
       const say = (where: string, text: string) => does({ type: 'say', room: where, text, kind: 'message' });
       await does({ type: 'join', room });
       await bob.does(...login);
@@ -32,7 +34,8 @@ test('the record of delivered messages follows a renamed room, and does not appl
 test('an IRC client follows a renamed room, cannot post to an archived one, and is kicked from a deleted one', () =>
   withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
-      const [bob, name] = [gateway.client(), `new${runs}`];
+      const bob = gateway.client();
+      const name = `new${runs}`;
       await does({ type: 'join', room });
       await bob.does(...enter('bob'));
       let from = bob.lines.length;
@@ -60,7 +63,9 @@ test('an IRC client follows a renamed room, cannot post to an archived one, and 
 test('a generated password works only with the current nick, and only until the person is removed', () =>
   withGateway((gateway, enter) =>
     withAdmin(async (does) => {
-      const [bob, before, after] = [gateway.client(), `bob${runs}`, `rob${runs}`];
+      const bob = gateway.client();
+      const before = `bob${runs}`;
+      const after = `rob${runs}`;
       const told = await bob.does(...enter('bob'), 'DEVICES password');
       const password = /(?:\w{4}-){6}\w{4}$/.exec(told.at(-1) ?? '')?.[0] ?? '';
       const outcome = async (name: string) => / 90[34] /.exec((await logIn(gateway, name, password)).lines.join())?.[0];
@@ -82,7 +87,9 @@ test('a generated password works only with the current nick, and only until the 
 test("a person's display name is their IRC real name, and SETNAME changes it", () =>
   withGateway(async (gateway, enter, room) => {
     const login = await register(gateway, enter('bob'));
-    const [ann, bob, name] = [gateway.client(), gateway.client(), `Bob Okafor ${runs}`];
+    const ann = gateway.client();
+    const bob = gateway.client();
+    const name = `Bob Okafor ${runs}`;
     await ann.does('CAP REQ :setname extended-join', 'CAP END', ...enter('ann'));
     await bob.does(...login, 'CAP END', ...enter('bob'));
     expect((await bob.does('SETNAME :a@b')).join()).toContain('FAIL SETNAME INVALID_REALNAME');
@@ -98,7 +105,8 @@ test("a person's display name is their IRC real name, and SETNAME changes it", (
 test('an IRC client that logs in after registration is told its display name, and later changes', () =>
   withGateway(async (gateway, enter) => {
     const login = await register(gateway, enter('bob'));
-    const [bob, late] = [gateway.client(), gateway.client()];
+    const bob = gateway.client();
+    const late = gateway.client();
     await bob.does(...login, 'CAP END', ...enter('bob'), `SETNAME :Bob Before ${runs}`);
     await late.does('CAP REQ setname', 'CAP END', ...enter('ann').slice(0, 2), ...login);
     await late.gets('SETNAME :Bob Before');
@@ -110,7 +118,8 @@ test("an anonymous user's real name is sent to a member who uses MONITOR on them
   withGateway((gateway, enter) =>
     withAdmin(async (does) => {
       const login = await register(gateway, enter('bob'));
-      const [ann, bob] = [gateway.client(), gateway.client()];
+      const ann = gateway.client();
+      const bob = gateway.client();
       await ann.does(...enter('ann').slice(0, 2));
       await bob.does(...login, 'CAP REQ :setname extended-monitor', 'CAP END', ...enter('bob'), `MONITOR + ann${runs}`);
       await ann.does('SETNAME :First');
@@ -127,7 +136,8 @@ test("an anonymous user's real name is sent to a member who uses MONITOR on them
 test('a room that reuses a name does not show who set the topic of the earlier room', () =>
   withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
-      const [ann, bob] = [gateway.client(), gateway.client()];
+      const ann = gateway.client();
+      const bob = gateway.client();
       await ann.does(...enter('ann'), `TOPIC ${room} :old`);
       expect((await ann.does(`TOPIC ${room}`, `PART ${room}`)).join()).toContain(' 333 ');
       await does({ type: 'join', room });

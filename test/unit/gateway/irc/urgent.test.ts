@@ -28,7 +28,9 @@ const shown = ({ lines }: Client) =>
 function withGroup(story: (scene: Scene) => Promise<void>) {
   return withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
-      const [bob, eve, group] = [gateway.client(), gateway.client(), `oncall${runs}`];
+      const bob = gateway.client();
+      const eve = gateway.client();
+      const group = `oncall${runs}`;
       await bob.does('CAP REQ :message-tags draft/event-playback batch', 'CAP END', ...enter('bob'));
       await eve.does(...enter('eve'));
       await does({ type: 'join', room });
@@ -57,11 +59,9 @@ test('a group mention sends each member an extra line that highlights them, unle
 test('a page is shown as one notice to its recipient only, and its acknowledgement as one notice to everybody in the room', () =>
   withGroup(async ({ bob, eve, room, group, say }) => {
     await say(`@${group} down`, { kind: 'urgent' });
-    const [message, quoted, winner] = [
-      `[urgent] @${group} down`,
-      `[re op: @${group} down]`,
-      `acknowledged by bob${runs}`,
-    ];
+    const message = `[urgent] @${group} down`;
+    const quoted = `[re op: @${group} down]`;
+    const winner = `acknowledged by bob${runs}`;
     const call = `bob${runs}: ${quoted} this is urgent; answer with /quote ACKNOWLEDGE ${room} 1`;
     expect([shown(bob), shown(eve)]).toEqual([[message, call], [message]]);
     await bob.does(`ACKNOWLEDGE ${room} 1`);

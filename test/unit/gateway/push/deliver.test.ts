@@ -46,7 +46,8 @@ describe('a push notification', () => {
     loopback = { resolve: async () => ['127.0.0.1'], isPublic: () => true, timeoutMs: 20_000, ca };
   });
   beforeEach(() => {
-    [posted, service.counts.connections] = [[], 0];
+    posted = [];
+    service.counts.connections = 0;
     respond = (answer) => answer.writeHead(201).end();
   });
   afterEach(() => until('all connections are closed', () => service.counts.open === 0));
@@ -71,7 +72,8 @@ describe('a push notification', () => {
     const [, signed = '', signature = '', k = ''] =
       /^vapid t=(.+)\.(.+), k=(.+)$/.exec(headers.authorization ?? '') ?? [];
     const point = Buffer.from(k, 'base64url');
-    const [x, y] = [point.toString('base64url', 1, 33), point.toString('base64url', 33)];
+    const x = point.toString('base64url', 1, 33);
+    const y = point.toString('base64url', 33);
     const key = createPublicKey({ key: { kty: 'EC', crv: 'P-256', x, y }, format: 'jwk' });
     const how = { key, dsaEncoding: 'ieee-p1363' } as const;
     expect([k, verify('sha256', Buffer.from(signed), how, Buffer.from(signature, 'base64url'))]).toEqual([

@@ -46,7 +46,9 @@ export class Phone {
   readonly keys = { p256dh: this.curve.generateKeys('base64url'), auth: randomBytes(16).toString('base64url') };
 
   decrypt(body: Buffer): string {
-    const [salt, sender, sealed] = [body.subarray(0, 16), body.subarray(21, 86), body.subarray(86)];
+    const salt = body.subarray(0, 16);
+    const sender = body.subarray(21, 86);
+    const sealed = body.subarray(86);
     const info = Buffer.concat([Buffer.from('WebPush: info\0'), this.curve.getPublicKey(), sender]);
     const auth = Buffer.from(this.keys.auth, 'base64url');
     const secret = Buffer.from(hkdfSync('sha256', this.curve.computeSecret(sender), auth, info, 32));

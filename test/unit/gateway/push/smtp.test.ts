@@ -66,7 +66,8 @@ test.each([
   'the SMTP reply "%d %s" to RCPT TO counts as a rejection of the gateway, not of the recipient',
   async (code, text) => {
     const { sink, smtp } = await connected({ withoutTls: true });
-    [sink.refusal, sink.refusalText] = [code, text];
+    sink.refusal = code;
+    sink.refusalText = text;
     expect(await smtp.send({ ...MAIL, thread: '' })).toEqual(gatewayRefusal(code));
   },
 );
@@ -78,7 +79,8 @@ test.each([
   [550, '5.7.54 SMTP; Unable to relay recipient in non-accepted domain'],
 ])('the SMTP reply "%d %s" counts as a rejection of the gateway only for an urgent mail', async (code, text) => {
   const { sink, smtp } = await connected({ withoutTls: true });
-  [sink.refusal, sink.refusalText] = [code, text];
+  sink.refusal = code;
+  sink.refusalText = text;
   expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code, 'deferred'));
   expect(await smtp.send({ ...MAIL, thread: '' })).not.toHaveProperty('isGatewayRefused');
 });
@@ -88,7 +90,8 @@ test.each(['554 5.7.1 Client host rejected', '550 relay not permitted'])(
   async (quoted) => {
     const text = `5.1.1 <bob@example.org>: Recipient address rejected: host mx.example.org said: ${quoted}`;
     const { sink, smtp } = await connected({ withoutTls: true });
-    [sink.refusal, sink.refusalText] = [550, text];
+    sink.refusal = 550;
+    sink.refusalText = text;
     expect(await smtp.send(MAIL)).toEqual({ result: 'refused', problem: expect.any(String) });
   },
 );

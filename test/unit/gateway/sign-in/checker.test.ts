@@ -14,7 +14,9 @@ import { runQuery } from '../../chat/queries';
 import { identityOf, issuer, RULES, vouching } from '../../chat/vouching';
 import { ALICE, audited, id, World } from '../../chat/world';
 
-const [GATEWAY, MINUTE_MS, DAY] = [id(0xd00), 60_000, 24 * 60];
+const GATEWAY = id(0xd00);
+const MINUTE_MS = 60_000;
+const DAY = 24 * 60;
 const sealer = new Sealer(new Uint8Array(32), { randomBytes });
 const FAULTS = ['none', 'down', 'wrong secret', 'timeout', 'gateway dies', 'gateway stalls'] as const;
 const KINDS = {
@@ -94,14 +96,16 @@ class Team extends World {
       return { result: expiresAt === undefined ? 'invalid' : expiresAt < this.timeMs ? 'expired' : 'revoked' };
     if (this.kind.rotates) this.tokens.delete(refreshToken);
     if (this.fault === 'timeout') return { result: 'lost' };
-    const [member, grant] = [Number(subject.slice(1)), this.issue(subject)];
+    const member = Number(subject.slice(1));
+    const grant = this.issue(subject);
     if (this.left.includes(member)) return { result: 'left', grant };
     return { result: 'confirmed', grant, groups: this.groupsOf(member) };
   }
 
   private issue(subject: string): Grant {
     this.issued += 1;
-    const [refreshToken, expiresAt] = [String(this.issued), this.timeMs + this.kind.minutes * MINUTE_MS];
+    const refreshToken = String(this.issued);
+    const expiresAt = this.timeMs + this.kind.minutes * MINUTE_MS;
     this.tokens.set(refreshToken, expiresAt);
     return { subject, refreshToken, expiresAt: this.kind.isStated ? expiresAt : undefined };
   }
@@ -111,7 +115,8 @@ describe.each(Object.entries(KINDS))('with this kind of identity provider: %s,',
   test.each([1, 2, 5])(
     'provider faults lock nobody out of a team of %i, but a disabled person is locked out within an hour',
     async (size) => {
-      const [team, random] = [new Team(size, kind), seededRandom(size)];
+      const team = new Team(size, kind);
+      const random = seededRandom(size);
       for (const fault of [...FAULTS, ...FAULTS]) {
         team.fault = fault;
         await team.run(randomInt(random, 1, 40), 3);
@@ -151,7 +156,8 @@ test.each([2, 5])(
 
 test('a person who was disabled during a provider outage is locked out after it', async () => {
   const team = new Team(3);
-  [team.fault, team.disabled] = ['down', [1]];
+  team.fault = 'down';
+  team.disabled = [1];
   await team.run(DAY, DAY);
   team.fault = 'none';
   await team.run(20);

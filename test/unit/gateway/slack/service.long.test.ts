@@ -43,7 +43,8 @@ async function sceneOf(
       http.handle,
       http.slack.onWebSocket,
     );
-  const [first, second] = [await listen(gateway), await listen(other)];
+  const first = await listen(gateway);
+  const second = await listen(other);
   const url = `http://127.0.0.1:${first.port}`;
   const atOther = (link: string) => link.replace(`:${first.port}`, `:${second.port}`);
   const addBot = async (nick: string, renew = false) =>
@@ -265,7 +266,8 @@ story(
   'conversations.history and conversations.replies filter messages by time, and return them in pages',
   async ({ call }) => {
     const post = async (text: string, more = {}) => (await call('chat.postMessage', { text, ...more })).ts;
-    const [a, b] = [await post('a'), await post('b')];
+    const a = await post('a');
+    const b = await post('b');
     const r1 = await post('r1', { thread_ts: a });
     const r2 = await post('r2', { thread_ts: r1 });
     const c = await post('c', { thread_ts: a, reply_broadcast: 1 });
@@ -416,7 +418,9 @@ story(
 story(
   "API calls beyond the concurrency limit are queued, and slow down the delivery of the bot's events",
   async ({ call, connect, say, gateway, token }) => {
-    const [bot, release, caller] = [await connect(), deferred(), gateway.http.callers.get(token, '')];
+    const bot = await connect();
+    const release = deferred();
+    const caller = gateway.http.callers.get(token, '');
     const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
     const pause = jest.spyOn(Lookup.prototype, 'pause');
     const calls = Array.from({ length: MAX_RUNNING_CALLS + 2 }, () => call('api.test'));
@@ -579,7 +583,8 @@ story(
 
 story("a bot's newest socket gets the events, and another takes over if it stalls or closes", async (scene) => {
   const { connect, say, atOther, gateway, consumers } = scene;
-  const [older, newer] = [await connect(), await connect(atOther)];
+  const older = await connect();
+  const newer = await connect(atOther);
   const confirm = async (bot: typeof older, text: string) => {
     await bot.gets(text);
     bot.ack();
@@ -694,7 +699,8 @@ story(
     jest.spyOn(Lookup.prototype, 'history').mockImplementation(function (this: Lookup, room, before, limit) {
       return history.call(this, room, before, Math.min(limit, 2));
     });
-    let [letters, cursor] = ['', ''];
+    let letters = '';
+    let cursor = '';
     do {
       const { messages, response_metadata } = await call('conversations.history', { oldest: 1, cursor });
       for (const { text } of messages.reverse()) letters += text;
@@ -826,7 +832,9 @@ story(
     const logger = new Proxy({}, { get: () => () => {} }) as Json;
     const clientOf = (secret = '') => new WebClient(secret, { slackApiUrl: `${url}/slack/api/`, logger }).usergroups;
     const full = (await admin.invite({ type: 'add-token', name: '', full: true })) as InvitedEvent;
-    const [bot, asAdmin, handle] = [clientOf(token), clientOf(full.token), `oncall${runs}`];
+    const bot = clientOf(token);
+    const asAdmin = clientOf(full.token);
+    const handle = `oncall${runs}`;
     const { id: usergroup = '' } = (await asAdmin.create({ name: 'On call', handle })).usergroup ?? {};
     await expect(bot.users.update({ usergroup, users: user })).rejects.toThrow('restricted_action');
     await does({ type: 'set-group-managers', group: handle, nicks: [nick] });

@@ -172,7 +172,8 @@ test('an arbitrary JSON payload yields cards that the servers accept, and a text
   const objectOf = (names: string, more = {}) =>
     fc.record({ ...Object.fromEntries(names.split(' ').map((name) => [name, leaf])), ...more }, { requiredKeys: [] });
   const listOf = (item: fc.Arbitrary<unknown>) => fc.oneof(fc.array(item, { maxLength: 3 }), leaf);
-  const [fields, links] = [listOf(objectOf('name title value text')), listOf(objectOf('label text url'))];
+  const fields = listOf(objectOf('name title value text'));
+  const links = listOf(objectOf('label text url'));
   const type = fc.constantFrom('header', 'section', 'context', 'actions', 'image');
   const blocks = listOf(objectOf('text accessory', { type, fields, elements: links }));
   const payload = objectOf('title message text type ruleName ruleUrl allowed_mentions', {

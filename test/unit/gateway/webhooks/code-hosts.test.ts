@@ -191,7 +191,8 @@ test("text in a code host's webhook event cannot inject mentions, links or forma
     'blocks' in block ? block.blocks.flatMap(spansOf) : block.type === 'text' ? block.spans : [];
   fc.assert(
     fc.property(requests, fc.integer({ min: 64, max: 120 }), (request, textBytes) => {
-      const [text = '', cut = ''] = [read(request), read(request, textBytes)];
+      const text = read(request) ?? '';
+      const cut = read(request, textBytes) ?? '';
       for (const one of [text, cut]) assert.deepEqual(findMentions(one, () => 1).mentions, []);
       expect(refuseText(cut, { textBytes })).toBeUndefined();
       expect(text.split('\n').length).toBeLessThanOrEqual(4);

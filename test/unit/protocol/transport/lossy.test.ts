@@ -46,7 +46,9 @@ describe('the lossy transport', () => {
 
   it('behaves identically for the same seed', async () => {
     const policy = { loss: 0.1, reorder: 0.1, late: 3 };
-    const [once, again, other] = [await hearing(policy, 1), await hearing(policy, 1), await hearing(policy, 2)];
+    const once = await hearing(policy, 1);
+    const again = await hearing(policy, 1);
+    const other = await hearing(policy, 2);
     expect(again).toEqual(once);
     expect(other).not.toEqual(once);
   });

@@ -67,7 +67,8 @@ const answers = (sendRequest: () => Promise<string>, host: string) =>
   until(host, async () => (await sendRequest()) === host);
 
 onLinux('a subscriber follows a name to its new address once the connection is lost', async () => {
-  const [first, second] = [create(), create()];
+  const first = create();
+  const second = create();
   const publishers = [await first.bindPublisher(at('127.0.0.1')), await second.bindPublisher(at('127.0.0.2'))];
   let heard = '';
   const hears = (number: string) =>

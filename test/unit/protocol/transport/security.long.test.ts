@@ -138,7 +138,9 @@ describe.each(KINDS)('a listening socket of the type %s, whose list of keys has 
     const stop = await PORTS[kind](create(member));
     const leaver = new TestSecurity(() => port);
     port.admitted.add(leaver.publicKey);
-    const [staying, leaving, coming]: [string[], string[], string[]] = [[], [], []];
+    const staying: string[] = [];
+    const leaving: string[] = [];
+    const coming: string[] = [];
     const requestAgain = connect(kind, create(member), staying);
     const requestInVain = connect(kind, create(leaver), leaving);
     await until('both hear', () => staying.length > 0 && leaving.length > 0);

@@ -28,7 +28,8 @@ test("every balancer is told the server's total client count as soon as it chang
 });
 
 test('when one balancer restarts or loses a client, the server keeps the clients of other balancers', () => {
-  const [restarted, left] = [withTwo(), withTwo()];
+  const restarted = withTwo();
+  const left = withTwo();
   restarted.beat(0, 'second');
   left.core.onBalancer({ type: 'gone', assignment: 7, hasLeft: true }, 1);
   expect([restarted.assigned(), left.assigned()]).toEqual([[1], [0]]);

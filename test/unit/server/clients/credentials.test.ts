@@ -18,7 +18,12 @@ import { subscribing, VAPID } from '../../chat/subscribing';
 import { searchRequest } from '../../store/search/in-memory';
 import { ServerHarness, UNLIMITED_QUERIES } from '../harness';
 
-const [LAPTOP, TABLET, PHONE, TOKEN, LATER, GATEWAY] = [1, 2, 3, 4, 5, 9];
+const LAPTOP = 1;
+const TABLET = 2;
+const PHONE = 3;
+const TOKEN = 4;
+const LATER = 5;
+const GATEWAY = 9;
 const room = '@ann';
 
 /** The admin Ann, who has used her laptop to add a tablet and a phone, and has read the resulting security notices. */
@@ -48,7 +53,8 @@ class Ann {
 
   /** Uses the credential `maker` to create the credential `added`, and opens a session with the new one. */
   adds(maker: number, added: number, kind: 'device' | 'token' | 'full token' = 'device'): this {
-    const [secret, full] = [`secret ${added}`, kind === 'full token'];
+    const secret = `secret ${added}`;
+    const full = kind === 'full token';
     const code = hashOfCode(secret);
     this.does(maker, kind === 'device' ? { type: 'invite', code } : { type: 'add-token', name: '', code, full });
     this.server.assign(added);

@@ -8,7 +8,10 @@ import { person, personKey } from '../../../support/people';
 import { code } from '../../chat/world';
 import { ServerHarness } from '../harness';
 
-const [ANN, BOB, NEW, GATEWAY] = [1, 2, 3, 9];
+const ANN = 1;
+const BOB = 2;
+const NEW = 3;
+const GATEWAY = 9;
 const PNG = '\x89PNG\r\n';
 const room = 'staff';
 

@@ -17,7 +17,10 @@ import { personKey } from '../../../support/people';
 import { code, id, World } from '../../chat/world';
 import { ServerHarness, say, UNLIMITED_QUERIES } from '../harness';
 
-const [ANN, BOB, CAT, OTHER_DEVICE] = [1, 2, 3, 4];
+const ANN = 1;
+const BOB = 2;
+const CAT = 3;
+const OTHER_DEVICE = 4;
 const HOUR_MS = 3_600_000;
 
 /** A server on which the admin Ann and the members Bob and Cat are all in the lobby and in the private room #staff. */

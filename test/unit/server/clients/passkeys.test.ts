@@ -11,7 +11,8 @@ import { openRequest, person } from '../../../support/people';
 import { ServerHarness } from '../harness';
 
 const NOW = 1_700_000_000_000;
-const [PASSKEY, DEVICE] = [9, 2];
+const PASSKEY = 9;
+const DEVICE = 2;
 const { key } = person(DEVICE);
 const proof = (how?: Parameters<typeof passkeyProof>[3]) => passkeyProof(PASSKEY, key, NOW, how);
 

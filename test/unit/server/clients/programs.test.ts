@@ -6,7 +6,8 @@ import { hashOfCode } from '../../../../src/protocol/wire/proof';
 import { searchRequest } from '../../store/search/in-memory';
 import { ServerHarness, say } from '../harness';
 
-const [ANN, PROGRAM] = [1, 2];
+const ANN = 1;
+const PROGRAM = 2;
 
 /**
  * Ann is in the rooms #lobby and #garden. Her bot or webhook is only in #lobby. It watches Ann's presence, and has requested all

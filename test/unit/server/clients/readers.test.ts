@@ -8,7 +8,8 @@ import { personKey } from '../../../support/people';
 import { searchRequest } from '../../store/search/in-memory';
 import { ServerHarness, say } from '../harness';
 
-const [ALICE, BOB] = [1, 2];
+const ALICE = 1;
+const BOB = 2;
 const room = 'lobby';
 const PRIVATE: Command = { type: 'set-room-option', room, option: 'invite-only', on: true };
 const KICK: Command = { type: 'kick', room, who: 'bob', text: '' };

@@ -5,7 +5,9 @@ import { MAX_COUNTED, withCounts } from '../../../../src/chat/values/sidebar-row
 import type { SidebarRequest } from '../../../../src/protocol/wire/client';
 import { ServerHarness, say } from '../harness';
 
-const [ALICE, BOB, CLEO] = [1, 2, 3];
+const ALICE = 1;
+const BOB = 2;
+const CLEO = 3;
 const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 const reply = (target: number) => ({ ...say('reply'), target }) as Command;
 

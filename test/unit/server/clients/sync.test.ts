@@ -14,7 +14,9 @@ import { personKey, salt } from '../../../support/people';
 import { code } from '../../chat/world';
 import { ServerHarness, say } from '../harness';
 
-const [ANN, BOB, CAT] = [1, 2, 3];
+const ANN = 1;
+const BOB = 2;
+const CAT = 3;
 const NAMES = queryOf('names', { room: 'lobby' });
 const profileOf = (nick: string) => queryOf('profile', { nick });
 const away = (text: string): Command => ({ type: 'away', text });
@@ -98,7 +100,8 @@ const spyOnAnswers = (what: QueryCall['what']) =>
   jest.spyOn(QUERIES.get(what) as { answer(...args: never[]): unknown }, 'answer');
 
 test('the list of people with paused notifications is computed once for all subscribers, and is updated when a pause expires', () => {
-  const [scene, call] = [new Scene(), queryOf('paused')];
+  const scene = new Scene();
+  const call = queryOf('paused');
   const subscribers = [ANN, CAT].map((who) => new Subscriber(scene, who, call));
   scene.does(BOB, { type: 'pause', minutes: 1 });
   expect(subscribers.map((one) => one.rows(call)?.length)).toEqual([1, 1]);
@@ -108,7 +111,8 @@ test('the list of people with paused notifications is computed once for all subs
 });
 
 test("an urgent direct message appears in the recipient's subscription with the next batch, and disappears when the recipient replies", () => {
-  const [scene, call] = [new Scene(), queryOf('urgent-messages')];
+  const scene = new Scene();
+  const call = queryOf('urgent-messages');
   const bob = new Subscriber(scene, BOB, call);
   scene.does(ANN, { type: 'say', room: '@bob', text: 'wake up', kind: 'urgent' });
   expect(bob.rows(call)).toEqual([{ room: '@ann', index: 1, state: 'waiting' }]);
@@ -200,7 +204,8 @@ test.each(['connected', 'asleep'])(
       queryOf('threads'),
       queryOf('levels'),
     ];
-    const [cat, bob] = [new Subscriber(scene, CAT, ...calls), new Subscriber(scene, BOB, ...calls)];
+    const cat = new Subscriber(scene, CAT, ...calls);
+    const bob = new Subscriber(scene, BOB, ...calls);
     const counts = () => calls.map((call) => bob.rows(call)?.length);
     expect(counts()).toEqual([3, 1, 1, 1, 1, 1]);
     if (state === 'asleep') bob.sleep(() => scene.does(ANN, KICK_BOB));

@@ -65,7 +65,8 @@ const step = fc.record({
 test('a server with delayed disk writes produces the same snapshots as a fast one, while retention deletes messages', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), async (steps) => {
-      const [prompt, late] = [new Server(), new Server()];
+      const prompt = new Server();
+      const late = new Server();
       for (const { room, messages, tasks } of steps) {
         for (const server of [prompt, late]) {
           for (let index = 0; index < messages; index += 1) server.post(say('x'.repeat(100), ROOMS[room]));
@@ -87,7 +88,8 @@ test('a server with delayed disk writes produces the same snapshots as a fast on
 });
 
 test('a server pauses snapshots while a segment is damaged, and then writes the same ones as a healthy server', async () => {
-  const [whole, damaged] = [new Server(), new Server()];
+  const whole = new Server();
+  const damaged = new Server();
   const { context, requested, reading } = damageSegments(damaged);
   const talk = async (times: number) => {
     for (let time = 0; time < times; time += 1) {

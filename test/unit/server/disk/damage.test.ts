@@ -53,7 +53,8 @@ test.each([0, 1])(
       await server.work();
       const page = server.toldTo(2, 'page').at(-1);
       expect(page?.through).toBeGreaterThan(after);
-      [after, isLive] = [page?.through ?? 0, page?.live ?? false];
+      after = page?.through ?? 0;
+      isLive = page?.live ?? false;
     }
     expect(server.effects.filter(({ type }) => type === 'damaged' || type === 'stop')).toEqual([]);
   },

@@ -15,7 +15,8 @@ test.each([
   ['stays while no deleted text is on disk', false, '7 1000\n'],
   ["is withdrawn when a peer's files bring deleted text back", true, undefined],
 ])('the marker file of a finished erasure %s', async (_, hasUnerased, expected) => {
-  const [storage, erased] = [memoryStorage(), '7 1000\n'];
+  const storage = memoryStorage();
+  const erased = '7 1000\n';
   await storage.writeNote('erased', erased);
   const effects: ServerEffect[] = [];
   const send = (effect: ServerEffect) => effects.push(effect);

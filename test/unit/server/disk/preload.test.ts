@@ -12,7 +12,8 @@ test('the indexes of history segments are preloaded, and a damaged one is report
   const { history: written, store } = filled(events, { every: 1, late: 0 });
   const history = new History(written.segments, written.position);
   const damaged = history.segments[1]?.name ?? '';
-  const [effects, reported]: [ServerEffect[], string[]] = [[], []];
+  const effects: ServerEffect[] = [];
+  const reported: string[] = [];
   const limits = { readings: 1, readingsAtOnce: 1 };
   const files = new FileWork(
     (effect) => effects.push(effect),

@@ -25,7 +25,8 @@ async function hasDeletedText(cluster: VirtualCluster, server: number): Promise<
  * @returns the cluster, and copies of the follower's data folder taken after each change during the repair
  */
 async function repaired() {
-  let [own, isCutOff] = [0, false];
+  let own = 0;
+  let isCutOff = false;
   const cluster = await VirtualCluster.start({
     limits: { snapshotBytes: 4000, transferChunkBytes: 1000, erasePauseMs: 3000 },
     loses: (_, to, { type }) => isCutOff && to === own && (type === 'FileChunk' || type === 'LatestSnapshot'),

@@ -55,7 +55,8 @@ test('a chunk request that arrives while another chunk is being read is answered
 });
 
 test("sending files to peers takes at most the configured share of a server's time", async () => {
-  const [readMs, restoreShare] = [10, 0.5];
+  const readMs = 10;
+  const restoreShare = 0.5;
   const { server, sendRequest, answered } = await setUp({ restoreShare });
   const beganMs = server.nowMs;
   let chunks = 0;

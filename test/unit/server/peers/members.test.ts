@@ -16,7 +16,9 @@ const NEXT_VERSION = OLDEST_VERSION + 1;
 
 /** Mocks server 1 as the leader of a cluster of servers 1, 2 and 3. */
 function leader(version: number, generation?: number) {
-  const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
+  const propose = jest.fn();
+  const issueTicket = jest.fn();
+  const send = jest.fn();
   const context = {
     options: { generation, maxVersion: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
     chat: { logId: 'a', cluster: { version }, isEnabled: (one: number) => version >= one },

@@ -18,7 +18,9 @@ const LIMITS = { snapshotRounds: 4 };
 async function restore(cluster: VirtualCluster, ids: readonly number[], messages = 5): Promise<void> {
   for (const id of ids) {
     const rounds = roundsOf(messages);
-    const [{ chat, runs }, files, history] = [played(rounds), memoryStorage(), new History([], 0)];
+    const { chat, runs } = played(rounds);
+    const files = memoryStorage();
+    const history = new History([], 0);
     history.append(runs);
     const segments = [(await finish(writeSegment(history.takeSegment() as Events), files)).info];
     const file = await keepSnapshot(files, chat, segments, rounds.length);

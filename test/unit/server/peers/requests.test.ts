@@ -62,7 +62,9 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
     });
   }
   const log = createLogger('test', 'warn', (line) => logged.push(line));
-  const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
+  const storage = memoryStorage();
+  const transport = network.transport();
+  const random = seededRandom(1);
   const configured = { ...config, limits };
   server = await runServer({
     config: configured,
@@ -102,7 +104,9 @@ test('a server logs the peers that it has not reached ten seconds after its star
     return () => {};
   };
   const machine = { ...thisMachine, timers: { ...thisMachine.timers, after } };
-  const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
+  const storage = memoryStorage();
+  const transport = network.transport();
+  const random = seededRandom(1);
   const log = createLogger('test', 'warn', (line) => logged.push(line));
   server = await runServer({ config, id: 1, storage, index: memoryIndex(), transport, machine, random, log });
   // The network in memory connects within a few turns of the event loop.
@@ -117,7 +121,9 @@ test('a vote from a server that assumes a different cluster size is dropped and 
   const network = new MemoryNetwork();
   const publisher = await network.transport().bindPublisher('tcp://p:2');
   const logged: string[] = [];
-  const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
+  const storage = memoryStorage();
+  const transport = network.transport();
+  const random = seededRandom(1);
   const log = createLogger('test', 'warn', (line) => logged.push(line));
   server = await runServer({
     config,
@@ -130,7 +136,8 @@ test('a vote from a server that assumes a different cluster size is dropped and 
     log,
   });
   const vote = (members: number) => {
-    const [ballot, vector] = [{ counter: 1, server: 2 }, new Array<number>(members).fill(1)];
+    const ballot = { counter: 1, server: 2 };
+    const vector = new Array<number>(members).fill(1);
     const message = { type: 'Accepted', ballot, rounds: [], vector, votes: 0 } as const;
     publisher.publish(codec.encodePeer({ from: 2, logId: '', requestId: 0, wallMs: 0, message }));
   };
@@ -157,7 +164,9 @@ async function alone() {
   const network = new MemoryNetwork();
   const logged: string[] = [];
   const log = createLogger('test', 'warn', (line) => logged.push(line));
-  const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
+  const storage = memoryStorage();
+  const transport = network.transport();
+  const random = seededRandom(1);
   server = await runServer({
     config,
     id: 1,

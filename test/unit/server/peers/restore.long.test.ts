@@ -235,7 +235,8 @@ test("a restoring server takes only a share of its peers' time, and they keep se
 });
 
 test('a server that is slow to remove old files does not remove the files that it fetches in the meantime', async () => {
-  let [slow, away] = [0, 0];
+  let slow = 0;
+  let away = 0;
   const { cluster, server } = await started({
     loses: (from, to) => from === away || to === away,
     taskMs: (id, task) => (id === slow && task.call === 'removeOthers' ? 400 : 0),
@@ -278,7 +279,10 @@ test("a server that restarts with a missing file which its peers have since dele
 });
 
 test('a read that waits for a file ends if the server installs a snapshot without that file', async () => {
-  let [reader, away, failures, damaged] = [0, 0, 0, ''];
+  let reader = 0;
+  let away = 0;
+  let failures = 0;
+  let damaged = '';
   const { cluster, server } = await started({
     loses: (from, to) => from === away || to === away,
     taskMs: (id, task) => {
@@ -352,7 +356,8 @@ test("a server writes no snapshot while it waits for a damaged file, and ends up
   await cluster.pass(60_000);
   await cluster.say(server, 1, 4 * MESSAGES + 3, MESSAGES);
   await cluster.pass(60_000);
-  const [ownFiles, others] = [await filesOf(cluster.disk(own)), await filesOf(cluster.disk(server))];
+  const ownFiles = await filesOf(cluster.disk(own));
+  const others = await filesOf(cluster.disk(server));
   expect([...ownFiles.keys()]).toEqual([...others.keys()]);
 });
 
@@ -425,7 +430,8 @@ test('all servers end up with the same files, even if one restarts repeatedly an
 });
 
 test('a restoring server serves a segment to peers that have lost their copies', async () => {
-  let [server, withheld] = [0, ''];
+  let server = 0;
+  let withheld = '';
   const loses: VirtualOptions['loses'] = (_, to, message) =>
     message.type === 'FileChunk' && message.name === withheld && to !== server;
   const cluster = await VirtualCluster.start({ limits: LIMITS, loses });

@@ -99,7 +99,8 @@ test('a damaged history segment is not declared lost while an unresponsive peer 
       through: after + 2,
     };
   };
-  const [needed, replaced] = [segmentAt(0), segmentAt(2)];
+  const needed = segmentAt(0);
+  const replaced = segmentAt(2);
   const files = memoryStorage();
   const head = { round: 9, position: chat.position, size: 0, segments: [needed] };
   const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
@@ -162,7 +163,8 @@ test.each([
   ['before its first chunk', 0],
   ['after its last chunk', 1],
 ])('a repair does not store a segment that an erasure has removed %s', async (_, lookupsInUse) => {
-  const [files, own] = [memoryStorage(), memoryStorage()];
+  const files = memoryStorage();
+  const own = memoryStorage();
   const file = await files.keep('history', 0, [Buffer.from('deleted text')]);
   const answers = new Array<KeptFile>(lookupsInUse).fill(file);
   const find = () => answers.shift();
@@ -207,7 +209,8 @@ test("file cleanup is suspended while a segment's directory is rebuilt, because 
 
 test('a fetched segment that is lost again before its snapshot is installed is fetched again', async () => {
   const { chat } = played(roundsOf(9));
-  const [files, own] = [memoryStorage(), memoryStorage()];
+  const files = memoryStorage();
+  const own = memoryStorage();
   const first = { ...(await files.keep('history', 0, [Buffer.from('first')])), after: 0, through: 2 };
   const slow = { ...(await files.keep('history', 2, [Buffer.from('slow')])), after: 2, through: 4 };
   const head = { round: 9, position: chat.position, size: 0, segments: [first, slow] };
@@ -229,7 +232,8 @@ test('if the peers switch to a newer snapshot during a fetch, the segments that 
   const segment = { ...(await files.keep('history', 0, [Buffer.from('events')])), after: 0, through: chat.position };
   const head = { round: 9, position: chat.position, segments: [segment] };
   const keep = (size: number) => files.keep('snapshots', 9, snapshotChunks({ ...head, size }, chat.beginSnapshot()));
-  const [file, later] = [await keep(1), await keep(2)];
+  const file = await keep(1);
+  const later = await keep(2);
   const checked: string[] = [];
   const onComplete = (name: string) => {
     checked.push(name);

@@ -1,9 +1,7 @@
 import { AgreementTimer, TIMED_ROUNDS } from '../../../../src/server/reports/agreement-timer';
 
-const [FIRST, NEXT] = [
-  { counter: 1, server: 2 },
-  { counter: 2, server: 3 },
-];
+const FIRST = { counter: 1, server: 2 };
+const NEXT = { counter: 2, server: 3 };
 const accept = (round: number, ballot = FIRST) =>
   ({ type: 'Accept', round, ballot, committed: 0, value: new Uint8Array() }) as const;
 

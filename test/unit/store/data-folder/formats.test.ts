@@ -66,7 +66,8 @@ test('the fixtures include a data folder in the current format', async () => {
 });
 
 test.each(formats)('a data folder in format %s loads with its log and snapshot intact', async (format) => {
-  const [copy, rounds] = [path.join(folder, format), logOf(Number(format))];
+  const copy = path.join(folder, format);
+  const rounds = logOf(Number(format));
   cpSync(path.join(KEPT, format), copy, { recursive: true });
   const storage = await openStorage(copy, IDENTITY);
   const { log, snapshot, missing } = await loadStored(storage);

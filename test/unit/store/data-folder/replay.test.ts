@@ -39,7 +39,8 @@ function replayedFrom(lostAtFirst: number, later: readonly (Entry | typeof LOST)
       ? { round, ballot: BALLOT, value: encodeBatch({ time, monotonicTime: time }, [encodeEntry(entry)]) }
       : [];
   });
-  const [chat, history] = [new ChatMachine(), new History([], 0)];
+  const chat = new ChatMachine();
+  const history = new History([], 0);
   const append = jest.spyOn(history, 'append');
   const result = replay(chat, history, 0, values.slice(lostAtFirst), id);
   const events = eventsOf(append.mock.calls.flatMap(([runs]) => runs)).filter(({ kind }) => kind !== 'join');
@@ -54,7 +55,8 @@ test("a session's later posts are still applied after its lost post, and the rep
 });
 
 test('after a lost round, a post that was logged out of order and then resent is applied once, in order', () => {
-  const [third, fourth] = [send(1, 4, say('third')), send(1, 5, say('fourth'))];
+  const third = send(1, 4, say('third'));
+  const fourth = send(1, 5, say('fourth'));
   expect(replayed(LOST, fourth, third, fourth)).toMatchObject({
     events: ['message first', 'message third', 'message fourth'],
     ...{ lostCommands: 1, unapplied: [] },

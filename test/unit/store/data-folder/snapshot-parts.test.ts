@@ -37,7 +37,8 @@ function newStore(partBytes: number) {
 function crowd(people: number) {
   const world = new World(FIRST_LIMITS);
   const sessions = Array.from({ length: people }, (_, at) => {
-    const [session, room] = [id(at + 1), `room${at}`];
+    const session = id(at + 1);
+    const room = `room${at}`;
     world.open(session, `person${at}`);
     world.does(session, { type: 'join', room }, say(room, 'hello'), { type: 'read', room, index: 1 });
     return session;

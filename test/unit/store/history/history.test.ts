@@ -115,7 +115,8 @@ test('events stay readable while they wait to be written, and segments must be s
   const second = history.takeSegment() as Events;
   history.append(runsFrom(events.slice(20)));
   expect(page()).toEqual(events);
-  const [one, other] = [store.run(writeSegment(first)), store.run(writeSegment(second))];
+  const one = store.run(writeSegment(first));
+  const other = store.run(writeSegment(second));
   expect(() => history.onKept(other)).toThrow('must be stored in order');
   history.onKept(one);
   expect(page()).toEqual(events);

@@ -13,7 +13,8 @@ import { ALICE, verdicts, World } from '../../chat/world';
 import { Store } from './store';
 
 function withMessage() {
-  const [world, store] = [World.withTwo(), new Store()];
+  const world = World.withTwo();
+  const store = new Store();
   const history = new History([], world.state.position);
   const keep = (applied: ReturnType<World['apply']>) => {
     history.onApplied({ runs: applied.events.map(runOf), erasure: applied.erasure });
@@ -21,7 +22,8 @@ function withMessage() {
     if (events) history.onKept(store.run(writeSegment(events)));
   };
   keep(world.say(ALICE, 'lobby', 'first'));
-  const [first, author] = [world.state.position, world.state.people.get(keyFor(ALICE))?.number ?? 0];
+  const first = world.state.position;
+  const author = world.state.people.get(keyFor(ALICE))?.number ?? 0;
   const edit = (text: string, index = 1, position = first) =>
     ({
       type: 'resolved',

@@ -228,7 +228,8 @@ test('a history read that skips long superseded edits loses no message, latest t
       const room = new Room().say(1);
       const latest = new Map<number, string>();
       for (const [messages, at, length, marked] of all) {
-        const [target, text] = [1 + (at % room.say(messages).messages), `edit ${room.events.length}`];
+        const target = 1 + (at % room.say(messages).messages);
+        const text = `edit ${room.events.length}`;
         room.add({ kind: 'edit', target, text: text.padEnd(length) }).mark(1 + (marked % room.messages));
         latest.set(target, text);
       }

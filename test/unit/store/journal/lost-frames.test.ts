@@ -183,7 +183,8 @@ test.each([
   ['it is completed', 'sync', false],
   ['it is mended', 'sync', true],
 ])('a file from a peer that is removed while %s is not recreated', async (_, heldCall, isDamaged) => {
-  const [files, other] = [new VirtualFiles(), memoryStorage()];
+  const files = new VirtualFiles();
+  const other = memoryStorage();
   const file = await other.keep('history', 0, [Buffer.from('deleted text')]);
   let removal: Promise<void> | undefined;
   const storage: Storage = memoryStorage(

@@ -31,7 +31,8 @@ test('the index worker exits when idle or after a large build, and its successor
   expect(delaysMs).toEqual([30_000, 30_000, 0]);
   rest?.();
   expect(terminate).toHaveBeenCalledTimes(1);
-  const [first, second] = [index.run({ type: 'look' }), index.run({ type: 'look' })];
+  const first = index.run({ type: 'look' });
+  const second = index.run({ type: 'look' });
   expect((await first).progress).toEqual(PROGRESS);
   expect((await second).failure).toBeUndefined();
   await add(1, false);

@@ -186,7 +186,8 @@ test('a typed /delete-room deletes messages only when it is entered again', asyn
 });
 
 test('input lines are still posted to a renamed room, even if another room takes its old name', async () => {
-  const [model, input] = [new ModelTransport(), new PassThrough()];
+  const model = new ModelTransport();
+  const input = new PassThrough();
   const ended = run(input, { room: 'old' }, model);
   input.write('one\n/rename new\n');
   await until(() => model.cluster.events.some(({ kind }) => kind === 'renamed'));
@@ -381,7 +382,8 @@ test.each([0, 2])(
 );
 
 test('a post does not time out while a slow reader holds up its confirmation', async () => {
-  const [model, output] = [new ModelTransport(), new PassThrough({ highWaterMark: 1 })];
+  const model = new ModelTransport();
+  const output = new PassThrough({ highWaterMark: 1 });
   model.commits = false;
   const running = run('one\n', { output }, model);
   await settle();

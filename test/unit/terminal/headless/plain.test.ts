@@ -208,7 +208,8 @@ describe('in --plain output, an ignored person', () => {
   test('is left out of search results and their count', () => {
     const { show } = plainFormat(TIME);
     show(ignoring('bob'), 'alice');
-    const [rubbish, sense] = [message({ text: 'x rubbish' }), message({ nick: 'zoe', text: 'x' })];
+    const rubbish = message({ text: 'x rubbish' });
+    const sense = message({ nick: 'zoe', text: 'x' });
     const found = (found: readonly MessageEvent[], before = 0) =>
       show(
         {

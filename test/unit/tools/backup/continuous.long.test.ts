@@ -133,7 +133,8 @@ test.each([
 test('a backup run writes only new data, nothing for an idle chat, and every restore point is readable', async () => {
   const folder = newFolder();
   await settled(folder);
-  const [earlier, atMs] = [[...posted], (await pointsIn(folder)).all.at(-1)?.timeMs];
+  const earlier = [...posted];
+  const atMs = (await pointsIn(folder)).all.at(-1)?.timeMs;
   expect((await backUp(folder)).written).toEqual([]);
   const first = firstSegmentIn(folder);
   await post(1);
@@ -152,7 +153,8 @@ test('a backup run fetches the log only from the last piece of the newest restor
   for (let runs = 0; runs < 8; runs += 1) {
     client.post(say('lobby', posted[posted.push(`short ${runs}`) - 1] as string));
     await post(0);
-    let [first, lowest] = [0, Infinity];
+    let first = 0;
+    let lowest = Infinity;
     const change = (answer: PeerEnvelope) => {
       if (answer.message.type === 'LatestSnapshot') first = answer.message.round;
       if (answer.message.type === 'Values') lowest = Math.min(lowest, answer.message.from);
@@ -185,7 +187,8 @@ test('a backup run that is killed between two writes leaves the previous restore
 });
 
 test('a copy of a backup is readable even if a backup run happened while its folders were being copied', async () => {
-  const [folder, before] = [newFolder(), newFolder()];
+  const folder = newFolder();
+  const before = newFolder();
   await backUp(folder);
   cpSync(folder, before, { recursive: true });
   const earlier = [...posted];
@@ -280,7 +283,8 @@ test.each(['history', 'snapshots', 'rounds'])(
 );
 
 test('if a history block is damaged on all servers, the backup lacks only its messages, and only until a server has it intact again', async () => {
-  const [folder, other] = [newFolder(), newFolder()];
+  const folder = newFolder();
+  const other = newFolder();
   await settled(other);
   const lost = firstSegmentIn(other);
   const flip = (answer: PeerEnvelope) => {

@@ -100,7 +100,8 @@ test('an incremental backup fetches only new or damaged history segments, and de
 });
 
 test('a copy of a full backup is readable even if a backup run happened while its entries were being copied', async () => {
-  const [folder, before] = [newFolder(), newFolder()];
+  const folder = newFolder();
+  const before = newFolder();
   await copy(folder);
   cpSync(folder, before, { recursive: true });
   const earlier = [...posted];

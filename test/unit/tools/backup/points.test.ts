@@ -2,7 +2,9 @@ import fc from 'fast-check';
 import { piecesOf } from '../../../../src/tools/backup/continuous';
 import { expiredOf, type Point } from '../../../../src/tools/backup/points';
 
-const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+const MINUTE_MS = 60_000;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 86_400_000;
 
 const newestAt = (points: readonly Point[], ms: number) => points.findLast(({ timeMs }) => timeMs <= ms);
 

@@ -64,7 +64,8 @@ test('a chat that is started from an import does not count as restored from a ba
 });
 
 test('a restored data folder passes verification, and has the people and rooms but no state of the old servers', async () => {
-  const [world, folder] = [talked(), newFolder()];
+  const world = talked();
+  const folder = newFolder();
   const backup = await backupOf(world);
   await restore(backup, folder);
   const storage = await openStorage(folder, identityOf(4));
@@ -166,7 +167,8 @@ test('a restore ends all lock claims, but a leased lock stays blocked until its 
 
 test("after a restore, lock fencing tokens continue above the operator's number, whatever the clock says", async () => {
   const backup = await backupOf(talked());
-  const [plain, raised] = [await restore(backup), await restore(backup, newFolder(), 4, 5e12)];
+  const plain = await restore(backup);
+  const raised = await restore(backup, newFolder(), 4, 5e12);
   // Hosts that were given different numbers must not form one cluster.
   expect(raised.chat.logId).not.toBe(plain.chat.logId);
   const later = worldOf(raised);
@@ -177,7 +179,8 @@ test("after a restore, lock fencing tokens continue above the operator's number,
 test('restoring one backup gives all hosts the same files, and a different backup gives a different log ID', async () => {
   const world = talked();
   const backup = await backupOf(world);
-  const [one, other] = [newFolder(), newFolder()];
+  const one = newFolder();
+  const other = newFolder();
   const { chat } = await restore(backup, one);
   await restore(backup, other, 5);
   expect(snapshotsIn(other)).toEqual(snapshotsIn(one));
@@ -186,7 +189,8 @@ test('restoring one backup gives all hosts the same files, and a different backu
 });
 
 test('any damaged file of a backup is noticed before anything is written', async () => {
-  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  const backup = await backupOf(talked());
+  const folder = newFolder();
   const { file, segments } = await load(backup);
   for (const { name } of [{ name: 'backup.json' }, file, ...segments]) {
     damage(backup, name);
@@ -198,7 +202,8 @@ test('any damaged file of a backup is noticed before anything is written', async
 });
 
 test('a server refuses to start on the files of an interrupted restore, and the next restore replaces them', async () => {
-  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  const backup = await backupOf(talked());
+  const folder = newFolder();
   const interrupted = createStorage(folder, identityOf(4), async (storage) => {
     await storage.keep('snapshots', 1e6, [Buffer.from('half')]);
     throw new Error('killed');
@@ -211,7 +216,8 @@ test('a server refuses to start on the files of an interrupted restore, and the 
 });
 
 test('a restore overwrites a data folder only if no server has written a log to it', async () => {
-  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  const backup = await backupOf(talked());
+  const folder = newFolder();
   await (await openStorage(folder, identityOf(4))).close();
   await restore(backup, folder);
   const { round } = await restore(backup, folder);
@@ -234,7 +240,8 @@ test('a restore refuses a configuration that still records membership changes', 
 });
 
 test("restore picks the host's server by its key, and lists the changes that are undone", async () => {
-  const [out, from] = [newFolder(), await backupOf(talked())];
+  const out = newFolder();
+  const from = await backupOf(talked());
   await init({ hosts: 'a.example,b.example,c.example', basePort: 7400, out });
   const told = await restoreCommand(from, { config: path.join(out, 'b.example') });
   expect(told.match(/^server \d/gm)).toEqual(['server 2']);

@@ -24,7 +24,8 @@ async function importZip(compress: boolean, change: (zip: string) => string) {
     zip.addBuffer(Buffer.from(JSON.stringify(list)), `Acme export/${name}`, { compress, forceZip64Format: true });
   zip.addBuffer(Buffer.from('x'), '__MACOSX/users.json');
   zip.end();
-  const [file, folder] = [path.join(newFolder(), 'slack.zip'), newFolder()];
+  const file = path.join(newFolder(), 'slack.zip');
+  const folder = newFolder();
   writeFileSync(file, change((await buffer(zip.outputStream)).toString('latin1')), 'latin1');
   await withBackup(folder, 'write', (backup) => importFiles(file, backup, OPTIONS));
   return messagesIn(folder);
@@ -43,7 +44,8 @@ test('a damaged zip file is refused', async () => {
 });
 
 test('a dry run of an import gives the same report as a real one, and a symbolic link is refused', async () => {
-  const [{ from, report: expected }, report] = [await imported(FILES), new ImportReport()];
+  const { from, report: expected } = await imported(FILES);
+  const report = new ImportReport();
   await dryRun(from, { ...OPTIONS, report });
   expect(report.lines()).toEqual(expected);
   symlinkSync(newFolder(), path.join(from, '__uploads'));

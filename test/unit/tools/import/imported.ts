@@ -41,7 +41,8 @@ export async function imported(
   downloads = OPTIONS.downloads,
   access = OPTIONS.access,
 ) {
-  const [from, folder] = [newFolder(), newFolder()];
+  const from = newFolder();
+  const folder = newFolder();
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(path.dirname(path.join(from, name)), { recursive: true });
     writeFileSync(path.join(from, name), Array.isArray(content) ? JSON.stringify(content) : content);

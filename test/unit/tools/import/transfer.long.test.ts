@@ -64,9 +64,12 @@ describe('in JSON Lines exports and imports,', () => {
     const world = World.withTwo().governedBy(ALICE);
     const post = (room: string, text: string) => world.does(ALICE, say(room, text)).events.at(-1)?.position;
     world.does(ALICE, { type: 'join', room: 'old' });
-    const [gone, first, direct] = [post('old', 'gone'), post('old', 'first'), post('@bob', 'direct')];
+    const gone = post('old', 'gone');
+    const first = post('old', 'first');
+    const direct = post('@bob', 'direct');
     post('old', `synod://old/${gone}, _synod://old/${first}_. synod://alice+bob/${direct} synod://guess/${direct}`);
-    const [fourth, fifth] = [post('old', 'fourth'), post('old', 'fifth')];
+    const fourth = post('old', 'fourth');
+    const fifth = post('old', 'fifth');
     const group = world.group(
       ALICE,
       { type: 'delete', room: 'old', index: 1 },
@@ -130,7 +133,8 @@ describe('in JSON Lines exports and imports,', () => {
   });
 
   test('the devices in an export of 0.3.0 become credentials, and its removed devices stay revoked', async () => {
-    const [passkeyHash, tokenHash] = ['7'.repeat(32), '8'.repeat(32)];
+    const passkeyHash = '7'.repeat(32);
+    const tokenHash = '8'.repeat(32);
     const passkey = { origin: 'https://chat.example.org', publicKey: 'MCow' };
     const devices = [
       { key: keyFor(ALICE), name: 'laptop', since: time },
@@ -148,7 +152,8 @@ describe('in JSON Lines exports and imports,', () => {
   });
 
   test('email addresses, sign-on identities and suspensions are kept, but refresh tokens are not', async () => {
-    const [gateway, maria] = [id(0xd00), id(3)];
+    const gateway = id(0xd00);
+    const maria = id(3);
     const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
     world.timeMs = 1;
     world.apply(

@@ -39,7 +39,8 @@ class Watch {
   /** Lets time pass while the cluster is in the state `found`, and returns the messages that the admin gets meanwhile. */
   during(ms: number, found: ClusterReport): readonly string[] {
     const { world } = this;
-    const [checks, before] = [checked(found), this.messages.length];
+    const checks = checked(found);
+    const before = this.messages.length;
     for (const end = world.timeMs + ms; world.timeMs < end; world.timeMs += CHECK_MS) {
       const due = this.announcer.onChecks(checks, world.state.table(HealthNotices).rows(), '2 of 3 servers are up');
       const entries = due.map((one) =>

@@ -65,7 +65,8 @@ test('a server that cannot serve, or does not vote, is not ready', () => {
 
 test('a gateway keeps sending systemd watchdog notifications while it has no balancer', () => {
   const health = gatewayHealth('no balancer');
-  const [notify, every] = [jest.fn(), jest.fn()];
+  const notify = jest.fn();
+  const every = jest.fn();
   keepNotifying(notify, () => health, { every } as unknown as Timers, '20000000');
   const [everyMs, tick] = every.mock.calls[0];
   tick();
