@@ -155,8 +155,8 @@ const SERVER_CONSTANTS = [
   ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'WEBHOOK_QUERIES'],
   ...['ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
   // The layouts of the replicated state, and the forms of `--json` input.
-  ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'Subscription'],
-  ...['Subscriber', 'PushNotification', 'NEW_NOTIFICATION', 'NOTIFIED_MESSAGE', 'Letter', 'MailService'],
+  ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'ContactMethod'],
+  ...['Subscriber', 'PushNotification', 'NEW_NOTIFICATION', 'NOTIFIED_MESSAGE', 'TransactionalMail', 'MailService'],
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
 ];
 

@@ -2,7 +2,7 @@
 
 import { addressesOf, type BalancerConfig, type ClusterConfig } from '../config/schema';
 import type { Logger } from '../lib/log';
-import { Alarm, type Machine, pause } from '../lib/machine';
+import { type Machine, pause, Timer } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
 import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../protocol/transport/transport';
 import { bundled, type Message, unbundled } from '../protocol/wire/bundles';
@@ -47,7 +47,7 @@ export async function runBalancer(options: RunBalancerOptions) {
   let routers: { clients: Router; servers: Router } | undefined;
   /** Effects produced before both sockets were bound, to be performed afterwards. */
   const early: Performed[] = [];
-  let alarm: Alarm | undefined;
+  let timer: Timer | undefined;
   /** Set while reading from clients is paused; resolves when the pause ends. */
   let paused: Promise<void> | undefined;
   const perform = (effects: readonly BalancerEffect[]) => {
@@ -60,7 +60,7 @@ export async function runBalancer(options: RunBalancerOptions) {
     }
     for (const [peer, messages] of toServers)
       for (const frames of bundled(messages)) routers?.servers.send(peer, frames);
-    alarm?.within(core.tickMs);
+    timer?.within(core.tickMs);
   };
   const ofClients: RouterHandlers = {
     onMessage: (peer, frames) => {
@@ -82,7 +82,7 @@ export async function runBalancer(options: RunBalancerOptions) {
     onDisconnect: () => perform(core.onDisconnect('server')),
   });
   routers = { clients, servers };
-  alarm = new Alarm(machine, () => perform(core.tick(now())));
+  timer = new Timer(machine, () => perform(core.tick(now())));
   perform(early.splice(0));
   log.info(`started; clients at ${self.clients}, servers at ${self.servers}`);
   return {
@@ -92,8 +92,8 @@ export async function runBalancer(options: RunBalancerOptions) {
     figures: () => core.figures(now()),
     setServers: (ids: readonly number[]) => perform(core.setServers(ids, now())),
     async close() {
-      alarm?.clear();
-      alarm = undefined;
+      timer?.clear();
+      timer = undefined;
       await transport.close(LINGER_MS);
     },
   };

@@ -19,13 +19,13 @@ import {
 } from './api/commands';
 import { applySignInRules } from './features/accounts/identities';
 import { applyRescue, ErasedPeople } from './features/accounts/people';
+import { applyDiskEvent } from './features/alerts/disk-events';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
 import { isHeartbeat, takeHeartbeat } from './features/alerts/heartbeats';
-import { applyIncident } from './features/alerts/incidents';
 import { markEarlierAdmins } from './features/credentials/grants';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
-import { eraseInviteeAddresses } from './features/notifications/mailboxes';
+import { eraseInviteeAddresses } from './features/notifications/mail-state';
 import { applyActive } from './features/notifications/push';
 import { onPosted } from './features/notifications/urgent';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
@@ -138,7 +138,7 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'backup-report':
       return applyBackupReport(state, entry);
     case 'incident':
-      return applyIncident(application, entry);
+      return applyDiskEvent(application, entry);
     case 'checkpoint':
       return; // It changes no state.
     case 'open':

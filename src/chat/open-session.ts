@@ -9,7 +9,7 @@ import { addDevice } from './features/credentials/sign-in';
 import { updateProfile } from './features/profiles/profiles';
 import { cameAs, type Identity, identify, isGateway, isRequestedPerson, mayStay } from './identify';
 import type { Application } from './rules/application';
-import { isExempt, payerOf, sessionsInPool } from './rules/budgets';
+import { budgetOwnerOf, isExempt, sessionsInPool } from './rules/budgets';
 import { refuseOtherSignIn } from './rules/identity-state';
 import { refuseNick } from './rules/nicks';
 import { refuseNewPerson } from './rules/preconditions';
@@ -131,8 +131,8 @@ function refuseSession(state: ChatState, open: Open, identity: Identity): Refusa
   const isPrivileged = isAdmin || state.isFirstAdmin(open.key) || isExempt(state, key);
   if (sessions.size >= limits.sessions && !isPrivileged) return refuse('cluster-full-of-sessions', limits.sessions);
   if (!isFull(state, key) || longestOffline(state, key)) return undefined;
-  const payer = payerOf(state, key);
-  return refuse('too-many-sessions', limits.sessionsPerPerson, payer === key ? '' : state.nickOf(payer));
+  const budgetOwner = budgetOwnerOf(state, key);
+  return refuse('too-many-sessions', limits.sessionsPerPerson, budgetOwner === key ? '' : state.nickOf(budgetOwner));
 }
 
 /** Whether the account has reached its session limit. The bots of one owner share a single limit. */

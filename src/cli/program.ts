@@ -320,7 +320,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .requiredOption('--host <name>', 'the name of this pod in the configuration')
     .action(async (flags) => (await load()).preparePod(flags));
   clusterCommand(pods, 'found', 'once, in each waiting pod: let it bootstrap a new cluster').action(async (flags) =>
-    printLine(await (await load()).foundPod(flags)),
+    printLine(await (await load()).bootstrapPod(flags)),
   );
 }
 

@@ -14,7 +14,7 @@ export const EXIT = {
    */
   data: 65,
   /** An urgent message was posted, but pages nobody. */
-  nobodyCalled: 67,
+  nobodyPaged: 67,
   /** `post --wait`: an urgent message stayed unanswered, or was deleted. */
   unanswered: 68,
   /** No server could be reached. */

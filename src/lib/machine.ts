@@ -64,7 +64,7 @@ export const thisMachine: Machine = {
 };
 
 /** A one-shot timer that keeps the earliest of the deadlines that it is given. */
-export class Alarm {
+export class Timer {
   private dueMs = Number.POSITIVE_INFINITY;
   private cancel: Cancel | undefined;
 

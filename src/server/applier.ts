@@ -7,7 +7,7 @@ import { countOfAll, type Entry } from '../chat/api/commands';
 import { isPostedMessage } from '../chat/api/event-kinds';
 import { BRANDING, OWN_SETTINGS } from '../chat/api/subscriptions';
 import { listOwnRooms } from '../chat/features/notifications/read-markers';
-import { payerOf } from '../chat/rules/budgets';
+import { budgetOwnerOf } from '../chat/rules/budgets';
 import { COMMAND_BYTES } from '../chat/rules/work-budget';
 import type { Applied, Closed, Gap, Opened } from '../chat/state/applied';
 import { serverOf } from '../chat/state/sessions';
@@ -28,7 +28,7 @@ import type { PresenceUpdates } from './clients/presence-updates';
 import { sendSidebarChanges } from './clients/sidebar';
 import type { Sync } from './clients/sync';
 import type { Checkpoints } from './disk/checkpoints';
-import type { IncidentReports } from './disk/incident-reports';
+import type { DiskEventReports } from './disk/disk-event-reports';
 import type { Housekeeping } from './housekeeping/housekeeping';
 import type { PushRequests } from './push/push-requests';
 import type { Indexer } from './search/indexer';
@@ -54,7 +54,7 @@ export class Applier {
     private readonly pushes: PushRequests,
     private readonly housekeeping: Housekeeping,
     private readonly gateways: Gateways,
-    private readonly incidents: IncidentReports,
+    private readonly diskEvents: DiskEventReports,
   ) {
     this.applied = checkpoints.round;
   }
@@ -73,7 +73,7 @@ export class Applier {
     this.stopIfTooOld(entries);
     if (this.isTooOld) return;
     const result = this.apply(round, batch);
-    if (result) this.incidents.onApplied(entries, result);
+    if (result) this.diskEvents.onApplied(entries, result);
     const isRequested = entries.some(({ type }) => type === 'checkpoint');
     this.checkpoints.onApplied(round, value.length, result?.work.total ?? 0, result?.erasure, isRequested);
   }
@@ -143,10 +143,11 @@ export class Applier {
     for (const [at, entry] of entries.entries()) {
       const group = 'group' in entry ? entry.group : entry;
       if (group.type !== 'group' || (serverOf(chat.sessions, group.session) ?? options.id) === options.id) continue;
-      const payer = rateLimiter.payerOf(group.session);
-      if (payer) rateLimiter.charge(payer, Math.max(COMMAND_BYTES * countOfAll(group.commands), sizes[at] ?? 0), nowMs);
+      const budgetOwner = rateLimiter.budgetOwnerOf(group.session);
+      if (budgetOwner)
+        rateLimiter.charge(budgetOwner, Math.max(COMMAND_BYTES * countOfAll(group.commands), sizes[at] ?? 0), nowMs);
     }
-    for (const [person, bytes] of work.fanOut) rateLimiter.charge(payerOf(chat, person), bytes, nowMs);
+    for (const [person, bytes] of work.fanOut) rateLimiter.charge(budgetOwnerOf(chat, person), bytes, nowMs);
   }
 
   private onOpened(opened: Opened): void {
@@ -175,7 +176,7 @@ export class Applier {
       lastSeq: session.lastSeq,
       rooms: listOwnRooms(chat, session, MAX_WELCOME_CONVERSATIONS),
       person: chat.people.get(session.person)?.number ?? 0,
-      payer: chat.people.get(payerOf(chat, session.person))?.number ?? 0,
+      payer: chat.people.get(budgetOwnerOf(chat, session.person))?.number ?? 0,
     });
     this.sync.subscribe(client, [BRANDING]);
     if (!first) return;

@@ -13,7 +13,7 @@ import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/acc
 import { backupHealthOf, HealthNotices, LastBackup } from '../chat/features/alerts/health-notices';
 import { Files } from '../chat/features/files/uploads';
 import { ChatMachine } from '../chat/machine';
-import { isExempt, payerOf } from '../chat/rules/budgets';
+import { budgetOwnerOf, isExempt } from '../chat/rules/budgets';
 import { isGatewaySession } from '../chat/rules/feature';
 import type { Tip } from '../chat/values/epochs';
 import type { Refusal } from '../chat/values/refusals';
@@ -41,14 +41,14 @@ import { Sync } from './clients/sync';
 import { TypingUpdates } from './clients/typing-updates';
 import { Uploads } from './clients/uploads';
 import { Checkpoints } from './disk/checkpoints';
+import { DiskEventReports } from './disk/disk-event-reports';
 import { Eraser } from './disk/eraser';
-import { IncidentReports } from './disk/incident-reports';
 import { Scrubber } from './disk/scrubber';
 import { Housekeeping } from './housekeeping/housekeeping';
 import { Leases } from './housekeeping/leases';
+import { Bootstrap } from './peers/bootstrap';
 import { Divergence } from './peers/divergence';
 import { FileSender } from './peers/file-sender';
-import { Founding } from './peers/founding';
 import { LinkProbes } from './peers/link-probes';
 import { Members } from './peers/members';
 import { PeerLogs } from './peers/peer-logs';
@@ -96,7 +96,7 @@ export class ServerCore {
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
   private readonly eraser: Eraser;
-  private readonly incidents: IncidentReports;
+  private readonly diskEvents: DiskEventReports;
   private readonly scrubber: Scrubber;
   private readonly indexer: Indexer;
   private readonly uploads: Uploads;
@@ -113,7 +113,7 @@ export class ServerCore {
   private readonly senderWatch: SenderWatch;
   readonly balancers: Balancers;
   private readonly logs: PeerLogs;
-  private readonly founding: Founding;
+  private readonly bootstrap: Bootstrap;
   private readonly divergence: Divergence;
   readonly linkProbes: LinkProbes;
   /** The latest message of each type from each peer, buffered until this server knows which peers have its cluster's log. */
@@ -192,11 +192,11 @@ export class ServerCore {
       erasedOn: (server) => this.eraser.positions.get(server) ?? 0,
     };
     this.checkpoints = new Checkpoints(this.context, stored.snapshot, () => this.restoring.keepsAll);
-    this.incidents = new IncidentReports(this.context, this.checkpoints, stored);
-    this.scrubber = new Scrubber(this.context, this.checkpoints, this.incidents, stored.scrubbed ?? '');
+    this.diskEvents = new DiskEventReports(this.context, this.checkpoints, stored);
+    this.scrubber = new Scrubber(this.context, this.checkpoints, this.diskEvents, stored.scrubbed ?? '');
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
     this.uploads = new Uploads(this.context, this.checkpoints);
-    this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, this.incidents, stored);
+    this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, this.diskEvents, stored);
     this.sync = new Sync(this.context);
     this.presence = new PresenceUpdates(this.context);
     const pushes = new PushRequests(this.context);
@@ -212,7 +212,7 @@ export class ServerCore {
       pushes,
       housekeeping,
       this.gateways,
-      this.incidents,
+      this.diskEvents,
     );
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
@@ -226,13 +226,13 @@ export class ServerCore {
       this.execute(this.replica.issueTicket(options.instance, this.nowMs())),
     );
     this.divergence = new Divergence(this.context);
-    this.restoring = new Restoring(this.context, this.checkpoints, this.incidents);
+    this.restoring = new Restoring(this.context, this.checkpoints, this.diskEvents);
     this.fileSender = new FileSender(this.context, this.checkpoints, this.restoring);
     this.logs = new PeerLogs(this.context, (peer) => this.onForked(peer));
-    this.founding = new Founding(
+    this.bootstrap = new Bootstrap(
       this.context,
       this.logs,
-      stored.mayFound,
+      stored.mayBootstrap,
       () => this.members.ticket?.disk,
       (value) => this.execute(this.replica.beginWith(value, this.nowMs())),
     );
@@ -246,7 +246,7 @@ export class ServerCore {
     if (snapshot) this.execute(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
     // Posts replayed from the journal do not count in the metrics.
     this.counters.posts = 0;
-    this.incidents.onStarted();
+    this.diskEvents.onStarted();
     for (const file of missing) this.restoring.repair(file);
     return this.take();
   }
@@ -259,15 +259,15 @@ export class ServerCore {
     requestId?: RequestId,
     tip?: Tip,
   ): readonly ServerEffect[] {
-    const { logs, founding } = this;
+    const { logs, bootstrap } = this;
     if (!IDLE_MESSAGES.includes(message.type)) {
       this.isActive = true;
       this.linkProbes.prolong();
     }
     logs.onHeard(from, logId, tip, message);
-    if (message.type === 'NoLogId') founding.onNoLogId(from, logId, message.disk);
-    if (message.type === 'Values' && founding.isWaiting) {
-      founding.onValues(logId, message);
+    if (message.type === 'NoLogId') bootstrap.onNoLogId(from, logId, message.disk);
+    if (message.type === 'Values' && bootstrap.isWaiting) {
+      bootstrap.onValues(logId, message);
       if (this.accepts(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
     }
     if (this.held.size > 0 && this.logId !== '') this.takeHeld();
@@ -426,8 +426,8 @@ export class ServerCore {
   /** Call this about every `tickMs`. Nothing depends on the exact interval. */
   tick(): readonly ServerEffect[] {
     this.linkProbes.tick(this.housekeeping.serving());
-    this.founding.tick();
-    if (!this.founding.isWaiting) this.execute(this.replica.tick(this.nowMs()));
+    this.bootstrap.tick();
+    if (!this.bootstrap.isWaiting) this.execute(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
     this.leases.tick(this.nowMs());
     this.senderWatch.tick(this.nowMs());
@@ -445,7 +445,7 @@ export class ServerCore {
     this.indexer.tick();
     this.eraser.tick(this.nowMs());
     this.scrubber.tick(this.nowMs());
-    this.incidents.tick(this.nowMs());
+    this.diskEvents.tick(this.nowMs());
     if (this.nowMs() >= this.retryDueMs) this.retry();
     this.maybeBecomeIdle(this.nowMs());
     return this.take();
@@ -525,7 +525,7 @@ export class ServerCore {
       people: nicks.size,
       admins: admins.size,
       healthNotices: this.context.chat.table(HealthNotices).rows(),
-      incidents: this.incidents.open,
+      incidents: this.diskEvents.open,
       backups: backupHealthOf(this.context.chat, this.logClock.now.monotonicTime),
       rooms: roomsByKey.size,
       unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
@@ -533,12 +533,14 @@ export class ServerCore {
   }
 
   private newRateLimiter(): RateLimiter {
-    const payerOfSession = (id: string) => {
+    const budgetOwnerOfSession = (id: string) => {
       const { chat } = this.context;
       const person = chat.sessions.get(id)?.person ?? '';
-      return isExempt(chat, person) || isGatewaySession(chat, id) ? undefined : payerOf(chat, person);
+      return isExempt(chat, person) || isGatewaySession(chat, id) ? undefined : budgetOwnerOf(chat, person);
     };
-    return new RateLimiter(this.options.limits.server, payerOfSession, (session) => this.requests.sendSlowed(session));
+    return new RateLimiter(this.options.limits.server, budgetOwnerOfSession, (session) =>
+      this.requests.sendSlowed(session),
+    );
   }
 
   private nowMs(): number {
@@ -566,8 +568,8 @@ export class ServerCore {
 
   /** Whether to process a peer's message. A server restored from backup accepts only catch-up data until it joins a cluster. */
   private accepts(from: number, { type }: MessageOfServer): boolean {
-    if (this.founding.lacksPermit) return false;
-    if (!this.founding.isWaiting)
+    if (this.bootstrap.lacksPermit) return false;
+    if (!this.bootstrap.isWaiting)
       return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));
     return this.logs.ahead.includes(from) && this.logs.admits(from) && CATCHING_UP.includes(type);
   }
@@ -643,7 +645,7 @@ export class ServerCore {
       case 'persist':
         if (this.writes.count === 0) this.writes.sinceMs = this.nowMs();
         this.writes.count += 1;
-        if (effect.write.state) this.incidents.onState(effect.write.state);
+        if (effect.write.state) this.diskEvents.onState(effect.write.state);
         this.isActive = true;
         this.out.push(effect);
         break;
@@ -732,7 +734,7 @@ export class ServerCore {
     this.context.log('info', `${what}: ${reason}`);
     if (leader.server === 0) return;
     this.counters.leaderChanges += 1;
-    this.housekeeping.onLeader(leader, this.members.foundingVersion);
+    this.housekeeping.onLeader(leader, this.members.bootstrapVersion);
     this.openings.proposeOlderThan(0);
     this.context.pending.requeueAll();
     this.uploads.propose();

@@ -8,7 +8,7 @@ import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
 import { balancerName } from '../lib/format';
 import { type Logger, warnEvery } from '../lib/log';
-import { Alarm, type Cancel, type Clock, type Machine, settledWithin } from '../lib/machine';
+import { type Cancel, type Clock, type Machine, settledWithin, Timer } from '../lib/machine';
 import { type Random, randomInt } from '../lib/prng';
 import { senderGeneration } from '../paxos/members';
 import type {
@@ -97,7 +97,7 @@ export async function runServer(options: RunServerOptions): Promise<RunningServe
   const stored = await loadStored(storage);
   if (config.servers.length === 1) {
     if (stored.gap) throw failure('corrupt', self.dataDir, stored.gap);
-    if (!stored.log && !stored.mayFound) throw failure('empty', self.dataDir, 'has no data');
+    if (!stored.log && !stored.mayBootstrap) throw failure('empty', self.dataDir, 'has no data');
   }
   const running = new ServerProcess(options, self, stored, await transport.bindPublisher(self.pub));
   await running.start(stored);
@@ -125,7 +125,7 @@ class ServerProcess implements RunningServer {
   private readonly unanswered = new Map<string, { readonly message: PeerMessage; readonly requestId: number }>();
   private timers: readonly Cancel[] = [];
   /** The tick timer; undefined until the server has started. */
-  private alarm: Alarm | undefined;
+  private timer: Timer | undefined;
   private readonly sockets: Closable[] = [];
   private readonly balancers: Dealer[] = [];
   private readonly outbox = new BalancerOutbox(this.balancers);
@@ -168,8 +168,8 @@ class ServerProcess implements RunningServer {
       ...(freeBytes ? [timers.every(DISK_MS, measureDisk)] : []),
       timers.after(UNREACHED_MS, () => this.logUnreached()),
     ];
-    this.alarm = new Alarm(this.options.machine, () => this.perform(core.tick()));
-    this.alarm.within(core.tickMs);
+    this.timer = new Timer(this.options.machine, () => this.perform(core.tick()));
+    this.timer.within(core.tickMs);
     const found = stored.log
       ? `with ${stored.log.accepted.length} rounds in ${this.self.dataDir}`
       : 'with nothing stored yet';
@@ -269,7 +269,7 @@ class ServerProcess implements RunningServer {
     if (this.ended) return;
     for (const effect of effects) this.performOne(effect);
     this.outbox.flush();
-    if (!this.ended) this.alarm?.within(this.core.tickMs);
+    if (!this.ended) this.timer?.within(this.core.tickMs);
   }
 
   private performOne(effect: ServerEffect): void {
@@ -399,7 +399,7 @@ class ServerProcess implements RunningServer {
     this.core.logClock.onHeard(from, wallMs);
     this.perform(this.core.onPeer(from, logId, message, requestId, tip));
     // Tick an idle follower on each heartbeat to save a separate wakeup. Its tick timer then fires only if a heartbeat is late.
-    if (message.type === 'Heartbeat' && this.core.isIdle && !this.ended) this.alarm?.fire();
+    if (message.type === 'Heartbeat' && this.core.isIdle && !this.ended) this.timer?.fire();
   }
 
   private toTool({ requestId, message: request }: PeerEnvelope): Uint8Array {
@@ -494,7 +494,7 @@ class ServerProcess implements RunningServer {
   private async end(isClean = false): Promise<void> {
     this.ended = true;
     for (const cancel of this.timers) cancel();
-    this.alarm?.clear();
+    this.timer?.clear();
     await this.commit.idle();
     for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);

@@ -5,9 +5,9 @@ import { isCommand, parseInput } from '../client/commands/input';
 import { EDIT_COMMAND, MESSAGE_COMMANDS } from '../client/commands/table';
 import { isInCodeBlock } from '../client/text/code';
 import { addOutsiders, countsOf } from '../ui/attention';
-import { currentCall } from '../ui/calls';
 import { keepOrphanedDraft } from '../ui/drafts';
 import { noEffects, type Updated } from '../ui/effects';
+import { currentEscalation } from '../ui/escalations';
 import { fetchNearestGap } from '../ui/fetch-messages';
 import { goToFirstUnread } from '../ui/goto';
 import { lastEditableOf } from '../ui/messages';
@@ -27,7 +27,7 @@ import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEd
 import { inputWidth } from './view/input-view';
 import { pageOf, paneOf } from './view/layout';
 import { isGapVisible } from './view/room-view';
-import { isAlarmShown } from './view/status';
+import { isDiscontinuityShown } from './view/status';
 import { toggleCluster } from './widgets/cluster-pane';
 import { cancelEdit, submitEdit } from './widgets/edit-mode';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from './widgets/model-adapter';
@@ -74,8 +74,12 @@ function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   if (key.ctrl === true && key.name === 'c') return onCtrlC(before);
   const state = { ...before, quitWarned: false };
   // Ctrl-O acknowledges the urgent message that the banner shows as paging the user. It works in every pane.
-  const call = chordOf(key) === 'C-o' && currentCall(state.chat);
-  if (call) return withChat(state, run(state.chat, post({ type: 'acknowledge', room: call.room, index: call.index })));
+  const escalation = chordOf(key) === 'C-o' && currentEscalation(state.chat);
+  if (escalation)
+    return withChat(
+      state,
+      run(state.chat, post({ type: 'acknowledge', room: escalation.room, index: escalation.index })),
+    );
   const special =
     (state.overlay && onOverlayKey(state, state.overlay, key)) ??
     inFocus(state, (focused) => onEditorKey(focused, key) ?? onCompletionKey(focused, key));
@@ -126,7 +130,7 @@ function onThreadKey(state: WindowState, key: Key): WindowUpdated | undefined {
   if (!chat.thread) return undefined;
   switch (chordOf(key)) {
     case 'escape':
-      return isAlarmShown(chat) ? undefined : noEffects(leaveThread(state));
+      return isDiscontinuityShown(chat) ? undefined : noEffects(leaveThread(state));
     case 'M-s':
       return withChat(state, setInRoom(chat, !chat.thread.inRoom));
     case 'M-i':
@@ -206,7 +210,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'pagedown':
       return scroll(state, -pageOf(state));
     case 'escape':
-      if (isAlarmShown(chat)) return withChat(state, { ...chat, alarm: undefined });
+      if (isDiscontinuityShown(chat)) return withChat(state, { ...chat, discontinuity: undefined });
       return chat.current.highlighted === undefined ? undefined : withChat(state, pick(chat, undefined));
     case 'f1':
       return withChat(state, run(chat, { type: 'help', about: '' }));

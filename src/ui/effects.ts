@@ -48,7 +48,7 @@ type ViewEffect =
       readonly text: string;
       readonly note?: Note;
       /** Set if the notification is a page, that is, a step of an urgent message's escalation. */
-      readonly isCall?: true;
+      readonly isUrgentPage?: true;
     }
   /** Copy a text to the clipboard, and show a confirmation. */
   | { readonly type: 'copy'; readonly text: string }
@@ -78,7 +78,7 @@ export type Purpose =
   | { readonly type: 'thread'; readonly draftId: number; readonly part: ThreadPart }
   | { readonly type: 'recipient'; readonly key: number; readonly at: number }
   | { readonly type: 'inbox' | 'recipient-notes' | 'groups' }
-  | { readonly type: 'call'; readonly room: string; readonly index: number }
+  | { readonly type: 'escalation'; readonly room: string; readonly index: number }
   | { readonly type: 'reach'; readonly args: object }
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
   | { readonly type: 'due'; readonly room: string; readonly at: number; readonly index: number }

@@ -17,28 +17,29 @@ import { has } from '../lib/range-set';
 import { countsOf } from './attention';
 import { andThen, type Effect, noEffects, type PurposeOf, queryFor, sendCommand, type Updated } from './effects';
 import { goToMessage } from './goto';
-import type { Call, ChatModel } from './model';
+import type { ChatModel, Escalation } from './model';
 import { errorNotice, findRoom, notice, openRoom, roomsOf, showRoom } from './rooms';
 import { lastIndexOf } from './unread';
 
 /** The queries to which the model subscribes, so that it notices when the inbox changes. */
-export const INBOX_CALLS = [queryOf('threads'), queryOf('reminders')];
+export const INBOX_QUERIES = [queryOf('threads'), queryOf('reminders')];
 
 /** The number on the inbox's badge: unread mentions and direct messages, unacknowledged pages, and due reminders. */
 export function inboxCount(model: ChatModel): number {
-  const due = dueItems(model).length - model.calls.filter((call) => isCountedAsUnread(model, call)).length;
+  const due =
+    dueItems(model).length - model.escalations.filter((escalation) => isCountedAsUnread(model, escalation)).length;
   return roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, due);
 }
 
-function isCountedAsUnread(model: ChatModel, { room: name, index }: Call): boolean {
+function isCountedAsUnread(model: ChatModel, { room: name, index }: Escalation): boolean {
   const room = findRoom(model, name);
   if (!room || countsOf(room).mentions === 0) return false;
   return isConversation(name) ? has(room.unreadSet.ranges, index) : room.unreadSet.mentions.includes(index);
 }
 
 /** Unacknowledged pages and due reminders. They stay in the inbox even if their rooms have been read. */
-export function dueItems({ calls, reminders }: ChatModel): readonly WhichMessage[] {
-  return [...calls, ...reminders.filter(({ due }) => due)];
+export function dueItems({ escalations, reminders }: ChatModel): readonly WhichMessage[] {
+  return [...escalations, ...reminders.filter(({ due }) => due)];
 }
 
 /** The minimum interval between two queries for an open inbox. */

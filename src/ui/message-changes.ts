@@ -16,7 +16,7 @@ import { messageQuery } from '../client/session/queries';
 import { withoutIgnored } from '../client/text/relevance';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import { mapEntries, messageAt, messagesIn, replaceMessage, viewEnd } from './messages';
-import type { Call, ChatModel } from './model';
+import type { ChatModel, Escalation } from './model';
 import type { LoggedEntry, RoomModel } from './room-model';
 import { changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
 import { hasUnread, updateUnread } from './unread';
@@ -93,7 +93,7 @@ function mayHaveReply({ index, thread, replies = [] }: MessageEvent, reply: numb
  */
 export function changeMessages(before: ChatModel, change: Change): ChatModel {
   const { place } = change;
-  const { thread, search, inbox, calls, linked } = before;
+  const { thread, search, inbox, escalations, linked } = before;
   const key = place && roomOf(before, place)?.key;
   const model = changeRooms(before, (room) => {
     if (place && room.key !== key) return room;
@@ -101,7 +101,7 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
     return change.removesText && hasUnread(room) ? updateUnread(next, viewerOf(before)) : next;
   });
   const whileListed = withoutDeleted(change, thread?.root);
-  const changeHeld = <Holder extends Pick<Call, 'message'>>(one: Holder): Holder => ({
+  const changeHeld = <Holder extends Pick<Escalation, 'message'>>(one: Holder): Holder => ({
     ...one,
     message: one.message && changeList([one.message], withoutDeleted(change))[0],
   });
@@ -109,7 +109,7 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
     ...changeOpenThread(model, (same) => (!place || same.key === key ? changeTimeline(same, whileListed) : same)),
     search: search && changeResults(search, withoutDeleted(change)),
     inbox: inbox?.flatMap((item) => changeItem(item, change)),
-    calls: calls.map(changeHeld),
+    escalations: escalations.map(changeHeld),
     linked: linked.length > 0 ? linked.map(changeHeld) : linked,
   };
 }

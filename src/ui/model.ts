@@ -104,7 +104,7 @@ export interface ChatModel {
   /** Set until the client first comes online. Before `connecting.until`, being offline is not shown as an error. */
   readonly connecting: FirstConnection | undefined;
   /** The latest warning that messages failed to reach this client; undefined if there was none, or the user dismissed it. */
-  readonly alarm?: DiscontinuityEvent | undefined;
+  readonly discontinuity?: DiscontinuityEvent | undefined;
 
   // Joining rooms (joining.ts)
   /** The room that is shown at the start, before it is joined. */
@@ -179,9 +179,9 @@ export interface ChatModel {
   /** The room and time of the user's latest typing notification. */
   readonly typed?: { readonly room: string; readonly time: number } | undefined;
 
-  // Urgent messages and groups (calls.ts, reach.ts)
+  // Urgent messages and groups (escalations.ts, reach.ts)
   /** The urgent messages that have paged the user, and that nobody has acknowledged. The oldest comes first. */
-  readonly calls: readonly Call[];
+  readonly escalations: readonly Escalation[];
   /** Whether pages ring even during the user's notification pauses and quiet hours, and in muted rooms. */
   readonly allowsUrgent: boolean;
   /** The numeric IDs of the people who have paused their notifications, or are in quiet hours. */
@@ -192,7 +192,7 @@ export interface ChatModel {
   readonly groupsAt: number;
 }
 
-export interface Call extends RowOf<'urgent-messages'> {
+export interface Escalation extends RowOf<'urgent-messages'> {
   readonly message?: MessageEvent | undefined;
   /** Set while the message has to be fetched to decide whether a new escalation step should ring. */
   readonly fetch?: 'wanted' | 'requested' | undefined;

@@ -19,11 +19,11 @@ import { whoOf } from '../client/text/names';
 import { sanitizeLine } from '../client/text/sanitize';
 import { counted } from '../lib/format';
 import { onAbsent, onTyping } from './attention';
-import { onCallMessage } from './calls';
 import { onFoundRooms } from './completion';
 import { leaveRoom, loseRoom, rescueThreadDraft, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
+import { onEscalationMessage } from './escalations';
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
 import { onDueMessage, onDueRows, onInbox, onInboxResponse } from './inbox';
@@ -100,7 +100,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
-      return noEffects(errorNotice({ ...model, alarm: event }, missingText(event)));
+      return noEffects(errorNotice({ ...model, discontinuity: event }, missingText(event)));
     case 'outage':
       return noEffects(addNotice(model, event.lost + event.doubled > 0 ? 'alarm' : 'info', outageText(event)));
     case 'upload':
@@ -155,8 +155,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return noEffects(onInboxResponse(model, event));
     case 'due':
       return onDueMessage(model, purpose, event);
-    case 'call':
-      return onCallMessage(model, purpose, event);
+    case 'escalation':
+      return onEscalationMessage(model, purpose, event);
     case 'reach':
       return noEffects(onReach(model, purpose, event));
     case 'groups':
@@ -191,13 +191,13 @@ function forgetLogs(model: ChatModel): ChatModel {
   return {
     ...changeRooms(closeThread(model), forgetLog),
     position: 0,
-    alarm: undefined,
+    discontinuity: undefined,
     settings: DEFAULT_SETTINGS,
     foundRooms: [],
     destination: undefined,
     search: undefined,
     inbox: undefined,
-    calls: [],
+    escalations: [],
     linked: [],
     openAlerts: [],
   };

@@ -7,13 +7,13 @@ import { rootOf } from '../chat/values/replies';
 import type { MessageEvent, RoomEvent } from '../client/session/events';
 import { afterLater } from '../client/session/log-events';
 import { nameOf, withMentionNames } from '../client/text/names';
-import { ignoresAllIn, isCalledBy, isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../client/text/relevance';
+import { ignoresAllIn, isIgnored, isOfOthers, isPagedBy, NOTIFY_PAUSE_MS, notifies } from '../client/text/relevance';
 import { sanitizeLine } from '../client/text/sanitize';
 import { counted } from '../lib/format';
 import { countsOf, onTyping } from './attention';
-import { onStep } from './calls';
 import { loseRoom } from './drafts';
 import { andThen, noEffects, type Updated } from './effects';
+import { onStep } from './escalations';
 import { fetchNewGap } from './fetch-messages';
 import { onEntered, onLeft, onReturned, showJoined } from './joining';
 import { changeMessages } from './message-changes';
@@ -140,7 +140,7 @@ export function onMessageChanged(before: ChatModel, model: ChatModel, event: Roo
   if (event.event === 'delete' && event.session === model.session)
     return { model: notice(model, 'Message deleted'), effects };
   if (event.event === 'urgency') {
-    if (isCalledBy(event, model.person)) return noEffects(onStep(model, event));
+    if (isPagedBy(event, model.person)) return noEffects(onStep(model, event));
     const posted = room && messageAt(room, event.target);
     if (!room || !posted?.urgent || posted.urgency) return noEffects(model);
     return notify(noEffects(model), posted, viewerOf(before, room), room.level);

@@ -49,7 +49,7 @@ export function addresseesOf(model: ChatModel, action: Action): Reach['args'] {
   return { room, nicks: [...new Set(names)].sort(), urgent: kind === 'urgent' };
 }
 
-export function callsNobody(args: Reach['args']): boolean {
+export function pagesNobody(args: Reach['args']): boolean {
   return args?.urgent === true && args.nicks.length === 0 && !isConversation(args.room);
 }
 
@@ -110,7 +110,7 @@ export function onReach(model: ChatModel, { args }: PurposeOf<'reach'>, event: C
 /** The warnings about whom the current draft would not reach. They contain untrusted text. */
 export function reachNotes({ reach, current }: ChatModel): readonly string[] {
   const { args, rows = [], unknown = [] } = reach.find(({ draftId }) => draftId === current.draftId) ?? {};
-  if (callsNobody(args)) return ['This urgent message would page nobody. Mention a person or a group.'];
+  if (pagesNobody(args)) return ['This urgent message would page nobody. Mention a person or a group.'];
   const lines = args ? answerLines({ type: 'answer', what: 'unreachable', args, rows }) : [];
   return [...unknown.map((name) => `@${name} is no username or group.`), ...lines.map((line) => `${line}.`)];
 }

@@ -8,9 +8,9 @@ import type { WhichRoom } from '../chat/values/room-address';
 import type { AnswerEvent, ClientEvent } from '../client/session/events';
 import { answerLines } from '../client/text/events';
 import { onLevels } from './attention';
-import { CALL_QUERIES, onCalls } from './calls';
 import { noEffects, type Updated } from './effects';
-import { INBOX_CALLS } from './inbox';
+import { ESCALATION_QUERIES, onEscalations } from './escalations';
+import { INBOX_QUERIES } from './inbox';
 import type { ChatModel } from './model';
 import { hasUnloadedMembers, isJoined } from './room';
 import type { RoomModel } from './room-model';
@@ -39,22 +39,22 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
       return isConversation(room.name) ? id === current.id && hasUnloadedMembers(first) : isJoined(room);
     })
     .slice(0, MAX_WATCHED_ROOMS);
-  const isSameScreen = callsOfScreen(previous).map(keyOfCall).join() === callsOfScreen(model).map(keyOfCall).join();
+  const isSameScreen = queriesOfScreen(previous).map(keyOfCall).join() === queriesOfScreen(model).map(keyOfCall).join();
   if (watchedRooms.join() === before?.join() && isSameScreen) return noEffects(model);
   const openAlerts = previous.current.key === current.key && mayShowAlerts(current) ? model.openAlerts : [];
   const next = changeRooms(model, (room) =>
     room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
   );
   const calls = [
-    ...INBOX_CALLS,
-    ...CALL_QUERIES,
+    ...INBOX_QUERIES,
+    ...ESCALATION_QUERIES,
     queryOf('paused'),
     queryOf('erasures'),
     ...watchedRooms.map((room) => queryOf('names', { room, capped: true })),
   ];
   return {
     model: { ...next, watchedRooms, openAlerts },
-    effects: [{ type: 'subscribe', calls: [...calls, ...callsOfScreen(model)] }],
+    effects: [{ type: 'subscribe', calls: [...calls, ...queriesOfScreen(model)] }],
   };
 }
 
@@ -70,7 +70,7 @@ function mayShowAlerts(room: RoomModel): boolean {
  * The queries to subscribe to for what is on screen: the room's alerts, an open list (pins, inbox or search), and a
  * preview.
  */
-function callsOfScreen(model: ChatModel): readonly QueryCall[] {
+function queriesOfScreen(model: ChatModel): readonly QueryCall[] {
   const { list, current, search, inbox } = model;
   const inInbox = list === 'inbox' && inbox ? inbox.flatMap(({ message }) => message ?? []) : [];
   const found = (list === 'search' && search?.unjoinedRooms) || unjoinedRoomsOf(model, inInbox);
@@ -95,7 +95,7 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'threads':
       return { ...model, followed: event.rows };
     case 'urgent-messages':
-      return onCalls(model, event.rows);
+      return onEscalations(model, event.rows);
     case 'urgent-setting':
       return { ...model, allowsUrgent: event.rows[0]?.on ?? true };
     case 'paused':

@@ -15,7 +15,13 @@ import { helpLines, parseInput } from '../client/commands/input';
 import { effectOf, reviewBefore } from '../client/commands/people';
 import { withStatusEnd } from '../client/commands/settings';
 import type { MessageCommand } from '../client/commands/table';
-import { NO_ALERT, NO_CALL, NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../client/commands/target-message';
+import {
+  NO_ALERT,
+  NO_MESSAGE,
+  NOTHING_TO_ACKNOWLEDGE,
+  UNCONFIRMED,
+  withTargetMessage,
+} from '../client/commands/target-message';
 import type { MessageEvent } from '../client/session/events';
 import { kindOf } from '../client/session/log-events';
 import type { Query } from '../client/session/queries';
@@ -29,7 +35,6 @@ import { copiedOf, linksOf } from '../client/text/markdown';
 import { formatStatus, whoOf } from '../client/text/names';
 import { isIgnored } from '../client/text/relevance';
 import { counted } from '../lib/format';
-import { acknowledgedText, messageToAcknowledge } from './calls';
 import { isFiring } from './cards';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, withoutFailed } from './echoes';
@@ -43,6 +48,7 @@ import {
   sendQuery,
   type Updated,
 } from './effects';
+import { acknowledgedText, messageToAcknowledge } from './escalations';
 import { awaitedRoom, goToPlace } from './goto';
 import { laterConfirmation } from './inbox';
 import { List } from './list';
@@ -59,7 +65,7 @@ import {
 } from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
-import { addresseesOf, callsNobody, setUrgent, withUrgency } from './reach';
+import { addresseesOf, pagesNobody, setUrgent, withUrgency } from './reach';
 import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
 import { identifyRecipients } from './recipients';
 import type { DisplayedMessage, RoomModel } from './room-model';
@@ -120,7 +126,7 @@ export function promptFirst(model: ChatModel, action: Action, typed = model.curr
   const audience = audienceOf(model, action);
   const prompt = audience
     ? `Notify ${audience}? Press Enter again to confirm.`
-    : callsNobody(addresseesOf(model, action))
+    : pagesNobody(addresseesOf(model, action))
       ? 'Not sent yet: mention whom to page, or send it again to post it anyway'
       : privateRoomConfirmation(model, action) || pendingJumpConfirmation(model, action);
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
@@ -246,7 +252,7 @@ function runCommand(model: ChatModel, command: ByName<Command>): Updated {
     const { room, index } = messageToAcknowledge(model) ?? {};
     return room && index
       ? post(pick(model, undefined), { ...command, room, index })
-      : noEffects(notice(model, NO_CALL));
+      : noEffects(notice(model, NOTHING_TO_ACKNOWLEDGE));
   }
   if ('index' in command) return postAboutMessage(model, command);
   if ('target' in command) return post(pick(model, undefined), command);

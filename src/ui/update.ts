@@ -10,8 +10,8 @@ import { isConversation } from '../chat/values/names';
 import type { ClientEvent } from '../client/session/events';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../config/preferences';
 import { tellTyping } from './attention';
-import { fetchCalls } from './calls';
 import { andThen, joinFirstRoom, noEffects, sendCommand, type Updated } from './effects';
+import { fetchEscalations } from './escalations';
 import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch-messages';
 import { goToPlace } from './goto';
 import { refreshInbox } from './inbox';
@@ -104,7 +104,7 @@ function emptyModel(options: Opening, time: number): ChatModel {
     followed: [],
     reminders: [],
     openAlerts: [],
-    calls: [],
+    escalations: [],
     linked: [],
     chatUrls: options.chatUrls ?? (() => []),
     allowsUrgent: true,
@@ -156,8 +156,8 @@ export function afterChange(
   const found = andThen(listed, refreshSearch);
   const identified = andThen(found, identifyRecipients);
   const checked = andThen(identified, (model) => recheckIgnored(before, model));
-  const called = andThen(andThen(checked, fetchCalls), checkDrafts);
-  return andThen(called, (model) => sendReadMarkers(before, model, cause));
+  const withEscalations = andThen(andThen(checked, fetchEscalations), checkDrafts);
+  return andThen(withEscalations, (model) => sendReadMarkers(before, model, cause));
 }
 
 /** Sends read markers when the view loses the focus, because the user may go on reading on another device. */

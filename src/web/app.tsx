@@ -5,8 +5,8 @@ import { roomLabel } from '../chat/values/names';
 import { namedLabel, nameOf, whoOf } from '../client/text/names';
 import { sanitize } from '../client/text/sanitize';
 import { addOutsiders, formatTyping } from '../ui/attention';
-import { currentCall } from '../ui/calls';
 import { leaveRoom } from '../ui/drafts';
+import { currentEscalation } from '../ui/escalations';
 import { inboxCount } from '../ui/inbox';
 import type { ChatModel } from '../ui/model';
 import { jumpToLatest } from '../ui/read-markers';
@@ -32,7 +32,7 @@ import { closePanel, Panel } from './view/panel';
 import { JoinPrompt } from './view/room-intro';
 import { goToNext, Sidebar } from './view/sidebar';
 import { ThreadView } from './view/thread';
-import { ACKNOWLEDGE_KEY, acknowledge, CallBanner } from './view/urgent';
+import { ACKNOWLEDGE_KEY, acknowledge, EscalationBanner } from './view/urgent';
 
 const Inbox = lazy(async () => (await import('./view/inbox')).Inbox, 'preloaded');
 const PinsView = lazy(async () => (await import('./view/pins')).PinsView, 'preloaded');
@@ -86,7 +86,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const { name } = model.current;
   const waiting = inboxCount(model);
   // Put the inbox count first in the title, because a browser tab shows only the start of it.
-  const marks = `${waiting > 0 ? `(${waiting}) ` : ''}${currentCall(model) ? 'Urgent – ' : ''}`;
+  const marks = `${waiting > 0 ? `(${waiting}) ` : ''}${currentEscalation(model) ? 'Urgent – ' : ''}`;
   const title = `${marks}${namedLabel(model.profiles, name) || 'No room'} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
@@ -109,7 +109,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
             <main>
               <div class="room">
                 <Header chat={chat} />
-                <CallBanner chat={chat} />
+                <EscalationBanner chat={chat} />
                 {movedTo && <Moved chat={chat} url={movedTo} fallback="" />}
                 {!movedTo && !model.connecting && <GroupOffer chat={chat} fallback="" />}
                 {!movedTo && <NotificationOffer chat={chat} />}
@@ -155,8 +155,8 @@ function onShortcut(chat: Chat, event: KeyboardEvent): void {
     event.preventDefault();
     return navigation.overlay?.type === 'switcher' ? navigation.close() : navigation.open({ type: 'switcher' });
   }
-  const call = key === ACKNOWLEDGE_KEY && !event.repeat && currentCall(model);
-  if (call) return acknowledge(chat, call);
+  const escalation = key === ACKNOWLEDGE_KEY && !event.repeat && currentEscalation(model);
+  if (escalation) return acknowledge(chat, escalation);
   if (navigation.overlay) return;
   const by = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
   if (by) {

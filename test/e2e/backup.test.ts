@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { incidentsIn, isAboutLastCopy } from '../../src/chat/values/incidents';
+import { diskEventsIn, isAboutLastCopy } from '../../src/chat/values/disk-events';
 import { targetOf } from '../../src/cli/chat/target';
 import { connect } from '../../src/client/library';
 import { identityFile, makeIdentityForLink } from '../../src/config/keys/identity';
@@ -77,7 +77,7 @@ test('a backup taken under load has all acknowledged posts, and after a restore,
   cluster.startServer(3);
   await cluster.untilEqual();
   // The messages that only server 3 had are set aside, and marked as the last copy so that no erasure deletes them.
-  const incidents = incidentsIn(readFileSync(path.join(cluster.dataDir(3), 'incidents'), 'utf8'));
+  const incidents = diskEventsIn(readFileSync(path.join(cluster.dataDir(3), 'incidents'), 'utf8'));
   expect(incidents.filter(isAboutLastCopy)).toMatchObject([{ text: expect.stringContaining('server-3/damaged') }]);
 
   expect(await run(single, 'restore', backup)).toContain('without the original gateway.secret, IRC passwords');

@@ -18,7 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { prepareVolume } from '../../src/cli/container/container';
-import { foundPod, initPods } from '../../src/cli/container/kubernetes';
+import { bootstrapPod, initPods } from '../../src/cli/container/kubernetes';
 import { BIN } from '../support/harness/constants';
 import { freePorts } from '../support/harness/ports';
 import { until } from '../support/harness/until';
@@ -106,14 +106,14 @@ test('pods bootstrap a cluster only when told to, and a pod with an empty volume
     pods.map(async (pod) => {
       const prepare = withNewVolume(pod);
       await prepare.says(WAITS);
-      await foundPod({ config: homeOf(pod) });
+      await bootstrapPod({ config: homeOf(pod) });
       expect(await prepare.ended).toBe(0);
       return new Command(homeOf(pod), 'server', '--id', String(pod + 1));
     }),
   );
   await until('the permits are used up', () => !pods.some(hasPermit));
   expect(readdirSync(at('pod-1/keys')).filter((name) => name.startsWith('server-'))).toEqual(['server-2.key']);
-  await expect(foundPod({ config: homeOf(0) })).rejects.toThrow('already has data');
+  await expect(bootstrapPod({ config: homeOf(0) })).rejects.toThrow('already has data');
 
   await servers[2]?.stop();
   expect(await withNewVolume(2).ended).toBe(0);

@@ -320,23 +320,23 @@ testPage(
     await cluster.client('ann').joined();
     const laptop = await enter(await invite('bob'));
     const phone = await enter(await addDevice(laptop));
-    const alarmOn = (page: Page) => page.locator('nav .count.notifying');
+    const securityNoticeOn = (page: Page) => page.locator('nav .count.notifying');
     for (const text of ['/webhook add pager', '/devices token calendar']) {
       await say(phone, text);
       await close(phone);
     }
-    await alarmOn(laptop).waitFor();
+    await securityNoticeOn(laptop).waitFor();
     await phone.locator('nav .lists').getByText('bob', { exact: true }).click();
     await sees(phone, /New token calendar, added with your device/);
     await laptop.reload();
-    await alarmOn(laptop).getByText('1').waitFor();
-    expect(await alarmOn(phone).count()).toBe(0);
+    await securityNoticeOn(laptop).getByText('1').waitFor();
+    expect(await securityNoticeOn(phone).count()).toBe(0);
     await inspect(laptop, 'alarm');
 
     await laptop.bringToFront();
-    await alarmOn(laptop).click();
+    await securityNoticeOn(laptop).click();
     await sees(laptop, /New token calendar/);
-    await alarmOn(laptop).waitFor({ state: 'detached' });
+    await securityNoticeOn(laptop).waitFor({ state: 'detached' });
     await openSettings(laptop, 'Devices');
     await laptop.locator('dialog').getByText('token of the webhook pager').scrollIntoViewIfNeeded();
     await inspect(laptop, 'additions');

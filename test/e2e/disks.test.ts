@@ -21,7 +21,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { permitFounding } from '../../src/store/journal/server-storage';
+import { permitBootstrap } from '../../src/store/journal/server-storage';
 import { Cluster, type FaultyDisk, type ServerReport, synod } from '../support/harness/cluster';
 import type { JsonClient } from '../support/harness/json-client';
 import { checkTranscripts, Load } from '../support/harness/load';
@@ -103,7 +103,7 @@ withMounts(
     const folder = path.join(cluster.folder, `server-${full}`);
     mkdirSync(folder, { recursive: true });
     expect(mount(folder, `size=${SMALL}`)).toBe(true);
-    await permitFounding(folder);
+    await permitBootstrap(folder);
     cluster.startAll();
     await cluster.untilServing();
     const load = await Load.start(cluster);

@@ -16,7 +16,7 @@ afterAll(() => cluster.stop());
 
 const post = (input: string, ...flags: string[]) =>
   synod(['post', '--config', cluster.config, '--urgent', ...flags], input, { ...process.env, SYNOD_TOKEN: token });
-const nextCall = () =>
+const nextEscalation = () =>
   bob.next((event) => 'state' in event && event.state === 'waiting' && 'called' in event, 'a call');
 
 test('synod post --urgent posts a message that pages nobody, and exits with 67', async () => {
@@ -30,14 +30,14 @@ test('synod post --urgent posts a message that pages nobody, and exits with 67',
 test('synod post --urgent --wait exits with 68 if the message is deleted', async () => {
   await bob.command('/pause 1h');
   await bob.command('/allow-urgent off');
-  const called = nextCall();
+  const called = nextEscalation();
   const posted = post('@bob it failed', '--wait');
   await bob.command(`/delete #${(await called).index}`);
   expect(await posted).toMatchObject({ status: 68, stderr: expect.stringContaining('was deleted') });
 });
 
 test('synod post --urgent --wait survives the loss of the leader, and prints who has acknowledged', async () => {
-  const called = nextCall();
+  const called = nextEscalation();
   const posted = post('@bob it failed\nlog 1\nlog 2\n', '--wait', '--code');
   await called;
   await cluster.signal(`server ${(await cluster.status()).leader}`, 'SIGKILL');

@@ -78,7 +78,7 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
   await worker.evaluate(LISTEN);
   await Promise.all([page.close(), carol.end()]);
 
-  const callDuring = async ({ names, leads }: typeof first, signal: NodeJS.Signals, successor: string) => {
+  const pageDuring = async ({ names, leads }: typeof first, signal: NodeJS.Signals, successor: string) => {
     const text = `wake up after ${signal}`;
     cluster.logs.delete(successor);
     // The mail and push services refuse for now, so that the host cannot deliver the message just before it fails.
@@ -98,9 +98,9 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
   };
 
   // A frozen process keeps its sockets open, so only timeouts can reveal the failure.
-  await callDuring(first, 'SIGSTOP', 'gateway 2');
+  await pageDuring(first, 'SIGSTOP', 'gateway 2');
   const second = await partsOf(2);
   for (const name of first.names) await cluster.signal(name, 'SIGCONT');
   await cluster.untilEqual();
-  await callDuring(second, 'SIGKILL', 'gateway 1');
+  await pageDuring(second, 'SIGKILL', 'gateway 1');
 });

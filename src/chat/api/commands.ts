@@ -21,8 +21,8 @@ import {
   union,
 } from '../../lib/schema';
 import { Rescue } from '../features/accounts/people';
+import { ReportDiskEvent } from '../features/alerts/disk-events';
 import { Announce, AnnounceAlerts, BackedUp, ReportBackup } from '../features/alerts/health-notices';
-import { ReportIncident } from '../features/alerts/incidents';
 import { UploadedChunk } from '../features/files/uploads';
 import { isBatchable, type Messages, Say } from '../features/messages/messages';
 import { Active } from '../features/notifications/push';
@@ -301,7 +301,7 @@ export const Entry = union(
   typed('sign-in-rules', { rules: SignInRules }),
   Announce,
   BackedUp,
-  ReportIncident,
+  ReportDiskEvent,
   /**
    * After this round, every server writes a snapshot. A server proposes this if its snapshot is damaged and no other
    * server has a copy.

@@ -7,12 +7,12 @@ import { guests } from '../features/accounts/guests';
 import { identities } from '../features/accounts/identities';
 import { invitations } from '../features/accounts/invitations';
 import { joinLinks } from '../features/accounts/join-links';
-import { mail } from '../features/accounts/mail';
+import { accountMail } from '../features/accounts/mail';
 import { people } from '../features/accounts/people';
 import { signOnSetup } from '../features/accounts/sign-on-setup';
 import { alerts } from '../features/alerts/alerts';
+import { diskEvents } from '../features/alerts/disk-events';
 import { healthNotices } from '../features/alerts/health-notices';
-import { incidents } from '../features/alerts/incidents';
 import { lockedOut } from '../features/alerts/locked-out';
 import { devices } from '../features/credentials/devices';
 import { passkeys } from '../features/credentials/passkeys';
@@ -86,11 +86,11 @@ export const FEATURES = [
   confirmations,
   signOnSetup,
   reminders,
-  incidents,
+  diskEvents,
   userGroups,
   urgent,
   unreachable,
-  mail,
+  accountMail,
   channels,
   cards,
   alerts,

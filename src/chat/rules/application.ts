@@ -17,7 +17,7 @@ import { AUDIT_ROOM, isConversation } from '../values/names';
 import type { Resolution } from '../values/notified';
 import { type Refusal, refuse } from '../values/refusals';
 import { Texts } from '../values/text';
-import { payerOf } from './budgets';
+import { budgetOwnerOf } from './budgets';
 import { WorkBudget } from './work-budget';
 
 /** A nick change is announced in at most this many of the person's conversations, the newest ones. */
@@ -82,7 +82,7 @@ export class Application implements Applied {
     /** The time on the log's monotonic clock, which measures durations. */
     readonly monotonicTime: number,
   ) {
-    this.work = new WorkBudget(state.limits.roundWork, (key) => payerOf(state, key));
+    this.work = new WorkBudget(state.limits.roundWork, (key) => budgetOwnerOf(state, key));
   }
 
   /** Adds an event to a room. It gets the next position and, if it is a message, the room's next index. */

@@ -31,20 +31,20 @@ export const OwnBudgets = table('ownBudgets', {
 });
 
 /** The account whose budget this account uses: the owner for a bot or webhook without its own budget, otherwise itself. */
-export function payerOf(state: ChatState, key: PersonKey): PersonKey {
+export function budgetOwnerOf(state: ChatState, key: PersonKey): PersonKey {
   const person = state.people.get(key);
   return (person && isBot(person) && !state.table(OwnBudgets).has(key) && person.inviter) || key;
 }
 
 /** Whether the configuration exempts an account, or the account whose budget it uses, from per-person limits. */
 export function isExempt(state: ChatState, key: PersonKey): boolean {
-  return state.isUnlimited(key) || state.isUnlimited(payerOf(state, key));
+  return state.isUnlimited(key) || state.isUnlimited(budgetOwnerOf(state, key));
 }
 
 /** All accounts that share a quota with this one, the bots' owner first. Includes removed bots, whose files and rooms remain. */
 export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey[] {
-  const payer = payerOf(state, key);
-  return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.table(OwnBudgets).has(bot))];
+  const budgetOwner = budgetOwnerOf(state, key);
+  return [budgetOwner, ...[...state.botsOf(budgetOwner)].filter((bot) => !state.table(OwnBudgets).has(bot))];
 }
 
 /** The bots and webhooks that share a budget with this account: `accountsOf` without the budget owner. */
@@ -57,7 +57,7 @@ export function botsInBudget(state: ChatState, key: PersonKey): readonly PersonK
  * counted separately, so that their bots cannot lock them out.
  */
 export function sessionsInPool(state: ChatState, key: PersonKey): readonly Session[] {
-  if (payerOf(state, key) === key) return state.sessionsOf(key);
+  if (budgetOwnerOf(state, key) === key) return state.sessionsOf(key);
   // Sorted, so that the order is the same on every server.
   return botsInBudget(state, key)
     .toSorted()

@@ -8,7 +8,7 @@ import type { ChatState } from '../state/state';
 import { table } from '../state/table';
 import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
-import { MAX_SUBSCRIPTIONS_OF_ONE, TESTS_PER_HOUR } from '../values/limits';
+import { MAX_CONTACT_METHODS_OF_ONE, TESTS_PER_HOUR } from '../values/limits';
 import { DELIVERY, formatDelivery } from '../values/mail';
 import { NOTICE_SENDER_NICK } from '../values/names';
 import type { Application } from './application';
@@ -23,7 +23,7 @@ export const NotificationTests = table('notificationTests', {
     person: PersonKey,
     position: count,
     startedAt: listOf(count, TESTS_PER_HOUR),
-    results: listOf(record({ subscription: count, ...DELIVERY }), MAX_SUBSCRIPTIONS_OF_ONE + 1),
+    results: listOf(record({ subscription: count, ...DELIVERY }), MAX_CONTACT_METHODS_OF_ONE + 1),
   }),
   key: ({ person }) => person,
   bounds: (limits) => ({ rows: limits.people }),
@@ -40,12 +40,12 @@ export function isTest(state: ChatState, person: PersonKey, one: { position: num
  * Records a test's result for one contact method. After the last result, posts a notice that lists them all.
  * @param problem '' if the test notification was accepted
  */
-export function recordTest(application: Application, person: PersonKey, subscription: number, problem: string): void {
+export function recordTest(application: Application, person: PersonKey, method: number, problem: string): void {
   const tests = application.state.table(NotificationTests);
   const status = problem === '' ? 'accepted' : 'failed';
   const results = tests
     .of(person)
-    .results.map((one) => (one.subscription === subscription ? ({ ...one, status, problem } as const) : one));
+    .results.map((one) => (one.subscription === method ? ({ ...one, status, problem } as const) : one));
   tests.merge({ person, results });
   // Write the person's row, so that subscribed queries about the person are answered again at once.
   application.state.editPerson(person);

@@ -16,7 +16,7 @@ import type { Action, Budget } from '../values/refusal-texts';
 import { explain, type Refusal, refuse } from '../values/refusals';
 import { nameIn, type WhichRoom } from '../values/room-address';
 import type { Application, Request } from './application';
-import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf, usedByBudget } from './budgets';
+import { accountsOf, BOTS_FACTOR, botsInBudget, budgetOwnerOf, isExempt, totalOf, usedByBudget } from './budgets';
 import { mayRead } from './visibility';
 
 /** The room with this name or ID, if the person is in it. For a webhook, any name resolves to its only room. */
@@ -116,8 +116,8 @@ export const ANONYMOUS_BUDGET: Budget = ['anonymous'];
 /** The budget that an account uses, as the arguments of a refusal. */
 export function budgetOf(state: ChatState, key: PersonKey): Budget {
   if (accountsOf(state, key).length === 1) return ['own'];
-  const payer = payerOf(state, key);
-  return payer === key ? ['with-bots'] : ['owner', state.nickOf(payer)];
+  const budgetOwner = budgetOwnerOf(state, key);
+  return budgetOwner === key ? ['with-bots'] : ['owner', state.nickOf(budgetOwner)];
 }
 
 /** Refuses a join if an owner's bots are at their shared room limit. @param key the bot's key, or for a new bot its owner's */
@@ -125,7 +125,7 @@ export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal |
   const max = BOTS_FACTOR * state.limits.roomsPerPerson;
   const memberships = totalOf(botsInBudget(state, key), (bot) => state.people.get(bot)?.rooms.size ?? 0);
   if (memberships < max || isExempt(state, key)) return undefined;
-  return refuse('bots-in-too-many-rooms', state.nickOf(payerOf(state, key)), max);
+  return refuse('bots-in-too-many-rooms', state.nickOf(budgetOwnerOf(state, key)), max);
 }
 
 /** The people who may join an invite-only room and are not in it yet: its moderators first, then its invitees. */

@@ -35,11 +35,11 @@ export class WorkBudget {
 
   /**
    * @param budget the most work that the round accepts, in bytes
-   * @param payerOf maps an account to its budget owner, such as a bot to its owner
+   * @param budgetOwnerOf maps an account to its budget owner, such as a bot to its owner
    */
   constructor(
     private readonly budget: number,
-    private readonly payerOf: (account: PersonKey) => PersonKey,
+    private readonly budgetOwnerOf: (account: PersonKey) => PersonKey,
   ) {}
 
   get isSpent(): boolean {
@@ -49,7 +49,7 @@ export class WorkBudget {
   /** Whether the round's work budget allows one more command of this person. */
   admits(person: PersonKey): boolean {
     if (this.isSpent) return false;
-    return this.fanOut.size === 0 || SHARES * (this.fanOut.get(this.payerOf(person)) ?? 0) < this.budget;
+    return this.fanOut.size === 0 || SHARES * (this.fanOut.get(this.budgetOwnerOf(person)) ?? 0) < this.budget;
   }
 
   addRun(run: EventRun): void {
@@ -91,8 +91,8 @@ export class WorkBudget {
   }
 
   private addFanOut(person: PersonKey, bytes: number): void {
-    const payer = this.payerOf(person);
-    this.fanOut.set(payer, (this.fanOut.get(payer) ?? 0) + bytes);
+    const budgetOwner = this.budgetOwnerOf(person);
+    this.fanOut.set(budgetOwner, (this.fanOut.get(budgetOwner) ?? 0) + bytes);
   }
 }
 

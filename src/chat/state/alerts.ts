@@ -8,7 +8,7 @@ import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, Severity } from '../values/
 import { Card, maxCardBytes } from '../values/cards';
 import { VERSION_0_5 } from '../values/cluster';
 import { DAY_MS, HOUR_MS } from '../values/limits';
-import { Callees } from '../values/urgency';
+import { PageRecipients } from '../values/urgency';
 import { maxRoomKeyUnits } from './rooms';
 import { messageKey, table } from './table';
 
@@ -100,7 +100,7 @@ const AlertCard = record({
    * The recipients of a page that is being held back. They are paged as soon as that is allowed, unless they first
    * acknowledge another alert of the same sender.
    */
-  held: optional(Callees),
+  held: optional(PageRecipients),
   /** Whether the card has changes that its message does not show yet. Only summary cards delay their updates. */
   isBehind: flag,
   /**

@@ -83,7 +83,7 @@ export const MAX_FALLBACK_MINUTES = 55;
 /** The recipients of an unacknowledged urgent message are paged again at this interval, for an hour. */
 export const URGENT_REPEAT_MS = 5 * MINUTE_MS;
 /** The maximum number of people that one step of an escalation pages. */
-export const MAX_CALLED = 64;
+export const MAX_PAGED = 64;
 /**
  * How many urgent messages of one sender may page people per hour. `trusted` applies to admins, and to bots and
  * webhooks that have a budget of their own.
@@ -98,16 +98,16 @@ export const MAX_HEARTBEAT_SECONDS = 35 * 24 * 3600;
  * How many push contact methods a person may have, in addition to an e-mail address. Adding one more evicts an existing
  * one.
  */
-export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
+export const MAX_CONTACT_METHODS_OF_ONE = 8;
 /** How often a person may test their notifications. */
 export const TESTS_PER_HOUR = 10;
 /**
  * The daily limits on transactional mail (invitations and confirmation codes) for a member, an admin and the whole
  * chat. Members may use only half of the chat's limit.
  */
-export const LETTERS_OF_MEMBER = 10;
-export const LETTERS_OF_ADMIN = 500;
-export const LETTERS_OF_ALL = 2000;
+export const MAILS_OF_MEMBER = 10;
+export const MAILS_OF_ADMIN = 500;
+export const MAILS_OF_ALL = 2000;
 
 /**
  * The most invitations that a member can be granted. It is low enough that a member and their invitees cannot fill a

@@ -7,8 +7,8 @@ import { count, listOf, type Of, oneOf, optional, record, text, type ValuesOf } 
 import { MAX_MENTIONS } from './limits';
 
 /** The recipients of an urgent message: the numeric IDs of the people and groups that it pages. */
-export const Callees = record({ people: listOf(count, MAX_MENTIONS), groups: listOf(count, MAX_MENTIONS + 1) });
-export type Callees = Of<typeof Callees>;
+export const PageRecipients = record({ people: listOf(count, MAX_MENTIONS), groups: listOf(count, MAX_MENTIONS + 1) });
+export type PageRecipients = Of<typeof PageRecipients>;
 
 export const URGENCY_DETAILS = {
   /**

@@ -62,17 +62,21 @@ export function reportOf(
  * The position of an urgent alert's card, which may be an earlier message.
  * @throws ExitError unless the alert has started to page
  */
-export async function positionOfCall({ session, inTime }: UserSession, room: string, key: string): Promise<number> {
+export async function positionOfEscalation(
+  { session, inTime }: UserSession,
+  room: string,
+  key: string,
+): Promise<number> {
   const unknown = (why: string) => new ExitError(EXIT.failure, `alert reported, but its state is unknown: ${why}`);
-  const nobodyCalled = (why: string) =>
-    new ExitError(EXIT.nobodyCalled, `alert reported, but it paged nobody, as ${why}; reach somebody in another way`);
+  const nobodyPaged = (why: string) =>
+    new ExitError(EXIT.nobodyPaged, `alert reported, but it paged nobody, as ${why}; reach somebody in another way`);
   const answer = await inTime(session.sendQuery(queryOf('alerts', { room, key })));
   if (answer.type === 'error') throw unknown(answer.message);
   const open = (answer as AnswerEvent<'alerts'>).rows.find(({ sender }) => sender === session.nick);
-  if (!open) throw nobodyCalled('it is resolved already, or too many alerts are open');
+  if (!open) throw nobodyPaged('it is resolved already, or too many alerts are open');
   const card = await inTime(session.messageAt(room, open.index));
   if (card?.type === 'error') throw unknown(card.message);
   // A reused card may still show the urgency of an earlier outage, so check that it dates from this one.
-  if (!card?.urgency || card.urgency.time < open.since) throw nobodyCalled('its card was firing already');
+  if (!card?.urgency || card.urgency.time < open.since) throw nobodyPaged('its card was firing already');
   return card.position;
 }

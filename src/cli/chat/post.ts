@@ -13,7 +13,7 @@ import { fileAt } from '../../terminal/local-files';
 import { formatUpload } from '../../ui/uploads';
 import { print, tell } from '../common/context';
 import { usageError } from '../common/errors';
-import { type AlertFlags, keyAndWords, positionOfCall, reportOf } from './alert';
+import { type AlertFlags, keyAndWords, positionOfEscalation, reportOf } from './alert';
 import { messageOf } from './message-text';
 import { chatTargetOf } from './target';
 import { followUrgent, verdictOf } from './urgent';
@@ -54,7 +54,7 @@ export async function post(args: readonly string[], flags: PostFlags): Promise<v
   const convert = flags.urgent ? urgentMessageOf : messageOf;
   const text = input.trim() === '' ? '' : convert(input, flags.code === true, textBytes);
   const isEmpty = text === '' && !file && !key;
-  if (isEmpty && flags.urgent) throw new ExitError(EXIT.nobodyCalled, 'the input is empty, so nobody was paged');
+  if (isEmpty && flags.urgent) throw new ExitError(EXIT.nobodyPaged, 'the input is empty, so nobody was paged');
   if (isEmpty) return tell('the input is empty, so nothing was posted');
   const room = bareRoom(flags.room);
   const commands: Command[] = isConversation(room) ? [] : [{ type: 'join', room }];
@@ -68,8 +68,8 @@ export async function post(args: readonly string[], flags: PostFlags): Promise<v
     if (refusal) throw new ExitError(EXIT.failure, refusal.message);
     const { position, ...sent } = file ? await send(user, { ...file, room, text }) : (last as AckEvent);
     const url = file && 'id' in sent && { url: user.session.linkTo({ id: sent.id, name: file.name }) };
-    const calling = key && flags.urgent ? await positionOfCall(user, room, key) : position;
-    const urgent = flags.urgent && (await followUrgent(user, room, calling, flags.wait === true));
+    const paging = key && flags.urgent ? await positionOfEscalation(user, room, key) : position;
+    const urgent = flags.urgent && (await followUrgent(user, room, paging, flags.wait === true));
     if (flags.json) print(JSON.stringify({ room, position, ...url, ...urgent }));
     const verdict = urgent && verdictOf(urgent);
     if (verdict && !flags.json) print(verdict);

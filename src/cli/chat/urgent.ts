@@ -55,8 +55,8 @@ export async function followUrgent(
   answerLines(unreachable).forEach(tell);
   let told = '';
   // Do not wait if nobody was paged at first: the script should try another way now, and not in an hour.
-  const hasCalled = Boolean(message?.urgency?.called?.length);
-  while (waits && hasCalled && message?.urgency?.state === 'waiting') {
+  const hasPaged = Boolean(message?.urgency?.called?.length);
+  while (waits && hasPaged && message?.urgency?.state === 'waiting') {
     const state = formatUrgency(message.urgency);
     if (state !== told) tell(state);
     told = state;
@@ -78,5 +78,5 @@ export function verdictOf({ urgency }: UrgentOutcome): string {
   if (['acknowledged', 'resolved'].includes(urgency.state) || urgency.called?.length) return state;
   if (urgency.state === 'unanswered')
     throw new ExitError(EXIT.unanswered, 'nobody has acknowledged the urgent message within an hour');
-  throw new ExitError(EXIT.nobodyCalled, `posted (${state}); reach somebody in another way`);
+  throw new ExitError(EXIT.nobodyPaged, `posted (${state}); reach somebody in another way`);
 }

@@ -6,13 +6,13 @@ import { isBucket } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
 import type { Backup } from '../../tools/backup/folder';
-import { Points } from '../../tools/backup/points';
-import { type ReadOptions, withPoint } from '../../tools/backup/reading';
+import { type ReadOptions, withRestorePoint } from '../../tools/backup/reading';
+import { RestorePoints } from '../../tools/backup/restore-points';
 import { tell } from './context';
 import { usageError } from './errors';
 import { showProgress } from './progress';
 
-export interface PointFlags {
+export interface RestorePointFlags {
   /** Ignore restore points after this time, in milliseconds since 1970. */
   readonly at?: number | undefined;
 }
@@ -29,10 +29,10 @@ export async function bucketOf(recovery: Recovery): Promise<Destination> {
 }
 
 /** Whether a folder or bucket holds any restore point. Listing a bucket needs no decryption key. @throws ExitError */
-export async function hasPoints({ file, to, settings }: Omit<Recovery, 'identity'>): Promise<boolean> {
+export async function hasRestorePoints({ file, to, settings }: Omit<Recovery, 'identity'>): Promise<boolean> {
   const bucket = async () =>
     new (await import('../../tools/backup/bucket')).Bucket({ file, to, settings, identity: '' });
-  return (await Points.open(isBucket(to) ? await bucket() : new FolderDestination(to))).all.length > 0;
+  return (await RestorePoints.open(isBucket(to) ? await bucket() : new FolderDestination(to))).all.length > 0;
 }
 
 /** @throws ExitError, ConfigError */
@@ -42,7 +42,7 @@ export async function destinationAt(source: string): Promise<Destination> {
   return isRecoveryFile(source) ? bucketOf(readRecovery(source)) : new FolderDestination(source);
 }
 
-export function readOptionsOf({ at }: PointFlags): ReadOptions {
+export function readOptionsOf({ at }: RestorePointFlags): ReadOptions {
   return { atMs: at, progress: showProgress, warn: tell };
 }
 
@@ -52,5 +52,5 @@ export async function withSource<Result>(
   options: ReadOptions,
   use: (backup: Backup) => Promise<Result>,
 ): Promise<Result> {
-  return withPoint(typeof source === 'string' ? await destinationAt(source) : source, options, use);
+  return withRestorePoint(typeof source === 'string' ? await destinationAt(source) : source, options, use);
 }

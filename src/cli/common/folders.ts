@@ -2,7 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { encodeIncident, type Incident } from '../../chat/values/incidents';
+import { type DiskEvent, encodeDiskEvent } from '../../chat/values/disk-events';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
@@ -73,8 +73,8 @@ export function withoutOwner(dataDir: string, cause: unknown): ExitError {
 }
 
 /** Saves a disk event in a data folder, so that the server reports it at its next start. @throws system errors */
-export async function noteIncident(disk: FolderDisk, incident: Incident): Promise<void> {
-  await writeNote(disk, 'incidents', ((await readNote(disk, 'incidents')) ?? '') + encodeIncident(incident));
+export async function noteDiskEvent(disk: FolderDisk, diskEvent: DiskEvent): Promise<void> {
+  await writeNote(disk, 'incidents', ((await readNote(disk, 'incidents')) ?? '') + encodeDiskEvent(diskEvent));
 }
 
 /** Whether the folder does not exist. False on other `stat` errors, which are reported more clearly when it is opened. */

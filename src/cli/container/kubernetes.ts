@@ -104,7 +104,7 @@ async function anyPeerHasLog(config: ClusterConfig): Promise<boolean> {
  * @returns the text to print
  * @throws ConfigError, ExitError, StorageError
  */
-export async function foundPod(flags: ConfigFlags): Promise<string> {
+export async function bootstrapPod(flags: ConfigFlags): Promise<string> {
   const config = configOf(flags);
   await refuseSecondChat(config);
   await grantPermit(config);

@@ -15,8 +15,8 @@ import { ConfigError, showProblem } from '../../config/problems';
 import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { A_NETWORK, isNetwork } from '../../lib/networks';
-import { isFree, permitFounding } from '../../store/journal/server-storage';
-import { hasPoints } from '../common/backup-source';
+import { isFree, permitBootstrap } from '../../store/journal/server-storage';
+import { hasRestorePoints } from '../common/backup-source';
 import { saveConfig } from '../common/context';
 import { belongsHere, folderOf } from '../hosts/host-folders';
 import { configurationOf, DEFAULTS } from '../install/init';
@@ -65,7 +65,7 @@ export async function refuseSecondChat({ backup, keys }: ClusterConfig): Promise
   if (!backup) return;
   const { to } = backup;
   const file = recoveryFileOf({ keys });
-  if (!(await hasPoints({ file, to, settings: existsSync(file) ? readRecovery(file).settings : {} }))) return;
+  if (!(await hasRestorePoints({ file, to, settings: existsSync(file) ? readRecovery(file).settings : {} }))) return;
   const advice = 'mount its volume, restore it (see docs/how-to/containers.md), or back the new cluster up elsewhere';
   throw new ExitError(EXIT.data, `cannot bootstrap a new cluster: ${to} has the backup of an existing one; ${advice}`);
 }
@@ -82,5 +82,5 @@ export async function grantPermit(config: ClusterConfig): Promise<void> {
       EXIT.failure,
       `cannot bootstrap a new cluster: ${server.dataDir} already has data; see synod status`,
     );
-  await permitFounding(server.dataDir);
+  await permitBootstrap(server.dataDir);
 }

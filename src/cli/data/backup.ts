@@ -18,7 +18,7 @@ import { type Backup, withBackup } from '../../tools/backup/folder';
 import { copyCluster } from '../../tools/backup/from-cluster';
 import { copyStopped } from '../../tools/backup/from-data-folder';
 import { refuseUsedFolders, restoreBackup } from '../../tools/backup/restore';
-import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
+import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { type ConfigFlags, configOf, idsOf, saveConfig, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
@@ -93,7 +93,7 @@ function noServer(config: ClusterConfig, what: string): ExitError {
   return usageError(`${config.file}: no server ${what}; name one of ${idsOf(config)} with --id`);
 }
 
-interface RestoreFlags extends ConfigFlags, PointFlags {
+interface RestoreFlags extends ConfigFlags, RestorePointFlags {
   readonly id?: number;
   readonly fenceAbove?: number;
 }

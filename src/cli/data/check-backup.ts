@@ -8,9 +8,9 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { loadStored } from '../../store/data-folder/load';
 import { openStorage } from '../../store/journal/server-storage';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
-import { Points } from '../../tools/backup/points';
 import { withScratch } from '../../tools/backup/reading';
 import { restoreBackup } from '../../tools/backup/restore';
+import { RestorePoints } from '../../tools/backup/restore-points';
 import { bucketOf, destinationAt, withSource } from '../common/backup-source';
 import type { ConfigFlags } from '../common/context';
 import { showProgress } from '../common/progress';
@@ -56,7 +56,7 @@ async function restoreAsTest(destination: Destination, logIds: readonly string[]
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
   };
   const options = { progress: showProgress, warn: fail, logIds };
-  if (!(destination instanceof FolderDestination)) await readSetup(await Points.open(destination), options);
+  if (!(destination instanceof FolderDestination)) await readSetup(await RestorePoints.open(destination), options);
   const restoreInto = async (folder: string) => {
     const dataDir = path.join(folder, 'server');
     const restored = await withSource(destination, options, (from) => {

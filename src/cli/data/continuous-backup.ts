@@ -12,9 +12,9 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { counted, formatBytes } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
 import type { ServerStatus } from '../../protocol/wire/peer';
-import { addPoint } from '../../tools/backup/continuous';
+import { addRestorePoint } from '../../tools/backup/continuous';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
-import { expiredOf, Points } from '../../tools/backup/points';
+import { expiredOf, RestorePoints } from '../../tools/backup/restore-points';
 import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
 import { bucketOf } from '../common/backup-source';
 import { type ConfigFlags, configOf, print, tell } from '../common/context';
@@ -144,10 +144,10 @@ async function destinationOf({ config, subject }: Writer, health: Health): Promi
 async function run(writer: Writer, transport: Connecting, health: Health, isScheduled: boolean): Promise<string> {
   const { config, subject, local } = writer;
   const { to, everyMinutes, keepDays } = backupConfigOf(config);
-  const points = await Points.open(await destinationOf(writer, health));
+  const points = await RestorePoints.open(await destinationOf(writer, health));
   const hasFailedTest = health[0]?.backups.some((one) => one.subject === restoreTestOf(subject) && one.problem !== '');
   const scrubMinutes = 60 * (isBucket(to) ? BUCKET_SCRUB_HOURS : config.scrubHours);
-  const { point, tail, repaired, incomplete } = await addPoint(points, {
+  const { point, tail, repaired, incomplete } = await addRestorePoint(points, {
     cluster: config.cluster,
     servers: new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)])),
     local,

@@ -1,13 +1,13 @@
 /** `synod export` prints a backup as JSON Lines. */
 
 import { exportBackup } from '../../tools/export/export';
-import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
+import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { exitWhenReaderLeaves, writeOutput } from '../common/output';
 
 /** The size of the output buffer, in UTF-16 units. */
 const BUFFER_UNITS = 64 * 1024;
 
-export function exportChat(source: string, flags: PointFlags): Promise<void> {
+export function exportChat(source: string, flags: RestorePointFlags): Promise<void> {
   exitWhenReaderLeaves();
   return withSource(source, readOptionsOf(flags), async (backup) => {
     let text = '';

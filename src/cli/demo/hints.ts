@@ -12,7 +12,7 @@ export interface Situation {
   /** Whether a message of the user is not confirmed yet. */
   readonly isWaiting: boolean;
   /** Whether an alert is paging the user. */
-  readonly isCalled: boolean;
+  readonly isPaged: boolean;
   /** What has happened so far, which the last hint shows. */
   readonly summary: readonly string[];
 }
@@ -96,7 +96,7 @@ export function nextHint(step: number, situation: Situation): { readonly step: n
     };
   const down = [...faults.keys()].filter((name) => name.startsWith('server'));
   // Suggest acknowledging the alert only while a majority is up, because the acknowledgement must be committed.
-  if (situation.isCalled && down.length === 1)
+  if (situation.isPaged && down.length === 1)
     return {
       step,
       hint: [`An alert pages you. Press Ctrl-O to acknowledge it. Its card turns green when ${down[0]} is back.`],

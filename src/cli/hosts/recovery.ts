@@ -25,9 +25,15 @@ import { type ClusterConfig, isBucket } from '../../config/schema';
 import { replaceFile } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { inFolder } from '../../tools/backup/folder';
-import { Points } from '../../tools/backup/points';
-import { choosePoint, noPoint, type ReadOptions } from '../../tools/backup/reading';
-import { bucketOf, hasPoints, isRecoveryFile, type PointFlags, readOptionsOf } from '../common/backup-source';
+import { chooseRestorePoint, noRestorePoint, type ReadOptions } from '../../tools/backup/reading';
+import { RestorePoints } from '../../tools/backup/restore-points';
+import {
+  bucketOf,
+  hasRestorePoints,
+  isRecoveryFile,
+  type RestorePointFlags,
+  readOptionsOf,
+} from '../common/backup-source';
 import { type ConfigFlags, tell } from '../common/context';
 import { FILE, KEYS } from './host-folders';
 
@@ -63,7 +69,7 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
  */
 async function newRecovery(file: string, to: string): Promise<Recovery> {
   const settings = settingsInEnvironment();
-  if (await hasPoints({ file, to, settings })) {
+  if (await hasRestorePoints({ file, to, settings })) {
     const advice = "put your copy of this file back, or, if the backup is another cluster's, point backup.to elsewhere";
     throw new ExitError(EXIT.config, `${file}: not found, but ${to} has a backup; ${advice}`);
   }
@@ -106,9 +112,9 @@ export function setupOf(config: ClusterConfig): Uint8Array {
 }
 
 /** Reads the configuration and the keys that belong to the chosen restore point. @throws ExitError */
-export async function readSetup(points: Points, options: ReadOptions): Promise<z.infer<typeof Setup>> {
-  const chosen = await choosePoint(points, { ...options, warn: () => {} });
-  if (!chosen) throw noPoint(points, options);
+export async function readSetup(points: RestorePoints, options: ReadOptions): Promise<z.infer<typeof Setup>> {
+  const chosen = await chooseRestorePoint(points, { ...options, warn: () => {} });
+  if (!chosen) throw noRestorePoint(points, options);
   const content = await points.read(chosen.manifest.setup ?? '');
   if (content) return Setup.parse(JSON.parse(Buffer.from(content).toString()));
   const advice = 'run synod backup again, or give --at an earlier time';
@@ -119,7 +125,7 @@ export async function readSetup(points: Points, options: ReadOptions): Promise<z
  * If --config names a folder without a configuration, and `source` is a recovery file, fills that folder from the bucket.
  * @returns whether it did @throws ExitError, ConfigError, StorageError
  */
-export async function recoverSetup(source: string, flags: ConfigFlags & PointFlags): Promise<boolean> {
+export async function recoverSetup(source: string, flags: ConfigFlags & RestorePointFlags): Promise<boolean> {
   const named = flags.config ?? process.env.SYNOD_CONFIG;
   if (!named) return false;
   const file = named.endsWith('.json') || isRecoveryFile(named) ? named : path.join(named, FILE);
@@ -128,7 +134,7 @@ export async function recoverSetup(source: string, flags: ConfigFlags & PointFla
     throw new ExitError(EXIT.data, `${source}: not found; name the folder of a backup, or a recovery file`);
   if (!isRecoveryFile(source)) return false;
   const recovery = readRecovery(source);
-  const setup = await readSetup(await Points.open(await bucketOf(recovery)), readOptionsOf(flags));
+  const setup = await readSetup(await RestorePoints.open(await bucketOf(recovery)), readOptionsOf(flags));
   const config = checkConfig(file, setup.config);
   const write = (name: string, text: string) =>
     inFolder(name, 'cannot be written', () => replaceFile(name, text, { flush: true }));

@@ -18,7 +18,7 @@ import { logOf } from '../../lib/log';
 import { systemClock } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
 import { PERMIT } from '../../store/journal/folder';
-import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
+import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { type ConfigFlags, configOf, print } from '../common/context';
 import { usageError } from '../common/errors';
 import { forgetMemberChanges } from '../data/backup';
@@ -42,7 +42,7 @@ import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy
 import { BUILD_FILES, releaseFiles } from './release';
 import { rememberUsers, Shell, shellsOf, withoutUser } from './ssh';
 
-export interface DeployFlags extends ConfigFlags, PointFlags {
+export interface DeployFlags extends ConfigFlags, RestorePointFlags {
   /** Whether to replace Synod with this version on hosts where it is already installed. */
   readonly upgrade?: boolean;
   /** The folder or recovery file of a backup that replaces the cluster's data. */

@@ -3,7 +3,7 @@
  * revert stays in `synod status` until an admin has acknowledged it.
  */
 
-import { formatIncident, INCIDENT_PREFIX } from '../../chat/values/incidents';
+import { DISK_EVENT_PREFIX, formatDiskEvent } from '../../chat/values/disk-events';
 import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { asAdmin } from '../chat/admin-session';
@@ -20,18 +20,18 @@ export function acknowledge(flags: SessionFlags): Promise<void> {
     const { rows } = await query('health').catch((error) => {
       throw error.cause?.code === 'not-found' ? new ExitError(EXIT.failure, NOT_AN_ADMIN) : error;
     });
-    const incidents = rows.flatMap(({ alerts }) => alerts).filter((text) => text.startsWith(INCIDENT_PREFIX));
-    if (incidents.length === 0) tell('there is no disk event to acknowledge');
-    for (const shown of incidents) {
+    const diskEvents = rows.flatMap(({ alerts }) => alerts).filter((text) => text.startsWith(DISK_EVENT_PREFIX));
+    if (diskEvents.length === 0) tell('there is no disk event to acknowledge');
+    for (const shown of diskEvents) {
       const outcome = session.post({ type: 'acknowledge-incident', shown });
       const event = await inTime(outcome);
       // Servers of 0.5.0 can only acknowledge all disk events at once.
       const isTooNew = event.type === 'error' && event.code === 'upgrading';
       await done(isTooNew ? session.post({ type: 'acknowledge-incidents' }) : outcome);
-      print(`acknowledged: ${shown.slice(INCIDENT_PREFIX.length)}`);
+      print(`acknowledged: ${shown.slice(DISK_EVENT_PREFIX.length)}`);
     }
     const { hostConfig } = targetOf(flags);
-    if (hostConfig) await checkNothingIsLeft(hostConfig, incidents);
+    if (hostConfig) await checkNothingIsLeft(hostConfig, diskEvents);
     else
       tell('a server that is catching up may have a disk event that is not listed yet; run synod status on its host');
   });
@@ -46,6 +46,6 @@ async function checkNothingIsLeft(config: ClusterConfig, acknowledged: readonly 
   const keys = statusKeys(config);
   const transport = transportOf(config, keys.security);
   const { incidents = [] } = await fetchFullReport(config, transport, keys).finally(() => transport.close());
-  const left = incidents.find((one) => one.kind !== 'repair' && !acknowledged.includes(formatIncident(one)));
+  const left = incidents.find((one) => one.kind !== 'repair' && !acknowledged.includes(formatDiskEvent(one)));
   if (left) throw new ExitError(EXIT.failure, `still open: ${left.text}; try again once that server has caught up`);
 }

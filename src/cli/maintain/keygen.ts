@@ -61,8 +61,8 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
  * @throws StorageError
  */
 export async function permitAll({ storage, servers }: ClusterConfig): Promise<void> {
-  const { permitFounding } = await import('../../store/journal/server-storage');
-  for (const { dataDir } of storage === 'disk' ? servers : []) await permitFounding(dataDir);
+  const { permitBootstrap } = await import('../../store/journal/server-storage');
+  for (const { dataDir } of storage === 'disk' ? servers : []) await permitBootstrap(dataDir);
 }
 
 const COPY_PUBLIC_KEYS =

@@ -7,7 +7,7 @@
 
 import path from 'node:path';
 import type { Entry } from '../../chat/api/commands';
-import { formatSpan, type Incident, lastCopyIncident } from '../../chat/values/incidents';
+import { type DiskEvent, formatSpan, lastCopyDiskEvent } from '../../chat/values/disk-events';
 import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
@@ -34,10 +34,10 @@ import { moveAside, nextAside } from '../../store/journal/set-aside';
 import { type Storage, StorageError } from '../../store/journal/storage';
 import type { Backup } from '../../tools/backup/folder';
 import { usageOf } from '../../tools/backup/restore';
-import { type PointFlags, readOptionsOf, withSource } from '../common/backup-source';
-import { identityOf, isMissing, noteIncident, openFolderOf, withoutOwner } from '../common/folders';
+import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
+import { identityOf, isMissing, noteDiskEvent, openFolderOf, withoutOwner } from '../common/folders';
 
-export interface RepairFlags extends PointFlags {
+export interface RepairFlags extends RestorePointFlags {
   /** The folder or recovery file of a backup that supplies intact copies of the damaged data. */
   readonly from?: string;
   /** Whether to discard damaged messages even though a backup may have them. */
@@ -62,7 +62,7 @@ export async function repair(
     return openFolderOf(config, server);
   });
   const repairWith = async (backup?: Backup) => {
-    const plan = await planRepair(storage, foundingEntry(config), backup && (await sourceOf(backup)));
+    const plan = await planRepair(storage, bootstrapEntry(config), backup && (await sourceOf(backup)));
     if (plan && !flags.acceptLoss) refuseNeedlessLoss(dataDir, plan, backup !== undefined);
     return plan ? carryOut(plan, storage, dataDir) : [];
   };
@@ -84,7 +84,7 @@ export async function mendFromBackup(
   config: ClusterConfig,
   server: ServerConfig,
   from: string,
-  flags: PointFlags,
+  flags: RestorePointFlags,
 ): Promise<readonly string[]> {
   // Skip a server that is on another host or still running.
   if (isMissing(server.dataDir) || (await usageOf(server.dataDir, identityOf(config, server))) === 'running') return [];
@@ -114,7 +114,7 @@ async function sourceOf(backup: Backup): Promise<RepairSource> {
   return { files: backup.files, snapshot: (await backup.openSnapshot()) ?? (await backup.load()) };
 }
 
-function foundingEntry({ access }: ClusterConfig): Entry {
+function bootstrapEntry({ access }: ClusterConfig): Entry {
   return { type: 'log-id', id: hexOf(thisMachine.randomBytes(8)), version: PROTOCOL_VERSION, access };
 }
 
@@ -145,7 +145,7 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
   const aside = await nextAside(disk, dataDir);
   const folder = path.join(dataDir, aside);
   // Save the messages and the report first, because a repair that is interrupted may find nothing wrong when it is run again.
-  await noteIncident(disk, incidentOf([...warnings, ...losses], folder));
+  await noteDiskEvent(disk, diskEventOf([...warnings, ...losses], folder));
   const saved = replayed ? saveUnapplied(folder, replayed) : [];
   // The events after a lost round get new positions, so the search index must be rebuilt.
   if (replayed) await disk.remove(SEARCH);
@@ -179,9 +179,9 @@ function accessWarnings({ replayed, keptUntilMs }: Repair): readonly string[] {
 }
 
 /** The disk event that the server will report for this repair. @param folder where the damaged files are set aside */
-function incidentOf(losses: readonly string[], folder: string): Incident {
+function diskEventOf(losses: readonly string[], folder: string): DiskEvent {
   const id = `verify ${systemClock.wallMs()}`;
-  if (losses.length > 0) return lastCopyIncident(id, 'loss', losses.join('. '), folder);
+  if (losses.length > 0) return lastCopyDiskEvent(id, 'loss', losses.join('. '), folder);
   return { id, kind: 'repair', text: 'synod verify --repair has restored damaged files, and nothing is lost' };
 }
 

@@ -6,7 +6,7 @@ import { loadConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
-import { Alarm, thisMachine } from '../../lib/machine';
+import { Timer, thisMachine } from '../../lib/machine';
 import { idsOf } from '../common/context';
 
 const CHECK_MS = 1000;
@@ -56,7 +56,7 @@ export function followServers(
     }
     onChange(config, loaded);
   };
-  const again = new Alarm(thisMachine, check);
+  const again = new Timer(thisMachine, check);
   // The file may have changed since it was loaded.
   again.within(CHECK_MS);
   watchFile(config.file, { interval: CHECK_MS, persistent: false }, check);

@@ -7,7 +7,7 @@ import {
   gatewayKeyOf,
   gatewaySecretFile,
   gatewaySigner,
-  letterKeyOf,
+  mailKeyOf,
   makeGatewaySecret,
   readClientSecret,
   readGatewaySecret,
@@ -58,8 +58,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const view: ClusterView = { addresses: () => addresses.reported, problem: () => upstream.problem };
   const name = flags.name ?? `${cluster}.synod`;
   const server = config && smtpOf(config);
-  const letters = new Sealer(letterKeyOf(secret), thisMachine);
-  const mail = server && { server, baseLink, derive: (purpose: string) => letters.derive(purpose) };
+  const sealer = new Sealer(mailKeyOf(secret), thisMachine);
+  const mail = server && { server, baseLink, derive: (purpose: string) => sealer.derive(purpose) };
   const pushes = pushSenderOf(connection, secret, url, name, mail);
   const gatewaySession = new GatewaySession(connectAsGateway(connection, secret));
   const irc = ircService({

@@ -8,7 +8,7 @@
  */
 
 import path from 'node:path';
-import { lastCopyIncident } from '../../chat/values/incidents';
+import { lastCopyDiskEvent } from '../../chat/values/disk-events';
 import {
   gatewayKeyOf,
   gatewaySecretFile,
@@ -36,7 +36,7 @@ import { DiskProbe } from '../../tools/monitor/disk';
 import { checkMetrics, STARTING, serverHealth, serverMetrics } from '../../tools/monitor/metrics';
 import { signerFor } from '../chat/identity';
 import { type ConfigFlags, configOf, serverOf, transportOf } from '../common/context';
-import { checkDataFolders, correctOwner, identityOf, noteIncident, withoutOwner } from '../common/folders';
+import { checkDataFolders, correctOwner, identityOf, noteDiskEvent, withoutOwner } from '../common/folders';
 import { type Running, untilSignal } from '../common/lifetime';
 import { securityOf } from '../common/security';
 import { roundTripsTo } from '../common/server-requests';
@@ -243,5 +243,5 @@ async function repair(
 
 function noteFork(disk: FolderDisk, id: number, folder: string): Promise<void> {
   const text = `server ${id} had another history than the majority, as after a revert. The messages that only this server had are not in the chat`;
-  return noteIncident(disk, lastCopyIncident(`${id} ${systemClock.wallMs()}`, 'revert', text, folder));
+  return noteDiskEvent(disk, lastCopyDiskEvent(`${id} ${systemClock.wallMs()}`, 'revert', text, folder));
 }

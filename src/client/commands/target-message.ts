@@ -6,7 +6,7 @@ import { type Action, post, problem, sendQuery } from './actions';
 import { findCommand } from './table';
 
 export const NO_MESSAGE = 'this command needs a message, but this room shows none yet';
-export const NO_CALL = 'no urgent message waits for you';
+export const NOTHING_TO_ACKNOWLEDGE = 'no urgent message waits for you';
 export const NO_ALERT = 'select a firing alert, or give its number, as in /resolve #12; /alerts lists them';
 export const UNCONFIRMED = 'your last message is still being sent; try again in a moment';
 

@@ -6,7 +6,7 @@
 
 import { ANSWERS, type AnswerCommand, type Command } from '../../chat/api/commands';
 import { deferred } from '../../lib/deferred';
-import { Alarm, type Machine, settledWithin } from '../../lib/machine';
+import { type Machine, settledWithin, Timer } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
 import { withRoomId } from '../session/posts';
 import { refusalOf } from '../session/sendable';
@@ -37,7 +37,7 @@ export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
 
 export class Consumer {
   private readonly queue = new EventQueue();
-  private readonly lazyCommit: Alarm;
+  private readonly lazyCommit: Timer;
   /** The consumer's position, assuming that every `advance` sent so far is accepted. */
   private position = 0;
   /** The position of the last event whose handler has ended. */
@@ -53,7 +53,7 @@ export class Consumer {
     private readonly source: ConsumerSource,
     private readonly options: ConsumeOptions,
   ) {
-    this.lazyCommit = new Alarm(source.machine, () => void this.advance([]));
+    this.lazyCommit = new Timer(source.machine, () => void this.advance([]));
   }
 
   async *events(): AsyncGenerator<ChatEvent & Answers, void, undefined> {

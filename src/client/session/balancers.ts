@@ -7,7 +7,7 @@
  *      ▲                                                  │
  *      └──────────── the present one recovers ────────────┘
  */
-import { Alarm, freshRandom, type Machine } from '../../lib/machine';
+import { freshRandom, type Machine, Timer } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
 import type {
@@ -154,7 +154,7 @@ class Failover implements BalancerConnection {
   /** False while the client applies backpressure. Silence is not counted during that time. */
   private isReading = true;
   private isClosed = false;
-  private readonly alarm: Alarm;
+  private readonly timer: Timer;
 
   constructor(
     private readonly balancers: Balancers,
@@ -162,7 +162,7 @@ class Failover implements BalancerConnection {
     private readonly onStateChange: OnConnectionChange,
   ) {
     const { endpoints, machine } = balancers;
-    this.alarm = new Alarm(machine, () => this.tick());
+    this.timer = new Timer(machine, () => this.tick());
     this.current = this.connect(endpoints[randomInt(freshRandom(machine), 0, endpoints.length)] as string);
     this.scheduleTick();
   }
@@ -198,7 +198,7 @@ class Failover implements BalancerConnection {
 
   close(): void {
     this.isClosed = true;
-    this.alarm.clear();
+    this.timer.clear();
     this.stopSearching();
     this.current.dealer.close();
   }
@@ -222,7 +222,7 @@ class Failover implements BalancerConnection {
 
   private scheduleTick(): void {
     const isIdle = this.isHealthy && this.silentTicks === undefined && this.others.length === 0;
-    if (!isIdle && !this.isClosed) this.alarm.within(TICK_MS);
+    if (!isIdle && !this.isClosed) this.timer.within(TICK_MS);
   }
 
   private tick(): void {

@@ -5,7 +5,7 @@ import type { Command } from '../../chat/api/commands';
 import type { QueryCall } from '../../chat/api/queries';
 import { type Attachment, urlOfFile } from '../../chat/values/attachments';
 import type { WhichRoom } from '../../chat/values/room-address';
-import { Alarm, freshRandom } from '../../lib/machine';
+import { freshRandom, Timer } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';
 import type { Frames } from '../../protocol/transport/transport';
@@ -59,7 +59,7 @@ export class Client {
   private readonly session: ClientSession;
   private readonly profiles: DrawnPeople | undefined;
   private readonly dealer: BalancerConnection;
-  private readonly alarm: Alarm;
+  private readonly timer: Timer;
   private isDisposed = false;
   private codec: ClientCodec;
   private flushing = false;
@@ -92,7 +92,7 @@ export class Client {
       isOldGateway: () => this.dealer.isOldGateway?.() === true,
       isOnSharedConnection: !!options.sharedConnection,
     });
-    this.alarm = new Alarm(machine, () => this.perform(this.session.tick(this.now(), this.listening)));
+    this.timer = new Timer(machine, () => this.perform(this.session.tick(this.now(), this.listening)));
     this.transfers = new Transfers({
       post: (command, id) => this.post(command, id),
       sendQuery: (query, then) => this.queryQuietly(query, then),
@@ -229,12 +229,12 @@ export class Client {
   /** Closes the socket and stops the timer. */
   dispose(): void {
     this.isDisposed = true;
-    this.alarm.clear();
+    this.timer.clear();
     this.dealer.close();
   }
 
   private scheduleTick(): void {
-    if (!this.isDisposed) this.alarm.within(this.session.tickMs);
+    if (!this.isDisposed) this.timer.within(this.session.tickMs);
   }
 
   private onFrames(frames: Frames): Promise<void> | undefined {

@@ -50,7 +50,7 @@ export interface IdentityOptions {
 export class Identity {
   /** The user's numeric ID; 0 until a server has opened the session. */
   person = 0;
-  payer = 0;
+  budgetOwner = 0;
   salt: Uint8Array;
   session: SessionId;
   /** The id of the log that this client reads; '' until a server has opened the session. */
@@ -138,11 +138,17 @@ export class Identity {
   }
 
   /** @returns true if the client must resume at its previous position, false if it is new to this log */
-  onWelcome({ logId, nick, person, payer, position }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
+  onWelcome({
+    logId,
+    nick,
+    person,
+    payer: budgetOwner,
+    position,
+  }: Extract<ServerMessage, { readonly type: 'welcome' }>): boolean {
     const resumes = this.logId !== '';
     this.logId = logId;
     this.person = person;
-    this.payer = payer;
+    this.budgetOwner = budgetOwner;
     this.isOpened = true;
     if (!this.wasWelcomed) this.options.onFirstWelcome?.();
     this.wasWelcomed = true;

@@ -42,7 +42,7 @@ export function fetchInbox(queries: Queries, sidebar: Sidebar, out: EffectQueue,
       return void queries.sendQuery(next.query, { origin }, ({ rows }) =>
         collect([...entries, ...next.entriesOf(rows)], rest),
       );
-    const all = [...urgent, ...entries.filter((entry) => !urgent.some((call) => repeats(entry, call)))];
+    const all = [...urgent, ...entries.filter((entry) => !urgent.some((escalation) => repeats(entry, escalation)))];
     const wanted = all.filter(({ index }) => index > 0);
     queries.fetchMessages(wanted, options, (find) => {
       const items = all.flatMap(({ index, reason, ...entry }): InboxItem[] => {
@@ -72,9 +72,11 @@ export function expiredMessage(room: string, index: number): MessageEvent {
 }
 
 /** Whether an inbox entry would only duplicate an urgent message that is already listed. */
-function repeats({ reason, room, index, unread }: Entry, call: Entry): boolean {
+function repeats({ reason, room, index, unread }: Entry, escalation: Entry): boolean {
   return (
-    room === call.room && index === call.index && (reason === 'notified' || (reason === 'conversation' && unread === 1))
+    room === escalation.room &&
+    index === escalation.index &&
+    (reason === 'notified' || (reason === 'conversation' && unread === 1))
   );
 }
 

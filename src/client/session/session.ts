@@ -222,8 +222,8 @@ export class ClientSession {
    * The numeric ID of the user's budget owner: the person against whose limits the user's activity counts, such as a
    * bot's owner.
    */
-  get payer(): number {
-    return this.identity.payer;
+  get budgetOwner(): number {
+    return this.identity.budgetOwner;
   }
 
   /** The timestamp of the log at the position that this client has read up to. */

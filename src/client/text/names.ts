@@ -102,7 +102,7 @@ export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: str
 }
 
 /** Max paged people who are listed by name in the status of an urgent message. */
-const MAX_NAMED_CALLED = 3;
+const MAX_NAMED_RECIPIENTS = 3;
 
 /**
  * The status line of an urgent message, such as who has acknowledged it. '' for an ordinary message, and for an alert
@@ -120,7 +120,7 @@ export function urgencyText(
   if (alert?.state === 'firing' && (urgency.state === 'resolved' || (byPerson && time < alert.since))) return '';
   if (byPerson)
     return `urgent · acknowledged by ${nameOf(profiles, { nick, author: byPerson })}, ${clockOrDateOf(time, now)}`;
-  const known = called.length <= MAX_NAMED_CALLED ? called.flatMap((person) => profiles?.of(person) ?? []) : [];
+  const known = called.length <= MAX_NAMED_RECIPIENTS ? called.flatMap((person) => profiles?.of(person) ?? []) : [];
   const names = known.map((one) => nameOf(profiles, whoOf(one))).join(', ');
   return `urgent · ${formatUrgency(urgency, known.length === called.length ? names : undefined)}`;
 }

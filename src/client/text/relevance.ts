@@ -54,7 +54,7 @@ export function notifies(message: MessageEvent, level: Level): boolean {
  * Whether this escalation step of an urgent message pages the person. Only a message that still awaits acknowledgement
  * lists recipients.
  */
-export function isCalledBy({ called }: Pick<UrgencyDetails, 'called'>, person: number): boolean {
+export function isPagedBy({ called }: Pick<UrgencyDetails, 'called'>, person: number): boolean {
   return called?.includes(person) === true;
 }
 

@@ -94,7 +94,7 @@ export function readClientSecret({ clientSecretFile: file }: OidcConfig): string
 }
 
 /** The key from which gateways derive the codes in transactional mails. */
-export function letterKeyOf(secret: Uint8Array): Uint8Array {
+export function mailKeyOf(secret: Uint8Array): Uint8Array {
   return derived(secret, 'synod letters');
 }
 

@@ -33,7 +33,7 @@ export async function postDetails(caller: Caller, values: Values, position: numb
 }
 
 /** The response header that tells a webhook's sender how many people its urgent message has paged. Omitted if that is unknown. */
-export async function calledHeader(caller: Caller, position: number): Promise<Record<string, string>> {
+export async function pagedHeader(caller: Caller, position: number): Promise<Record<string, string>> {
   const [row] = (await inTime(caller, caller.session.query('called', { position }))) ?? [];
   return row ? { 'synod-called': String(row.people) } : {};
 }

@@ -16,7 +16,7 @@ import type { PendingRequest } from '../http/requests';
 import { json, orThrow, respond, statusOf } from '../http/responses';
 import { readForm, readWebhook, senderOf, type WebhookMessage, withNote } from '../webhooks/parse';
 import { keyOf } from './operations';
-import { calledHeader } from './post-details';
+import { pagedHeader } from './post-details';
 
 /** A placeholder: the servers replace any room name from a webhook with that webhook's own room. */
 const WEBHOOK_ROOM = 'own';
@@ -60,7 +60,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
       ? postAll(request, caller, commands, key, digest).then(orThrow)
       : postHeartbeat(request, caller));
     const isUrgent = message.kind === 'urgent';
-    return confirmation(request, caller, text, ack, isUrgent ? await calledHeader(caller, ack.position) : {});
+    return confirmation(request, caller, text, ack, isUrgent ? await pagedHeader(caller, ack.position) : {});
   }
   const stored: CommandOf<'share'>[] = [];
   try {

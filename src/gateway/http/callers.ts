@@ -16,7 +16,7 @@ import { type ClientEvent, isOtherLog } from '../../client/session/events';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
-import { Alarm } from '../../lib/machine';
+import { Timer } from '../../lib/machine';
 import { ticketBytes, ticketForAllFiles } from '../../protocol/wire/ticket';
 import type { ClusterConnection } from '../sessions/cluster-connection';
 import { LoginThrottle } from '../sessions/login-throttle';
@@ -158,7 +158,7 @@ export class Caller {
   /** Wakes the requests that wait for a change of the session's state. */
   private readonly waiting = new Set<() => void>();
   private readonly identity: ReturnType<typeof identityOfToken>;
-  private readonly idle: Alarm;
+  private readonly idle: Timer;
   private usedMs = 0;
 
   /** @param isValid whether the servers have accepted the token before @param onEnd called when the caller stops taking requests */
@@ -171,7 +171,7 @@ export class Caller {
   ) {
     this.identity = identityOfToken(secret);
     this.session = this.openSession({ onEvent: (event) => this.onEvent(event) });
-    this.idle = new Alarm(connection.machine, () => {
+    this.idle = new Timer(connection.machine, () => {
       const leftMs = this.requests.size > 0 ? IDLE_MS : this.usedMs + IDLE_MS - connection.machine.clock.monotonicMs();
       if (leftMs > 0) return this.idle.within(leftMs);
       onEnd();
@@ -220,7 +220,7 @@ export class Caller {
     let ownerBytes = more;
     for (const { bytes, session } of this.budgets.authenticated) {
       freeBytes -= bytes;
-      if (session.state.payer === this.session.state.payer) ownerBytes += bytes;
+      if (session.state.budgetOwner === this.session.state.budgetOwner) ownerBytes += bytes;
     }
     return RESERVE_FACTOR * ownerBytes + this.bytes + more <= freeBytes;
   }
@@ -247,7 +247,7 @@ export class Caller {
   }
 
   private inTurn<Result>(request: PendingRequest, work: () => Result | Promise<Result>): Promise<Result> {
-    return this.budgets.pacer.run(String(this.session.state.payer), this.secret, () => {
+    return this.budgets.pacer.run(String(this.session.state.budgetOwner), this.secret, () => {
       request.throwIfAborted();
       return work();
     });
@@ -270,7 +270,7 @@ export class Caller {
 
   /** Charges work that must not be refused, such as converting an event, to the budget owner. Resolves when the budget allows it. */
   waitForBudget(bytes: number): Promise<void> {
-    return this.budgets.work.wait(this.session.state.payer, bytes);
+    return this.budgets.work.wait(this.session.state.budgetOwner, bytes);
   }
 
   /** Postpones closing the session for being idle. */

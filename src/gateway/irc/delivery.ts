@@ -178,8 +178,8 @@ export class Delivery {
     const { connection } = this;
     const { room, nick, text, notifies, everyone, mentions, groups = [], urgent, urgency } = message;
     // An urgent message that is still unacknowledged needs no highlight here, because a separate notice pages the user.
-    const isCalled = urgent && (urgency?.state ?? 'waiting') === 'waiting';
-    const isHighlighted = isCalled || mentions?.some(({ person }) => person === connection.person);
+    const isPaged = urgent && (urgency?.state ?? 'waiting') === 'waiting';
+    const isHighlighted = isPaged || mentions?.some(({ person }) => person === connection.person);
     const names = [...new Set(groups.map(({ from, to }) => text.slice(from, to)))].join(', ');
     const reasons = {
       mention: names && !isHighlighted ? `mentioned ${names}` : '',

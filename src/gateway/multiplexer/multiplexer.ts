@@ -6,7 +6,7 @@ import type { BalancerConnection, OnFrames, SharedConnection } from '../../clien
 import type { BalancerLimits } from '../../config/balancer-limits';
 import { deferred } from '../../lib/deferred';
 import { warnEvery } from '../../lib/log';
-import { Alarm } from '../../lib/machine';
+import { Timer } from '../../lib/machine';
 import type { Frames, OnConnectionChange } from '../../protocol/transport/transport';
 import { type ClientRequest, refuseSize } from '../../protocol/wire/client';
 import { decodeClient, refuseHello } from '../../protocol/wire/frames';
@@ -31,7 +31,7 @@ export class Multiplexer implements SharedConnection {
   private readonly closing = new Set<number>();
   private awaitingMoveNotice = new Set<Channel>();
   private awaitingOutageNotice = new Set<Channel>();
-  private readonly noticeAlarm: Alarm;
+  private readonly noticeTimer: Timer;
   private readonly warn: (text: string) => void;
   private nextAttach = deferred();
   private readonly queues = { waitingBytes: 0 };
@@ -43,7 +43,7 @@ export class Multiplexer implements SharedConnection {
     private readonly limits: BalancerLimits,
   ) {
     this.warn = warnEvery(1000, options.log, options.machine.clock);
-    this.noticeAlarm = new Alarm(options.machine, () => this.notify(NOTICES_AT_ONCE));
+    this.noticeTimer = new Timer(options.machine, () => this.notify(NOTICES_AT_ONCE));
     this.upstream = new Upstream(options, {
       onItem: (item) => this.onItem(item),
       onHeartbeat: () => {
@@ -52,7 +52,7 @@ export class Multiplexer implements SharedConnection {
       onOutage: (notice) => {
         this.outageNotice = notice;
         this.awaitingOutageNotice = new Set(this.byNumber.values());
-        this.noticeAlarm.fire();
+        this.noticeTimer.fire();
       },
     });
   }
@@ -194,7 +194,7 @@ export class Multiplexer implements SharedConnection {
     // Hold back `moved` while the new server has no majority, because clients take it to mean that the cluster works again.
     let left = server === 0 || hasMajority ? count : 0;
     for (const channel of waiting) {
-      if (left === 0) return this.noticeAlarm.within(NOTICE_INTERVAL_MS);
+      if (left === 0) return this.noticeTimer.within(NOTICE_INTERVAL_MS);
       left -= 1;
       waiting.delete(channel);
       if (this.outageNotice) channel.deliver(this.outageNotice);

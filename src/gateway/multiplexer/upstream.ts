@@ -17,7 +17,7 @@ import type { ClientLimits } from '../../config/client-limits';
 import { inBatches } from '../../lib/batches';
 import { deferred } from '../../lib/deferred';
 import type { Logger } from '../../lib/log';
-import { Alarm, type Cancel, freshRandom } from '../../lib/machine';
+import { type Cancel, freshRandom, Timer } from '../../lib/machine';
 import type { Signer } from '../../lib/signer';
 import type { Frames } from '../../protocol/transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
@@ -73,8 +73,8 @@ export class Upstream {
   private dealer: BalancerConnection;
   private readonly homing: Homing | undefined;
   readonly codec: ClientCodec;
-  private readonly alarm: Alarm;
-  private readonly outageAlarm: Alarm;
+  private readonly timer: Timer;
+  private readonly outageTimer: Timer;
   private readonly attachRetry: Retry;
   private readonly stopHeartbeats: Cancel;
   private assignment = 0;
@@ -103,9 +103,9 @@ export class Upstream {
   ) {
     const { cluster, machine, limits } = options;
     this.codec = createClientCodec(cluster);
-    this.alarm = new Alarm(machine, () => this.perform(this.session.tick(this.nowMs)));
-    this.outageAlarm = new Alarm(machine, () => this.reportOutage());
-    this.outageAlarm.within(OUTAGE_NOTICE_MS);
+    this.timer = new Timer(machine, () => this.perform(this.session.tick(this.nowMs)));
+    this.outageTimer = new Timer(machine, () => this.reportOutage());
+    this.outageTimer.within(OUTAGE_NOTICE_MS);
     this.attachRetry = new Retry(limits.resendMs, limits.resendMaxMs, freshRandom(machine));
     this.stopHeartbeats = machine.timers.every(limits.pingMs, () => this.heartbeat());
     this.session = this.newSession();
@@ -152,8 +152,8 @@ export class Upstream {
       await stopped.promise;
     }
     this.stopHeartbeats();
-    this.alarm.clear();
-    this.outageAlarm.clear();
+    this.timer.clear();
+    this.outageTimer.clear();
     this.dealer.close();
   }
 
@@ -209,7 +209,7 @@ export class Upstream {
   }
 
   private detach(): void {
-    if (this.server !== 0) this.outageAlarm.within(OUTAGE_NOTICE_MS);
+    if (this.server !== 0) this.outageTimer.within(OUTAGE_NOTICE_MS);
     this.server = 0;
     this.attachRetry.disarm();
   }
@@ -264,7 +264,7 @@ export class Upstream {
     this.attaches = this.refusals = 0;
     this.isOutageReported = false;
     this.attachRetry.disarm();
-    this.outageAlarm.clear();
+    this.outageTimer.clear();
   }
 
   private perform(effects: readonly SessionEffect[]): void {
@@ -278,7 +278,7 @@ export class Upstream {
     }
     // Handle events after all sends, so that the session's `read` precedes `attach`, and an outage is measured before it is reported.
     for (const effect of effects) if (effect.type === 'event') this.onEvent(effect.event);
-    if (!this.session.ended) this.alarm.within(this.session.tickMs);
+    if (!this.session.ended) this.timer.within(this.session.tickMs);
   }
 
   private onEvent(event: ClientEvent): void {

@@ -6,7 +6,7 @@ import { MINUTE_MS } from '../../chat/values/limits';
 import type { ChatSession } from '../../client/session/chat-session';
 import { codeOfBytes } from '../../client/session/invitations';
 import type { Logger } from '../../lib/log';
-import { Alarm, type Machine } from '../../lib/machine';
+import { type Machine, Timer } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
 import { SECRET_CHARS } from '../../protocol/wire/proof';
 import type { DueMail, MailsAnswer } from '../../protocol/wire/pushes';
@@ -50,7 +50,7 @@ export class Mailer {
   private isClosed = false;
   private problem = '';
   private refusal = { problem: '', untilMs: 0 };
-  private readonly alarm: Alarm;
+  private readonly timer: Timer;
   private readonly warnings = new Throttle(MINUTE_MS);
 
   /** @param pollSoon asks the `PushSender` to poll the servers again, because a mail is finished or the mail server's state has changed */
@@ -58,13 +58,13 @@ export class Mailer {
     private readonly options: MailerOptions & { machine: Pick<Machine, 'clock' | 'timers'>; log: Logger },
     private readonly pollSoon: () => void,
   ) {
-    this.alarm = new Alarm(options.machine, () => void this.check());
-    this.alarm.within(0);
+    this.timer = new Timer(options.machine, () => void this.check());
+    this.timer.within(0);
   }
 
   close(): void {
     this.isClosed = true;
-    this.alarm.clear();
+    this.timer.clear();
   }
 
   /**
@@ -87,7 +87,7 @@ export class Mailer {
 
   private setProblem(problem: string): void {
     if (this.isClosed) return;
-    this.alarm.within(CHECK_MS[problem ? 'failing' : 'working']);
+    this.timer.within(CHECK_MS[problem ? 'failing' : 'working']);
     if (problem === this.problem) return;
     if (problem === '')
       this.options.log.info('the problem with the mail server has cleared, so mail can be tried again');

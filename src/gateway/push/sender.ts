@@ -11,7 +11,7 @@ import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
 import type { QueryReply } from '../../client/session/queries';
 import type { Logger } from '../../lib/log';
-import { Alarm, type Cancel, type Machine, settledWithin } from '../../lib/machine';
+import { type Cancel, type Machine, settledWithin, Timer } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
 import { type DuePush, type MailsAnswer, type PushesAnswer, packBusy } from '../../protocol/wire/pushes';
 import { Mailer, type MailerOptions } from './mailer';
@@ -56,7 +56,7 @@ export class PushSender {
   isInUse = true;
   private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
   private mailer: Mailer | undefined;
-  private readonly alarm: Alarm;
+  private readonly timer: Timer;
   private readonly inFlight = new Map<number, number>();
   /** The log position up to which chat events have been checked for notifications to send. */
   private after = 0;
@@ -70,7 +70,7 @@ export class PushSender {
   private readonly warnings = new Throttle(WARN_MS);
 
   constructor(private readonly options: SenderOptions) {
-    this.alarm = new Alarm(options.machine, () => void this.poll());
+    this.timer = new Timer(options.machine, () => void this.poll());
     this.open();
   }
 
@@ -83,7 +83,7 @@ export class PushSender {
     const { connection } = this;
     this.connection = undefined;
     this.mailer?.close();
-    this.alarm.clear();
+    this.timer.clear();
     this.cancelRetry();
     this.cancelQuery();
     if (connection) await settledWithin(CLOSE_TIMEOUT_MS, connection.session.close(), this.options.machine);
@@ -121,7 +121,7 @@ export class PushSender {
   private querySoon(afterMs = 0): void {
     this.isStale ||= afterMs === 0;
     const pauseMs = this.sentMs + MIN_POLL_INTERVAL_MS - this.options.machine.clock.monotonicMs();
-    if (this.connection && !this.isQuerying) this.alarm.within(Math.max(afterMs, pauseMs));
+    if (this.connection && !this.isQuerying) this.timer.within(Math.max(afterMs, pauseMs));
   }
 
   private async poll(): Promise<void> {
@@ -173,8 +173,10 @@ export class PushSender {
     const topic = position || Math.max(...ended);
     const result = payload === '' ? 'taken' : await this.deliver(push, payload, topic);
     const report = { subscription, ...outcomeOf(result, position, ended) };
-    const call = message.find((run) => storedDetails(run).urgent);
-    await session.post(call ? { type: 'pushed-call', ...report, time: call.time } : { type: 'pushed', ...report });
+    const urgentRun = message.find((run) => storedDetails(run).urgent);
+    await session.post(
+      urgentRun ? { type: 'pushed-call', ...report, time: urgentRun.time } : { type: 'pushed', ...report },
+    );
     this.inFlight.delete(subscription);
     this.querySoon();
   }

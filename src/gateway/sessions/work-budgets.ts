@@ -16,22 +16,22 @@ export class WorkBudgets {
   constructor(private readonly machine: Machine) {}
 
   /** Charges `bytes` of work to a budget owner. Resolves as soon as their budget covers it. */
-  async wait(payer: number, bytes: number): Promise<void> {
-    while (!this.bucketOf(payer).take(bytes, this.nowMs))
-      await pause(this.machine, this.bucketOf(payer).waitMs(bytes, this.nowMs));
+  async wait(budgetOwner: number, bytes: number): Promise<void> {
+    while (!this.bucketOf(budgetOwner).take(bytes, this.nowMs))
+      await pause(this.machine, this.bucketOf(budgetOwner).waitMs(bytes, this.nowMs));
   }
 
   private get nowMs(): number {
     return this.machine.clock.monotonicMs();
   }
 
-  private bucketOf(payer: number): TokenBucket {
+  private bucketOf(budgetOwner: number): TokenBucket {
     const { buckets, nowMs } = this;
-    const known = buckets.get(payer);
+    const known = buckets.get(budgetOwner);
     if (known) return known;
     if (buckets.size >= FEW_BUCKETS) for (const [one, bucket] of buckets) if (bucket.isFull(nowMs)) buckets.delete(one);
     const bucket = new TokenBucket(WORK_BYTES_PER_SEC, WORK_BYTES_AT_ONCE, nowMs);
-    buckets.set(payer, bucket);
+    buckets.set(budgetOwner, bucket);
     return bucket;
   }
 }

@@ -12,7 +12,7 @@ import { clipped } from '../../chat/values/text';
 import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, redirectUriOf } from '../../config/schema';
 import type { Logger } from '../../lib/log';
-import { Alarm, type Machine, settledWithin } from '../../lib/machine';
+import { type Machine, settledWithin, Timer } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
 import { SchemaError } from '../../lib/schema';
 import { isKeyText, isSignature } from '../../lib/signer';
@@ -63,7 +63,7 @@ export class SingleSignOn {
   private readonly name: string;
   private readonly redirectUri: string;
   private readonly sealer: Sealer;
-  private readonly alarm: Alarm;
+  private readonly timer: Timer;
   private readonly throttle = new LoginThrottle();
   private readonly warnings = new Throttle(WARN_MS);
   private discovery: Promise<Provider> | undefined;
@@ -76,10 +76,10 @@ export class SingleSignOn {
     this.name = oidc.name ?? new URL(oidc.issuer).hostname;
     this.redirectUri = redirectUriOf(url);
     this.sealer = new Sealer(sealingKey, machine);
-    this.alarm = new Alarm(machine, () => {
+    this.timer = new Timer(machine, () => {
       this.checking = this.checkDue();
     });
-    this.alarm.within(0);
+    this.timer.within(0);
   }
 
   routes(requests: Requests) {
@@ -105,7 +105,7 @@ export class SingleSignOn {
   /** Waits for the running checks, so that the tokens that they renew are stored. */
   async close(): Promise<void> {
     this.isClosed = true;
-    this.alarm.clear();
+    this.timer.clear();
     await settledWithin(GRACE_MS, this.checking, this.options.machine);
   }
 
@@ -228,7 +228,7 @@ export class SingleSignOn {
     const { sealer, warn } = this;
     const hasMore =
       provider && (await checkBatch({ issuer, session: gatewaySession.get(), provider, sealer, clock, warn }));
-    if (!this.isClosed) this.alarm.within(hasMore ? 0 : Math.max(MIN_POLL_MS, checkIntervalMs / POLLS_PER_INTERVAL));
+    if (!this.isClosed) this.timer.within(hasMore ? 0 : Math.max(MIN_POLL_MS, checkIntervalMs / POLLS_PER_INTERVAL));
   }
 
   private readonly warn = (text: string): void => {

@@ -6,8 +6,8 @@
 import { Rescue } from '../../chat/features/accounts/people';
 import { BackupHealth, BackupReport, MAX_BACKUP_SUBJECTS } from '../../chat/values/backup-report';
 import { MemberChange, Ticket } from '../../chat/values/cluster';
+import { DiskEvent } from '../../chat/values/disk-events';
 import { Tip } from '../../chat/values/epochs';
-import { Incident } from '../../chat/values/incidents';
 import { LogId } from '../../chat/values/log-id';
 import { Refusal } from '../../chat/values/refusals';
 import {
@@ -107,7 +107,7 @@ const StatusReply = typed('StatusReply', { status: ServerStatus });
 const HealthRequest = typed('HealthRequest', { report: optional(BackupReport) });
 
 const HealthReply = typed('HealthReply', {
-  incidents: listOf(Incident),
+  incidents: listOf(DiskEvent),
   backups: listOf(BackupHealth, MAX_BACKUP_SUBJECTS),
 });
 

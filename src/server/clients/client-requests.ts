@@ -9,7 +9,7 @@ import { answerQuery, QUERIES } from '../../chat/api/queries';
 import { withoutErased } from '../../chat/api/scrub';
 import { Files, isWhole } from '../../chat/features/files/uploads';
 import { ownRoomFormerlyNamed } from '../../chat/features/rooms/membership';
-import { payerOf } from '../../chat/rules/budgets';
+import { budgetOwnerOf } from '../../chat/rules/budgets';
 import { isGatewaySession } from '../../chat/rules/feature';
 import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/rules/visibility';
 import type { Room } from '../../chat/state/rooms';
@@ -180,8 +180,8 @@ export class ClientRequests {
       : session;
     const cost = MATCHING_COST * textsIn(request).reduce((units, { length }) => units + length, 0);
     const key = request.type === 'typing' ? '' : `${request.type} ${id}`;
-    const payer = payerOf(this.context.chat, person);
-    const isQueued = this.context.queries.enqueue(queue, start, payer, { cost, key, isUrgent: isGateway });
+    const budgetOwner = budgetOwnerOf(this.context.chat, person);
+    const isQueued = this.context.queries.enqueue(queue, start, budgetOwner, { cost, key, isUrgent: isGateway });
     if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
   }
 
@@ -504,9 +504,9 @@ export class ClientRequests {
    * how many ticket signatures anybody can make the server verify.
    */
   private onContent(client: AssignedClient, request: ContentRequest): void {
-    const payer = payerOf(this.context.chat, client.person || 'links');
+    const budgetOwner = budgetOwnerOf(this.context.chat, client.person || 'links');
     const start = (done: Done) => this.sendContent(client, request, done);
-    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer, { key: String(request.id) }))
+    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, budgetOwner, { key: String(request.id) }))
       this.sendTooMany(client, request.id);
   }
 

@@ -12,7 +12,7 @@ import { countOfAll, type Group, messagesNeededBy } from '../../chat/api/command
 import { withoutErased } from '../../chat/api/scrub';
 import { MESSAGE_KINDS } from '../../chat/features/messages/messages';
 import { Settings } from '../../chat/features/settings/settings';
-import { isExempt, payerOf } from '../../chat/rules/budgets';
+import { budgetOwnerOf, isExempt } from '../../chat/rules/budgets';
 import type { Actor } from '../../chat/values/actor';
 import type { ChatEvent, CheckedMessage } from '../../chat/values/events';
 import type { PersonKey, SessionId } from '../../chat/values/ids';
@@ -43,7 +43,7 @@ type Check = 'repeat' | 'parse' | 'look-up';
 interface Submitted {
   readonly group: Group;
   readonly bytes: Uint8Array;
-  readonly payer: PersonKey;
+  readonly budgetOwner: PersonKey;
 }
 
 /** The approximate memory of a waiting group besides its bytes. */
@@ -58,7 +58,7 @@ const MAX_LOOKED_UP = 128;
 export class MessageChecks {
   /** Each client's queue of groups. The first group is the one being checked. */
   private readonly waiting = new WeakMap<AssignedClient, Submitted[]>();
-  private readonly bytesByPayer = new Map<PersonKey, number>();
+  private readonly bytesByBudgetOwner = new Map<PersonKey, number>();
 
   /** @param onChecked called for each group in order. `entry` is what to propose, or undefined if the group has nothing new */
   constructor(
@@ -74,12 +74,12 @@ export class MessageChecks {
    */
   add(client: AssignedClient, group: Group, bytes: Uint8Array): void {
     const { chat, options } = this.context;
-    const payer = payerOf(chat, client.person);
+    const budgetOwner = budgetOwnerOf(chat, client.person);
     const waiting = this.waiting.get(client);
-    if (waiting && (this.bytesByPayer.get(payer) ?? 0) > options.limits.server.pendingBytes) return;
-    addCount(this.bytesByPayer, payer, bytes.length + OVERHEAD_BYTES);
-    if (waiting) waiting.push({ group, bytes, payer });
-    else this.next(client, [{ group, bytes, payer }]);
+    if (waiting && (this.bytesByBudgetOwner.get(budgetOwner) ?? 0) > options.limits.server.pendingBytes) return;
+    addCount(this.bytesByBudgetOwner, budgetOwner, bytes.length + OVERHEAD_BYTES);
+    if (waiting) waiting.push({ group, bytes, budgetOwner });
+    else this.next(client, [{ group, bytes, budgetOwner }]);
   }
 
   private next(client: AssignedClient, waiting: Submitted[]): void {
@@ -111,7 +111,7 @@ export class MessageChecks {
    */
   private check(
     client: AssignedClient,
-    { group, bytes, payer }: Submitted,
+    { group, bytes, budgetOwner }: Submitted,
     work: Check,
     waiting: Submitted[],
   ): boolean {
@@ -147,14 +147,14 @@ export class MessageChecks {
     // Charge for the worst case, in which the text contains a keyword of every person who has keywords.
     const commandCost = COMMAND_COST_BYTES + OWNER_BYTES * chat.table(Settings).customIndex.owners.size;
     const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands);
-    if (checks.isOverdrawn(payer)) this.onSlowed(group.session);
-    isLate = checks.enqueue(group.session, start, payer, { cost: isExempt(chat, person) ? 0 : cost }) && !isDone;
+    if (checks.isOverdrawn(budgetOwner)) this.onSlowed(group.session);
+    isLate = checks.enqueue(group.session, start, budgetOwner, { cost: isExempt(chat, person) ? 0 : cost }) && !isDone;
     return isLate;
   }
 
   private shift(waiting: Submitted[]): void {
-    const { payer, bytes } = waiting.shift() as Submitted;
-    addCount(this.bytesByPayer, payer, -bytes.length - OVERHEAD_BYTES);
+    const { budgetOwner, bytes } = waiting.shift() as Submitted;
+    addCount(this.bytesByBudgetOwner, budgetOwner, -bytes.length - OVERHEAD_BYTES);
   }
 
   private propose(client: AssignedClient, whole: ResolvedGroup): void {

@@ -9,8 +9,8 @@ import { ErasedPeople } from '../../chat/features/accounts/people';
 import { attentionIn } from '../../chat/features/notifications/inbox';
 import { closedThrough, markerOn } from '../../chat/features/notifications/read-markers';
 import { ignores } from '../../chat/features/settings/settings';
-import { alarmsOn } from '../../chat/rules/alarms';
 import { mayStartMessages } from '../../chat/rules/preconditions';
+import { securityNoticesOn } from '../../chat/rules/security-notices';
 import { mayRead } from '../../chat/rules/visibility';
 import type { Applied } from '../../chat/state/applied';
 import type { Person } from '../../chat/state/people';
@@ -189,7 +189,8 @@ function factsOf(chat: ChatState, actor: Actor, room: Room) {
     archived: options.includes('archived'),
     repliesOnly: !mayStartMessages(chat, room, actor),
     level: levelOf(chat.people.get(person) as Person, key),
-    closed: isDirect && messages <= closedThrough(chat, person, key) && alarmsOn(chat, actor, key).length === 0,
+    closed:
+      isDirect && messages <= closedThrough(chat, person, key) && securityNoticesOn(chat, actor, key).length === 0,
     floor: floor.index,
   };
 }

@@ -13,9 +13,9 @@ import { answerQuery, QUERIES, type QueryCall, type QueryResult } from '../../ch
 import { digestOf, keyOfCall, type Subscription } from '../../chat/api/subscriptions';
 import { ThreadReaders, Threads } from '../../chat/features/notifications/threads';
 import { Profiles } from '../../chat/features/profiles/profiles';
-import { payerOf } from '../../chat/rules/budgets';
+import { budgetOwnerOf } from '../../chat/rules/budgets';
+import { UrgentMessages } from '../../chat/rules/escalations';
 import type { QueryContext, Scope } from '../../chat/rules/feature';
-import { UrgentMessages } from '../../chat/rules/urgent-calls';
 import type { Applied } from '../../chat/state/applied';
 import { People } from '../../chat/state/people';
 import { Rooms } from '../../chat/state/rooms';
@@ -62,7 +62,7 @@ const SENDER_BYTES = 32 * 1024;
  * The approximate memory limit for the subscriptions of one person and their bots. It allows 30 sessions that each have
  * the maximum number of subscriptions.
  */
-const PAYER_BYTES = 8 * 1024 * 1024;
+const BUDGET_OWNER_BYTES = 8 * 1024 * 1024;
 
 /** The subscribers of one query in one scope. They get the same rows, so each change is computed and encoded once. */
 interface Feed {
@@ -112,9 +112,9 @@ export class Sync {
   private readonly queued = new Map<Scope, Set<Feed>>();
   /** How much of `SENDER_BYTES` each budget owner has used. An excess carries over to later batches. */
   private readonly spent = new Map<PersonKey, number>();
-  /** How much of the memory limit for subscriptions (`PAYER_BYTES`) each client and each budget owner uses. */
-  private readonly reserved = new Map<AssignedClient, { readonly payer: PersonKey; readonly bytes: number }>();
-  private readonly reservedByPayer = new Map<PersonKey, number>();
+  /** How much of the memory limit for subscriptions (`BUDGET_OWNER_BYTES`) each client and each budget owner uses. */
+  private readonly reserved = new Map<AssignedClient, { readonly budgetOwner: PersonKey; readonly bytes: number }>();
+  private readonly reservedByBudgetOwner = new Map<PersonKey, number>();
   private hasNewRounds = false;
   private ownFeedsDueMs = 0;
   private clockDueMs = 0;
@@ -147,14 +147,14 @@ export class Sync {
    * @returns false, having changed nothing, if the subscriptions do not fit
    */
   private reserve(client: AssignedClient, keys: Iterable<string>): boolean {
-    const { payer, bytes: before } = this.reserved.get(client) ?? {
-      payer: payerOf(this.context.chat, client.person),
+    const { budgetOwner, bytes: before } = this.reserved.get(client) ?? {
+      budgetOwner: budgetOwnerOf(this.context.chat, client.person),
       bytes: 0,
     };
     const bytes = memoryOf(keys);
-    if ((this.reservedByPayer.get(payer) ?? 0) + bytes - before > PAYER_BYTES) return false;
-    addCount(this.reservedByPayer, payer, bytes - before);
-    if (bytes > 0) this.reserved.set(client, { payer, bytes });
+    if ((this.reservedByBudgetOwner.get(budgetOwner) ?? 0) + bytes - before > BUDGET_OWNER_BYTES) return false;
+    addCount(this.reservedByBudgetOwner, budgetOwner, bytes - before);
+    if (bytes > 0) this.reserved.set(client, { budgetOwner, bytes });
     else this.reserved.delete(client);
     return true;
   }
@@ -197,21 +197,21 @@ export class Sync {
     // delay.
     const senders = causes.flatMap((one) => (one.type === 'group' && chat.sessions.get(one.session)) || []);
     for (const { id, person } of new Set(senders)) {
-      const payer = payerOf(chat, person);
+      const budgetOwner = budgetOwnerOf(chat, person);
       const start = this.cost;
-      const spent = this.spent.get(payer) ?? 0;
+      const spent = this.spent.get(budgetOwner) ?? 0;
       for (const scope of [id, person]) {
         if (spent < SENDER_BYTES) this.refreshScope(scope);
         else this.touched.scopes.add(scope);
       }
-      this.spent.set(payer, spent + this.cost - start);
+      this.spent.set(budgetOwner, spent + this.cost - start);
     }
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.dueMs) return;
     this.dueMs = nowMs + BATCH_INTERVAL_MS;
-    for (const [payer, bytes] of this.spent) addCount(this.spent, payer, -Math.min(bytes, SENDER_BYTES));
+    for (const [budgetOwner, bytes] of this.spent) addCount(this.spent, budgetOwner, -Math.min(bytes, SENDER_BYTES));
     if (nowMs >= this.clockDueMs) {
       this.touched.scopes.add('');
       this.clockDueMs = nowMs + CLOCK_INTERVAL_MS;
@@ -257,31 +257,33 @@ export class Sync {
    * their share of this batch left, the feed is postponed to their own query queues.
    */
   private refreshInBatch(feed: Feed, { spent, excess }: Batch): void {
-    const payers = new Map<PersonKey, AssignedClient>();
+    const budgetOwners = new Map<PersonKey, AssignedClient>();
     for (const client of feed.clients) {
       this.cost += 2 * STEP_BYTES;
-      payers.set(this.payerFor(client, feed.scope), client);
-      if (payers.size === SHARES) return this.refresh(feed);
+      budgetOwners.set(this.budgetOwnerFor(client, feed.scope), client);
+      if (budgetOwners.size === SHARES) return this.refresh(feed);
     }
-    const part = feed.cost / payers.size;
-    const unused = [...payers.keys()].map((payer) => Math.max(0, SHARE_BYTES - (spent.get(payer) ?? 0)));
-    for (const payer of payers.keys()) addCount(spent, payer, part);
+    const part = feed.cost / budgetOwners.size;
+    const unused = [...budgetOwners.keys()].map((budgetOwner) =>
+      Math.max(0, SHARE_BYTES - (spent.get(budgetOwner) ?? 0)),
+    );
+    for (const budgetOwner of budgetOwners.keys()) addCount(spent, budgetOwner, part);
     if (unused.some((bytes) => bytes >= part)) return this.refresh(feed);
     // Charge the batch for the remaining shares anyway, or a sweep could move thousands of feeds to the query queue at
     // once.
     this.cost += unused.reduce((sum, bytes) => sum + bytes, 0);
     feed.isQueued = true;
-    for (const client of payers.values()) pushTo(excess, client, feed);
+    for (const client of budgetOwners.values()) pushTo(excess, client, feed);
   }
 
   /**
    * The budget owner for a client's subscription. Anybody can create many anonymous users or readers, so all of those
    * share one budget, except for the few subscriptions about themselves.
    */
-  private payerFor({ person }: AssignedClient, scope?: Scope): PersonKey {
+  private budgetOwnerFor({ person }: AssignedClient, scope?: Scope): PersonKey {
     const { chat } = this.context;
     const isVisitor = isReader(person) || chat.people.get(person)?.role === 'anonymous';
-    return isVisitor && scope !== person ? 'visitors' : payerOf(chat, person);
+    return isVisitor && scope !== person ? 'visitors' : budgetOwnerOf(chat, person);
   }
 
   /**
@@ -289,13 +291,13 @@ export class Sync {
    */
   private enqueue(client: AssignedClient, feeds: readonly Feed[]): void {
     const { session } = client;
-    const payer = this.payerFor(client);
+    const budgetOwner = this.budgetOwnerFor(client);
     const waiting = this.queued.get(session) ?? new Set();
     for (const feed of feeds) waiting.add(feed);
     if (this.queued.has(session)) return;
     this.queued.set(session, waiting);
     const next = () => {
-      if (waiting.size > 0 && this.context.queries.enqueue(`sync ${session}`, run, payer)) return;
+      if (waiting.size > 0 && this.context.queries.enqueue(`sync ${session}`, run, budgetOwner)) return;
       // If the queue is full, a later batch tries again.
       for (const { scope } of waiting) this.touched.scopes.add(scope);
       this.queued.delete(session);

@@ -3,7 +3,7 @@
  * drop them under load.
  */
 
-import { payerOf } from '../../chat/rules/budgets';
+import { budgetOwnerOf } from '../../chat/rules/budgets';
 import { refuseResponse, roomOrConversation } from '../../chat/rules/preconditions';
 import { listenersOf } from '../../chat/state/rooms';
 import type { PersonKey } from '../../chat/values/ids';
@@ -35,15 +35,15 @@ export class TypingUpdates {
     const person = chat.people.get(key);
     const room = person && roomOrConversation(chat, person, name);
     if (!room || room.members.length > MAX_LISTENERS || refuseResponse(chat, room, client)) return;
-    const payer = payerOf(chat, key);
-    const others = [...this.waiting].flatMap(([other, typing]) => (other === payer ? [] : typing));
+    const budgetOwner = budgetOwnerOf(chat, key);
+    const others = [...this.waiting].flatMap(([other, typing]) => (other === budgetOwner ? [] : typing));
     if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MAX_IN_ROOM) return;
-    this.waiting.set(payer, { person: key, room: room.key, on });
+    this.waiting.set(budgetOwner, { person: key, room: room.key, on });
   }
 
   /** Drops the unsent indicator of a person who has just posted. Arriving after the message, it would show them as typing again. */
   onSubmit({ person }: AssignedClient): void {
-    for (const [payer, typing] of this.waiting) if (typing.person === person) this.waiting.delete(payer);
+    for (const [budgetOwner, typing] of this.waiting) if (typing.person === person) this.waiting.delete(budgetOwner);
   }
 
   tick(nowMs: number): void {

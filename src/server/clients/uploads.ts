@@ -5,7 +5,7 @@
  */
 
 import { lengthOfChunk, uploadOf } from '../../chat/features/files/uploads';
-import { isExempt, payerOf } from '../../chat/rules/budgets';
+import { budgetOwnerOf, isExempt } from '../../chat/rules/budgets';
 import type { PersonKey } from '../../chat/values/ids';
 import { explain, refuse } from '../../chat/values/refusals';
 import { formatBytes } from '../../lib/format';
@@ -22,7 +22,7 @@ interface Waiting {
   readonly client: AssignedClient;
   readonly request: ChunkRequest;
   readonly entry: Uint8Array;
-  readonly payer: PersonKey;
+  readonly budgetOwner: PersonKey;
   readonly untilMs: number;
   /**
    * Lets the session's next chunk be processed. Undefined if the uploader's queue had room, so that nothing was held
@@ -111,10 +111,13 @@ export class Uploads {
     }
     const entry = encodeEntry({ type: 'chunk', file: file.id, number: file.number, index, bytes });
     const untilMs = this.context.nowMs() + this.context.options.limits.server.retryMs;
-    const payer = payerOf(this.context.chat, client.person);
+    const budgetOwner = budgetOwnerOf(this.context.chat, client.person);
     const release = () => done(0);
-    const isFull = queued.filter((one) => one.payer === payer).length >= QUEUED_CHUNKS;
-    this.waiting = [...this.waiting, { client, request, entry, payer, untilMs, release: isFull ? release : undefined }];
+    const isFull = queued.filter((one) => one.budgetOwner === budgetOwner).length >= QUEUED_CHUNKS;
+    this.waiting = [
+      ...this.waiting,
+      { client, request, entry, budgetOwner, untilMs, release: isFull ? release : undefined },
+    ];
     if (!isFull) release();
   }
 
@@ -141,8 +144,8 @@ export class Uploads {
   private startFlight(): void {
     const nowMs = this.context.nowMs();
     const first = this.waiting.find(
-      ({ client, request, payer }) =>
-        !this.rates.get(payer)?.waitMs(0, nowMs) && this.fileOf(client, request)?.chunks === request.index - 1,
+      ({ client, request, budgetOwner }) =>
+        !this.rates.get(budgetOwner)?.waitMs(0, nowMs) && this.fileOf(client, request)?.chunks === request.index - 1,
     );
     if (!first) return;
     const chunks = [first];
@@ -156,19 +159,19 @@ export class Uploads {
     this.propose();
   }
 
-  private endFlight({ chunks, last: { client, payer }, sinceMs }: Flight): void {
+  private endFlight({ chunks, last: { client, budgetOwner }, sinceMs }: Flight): void {
     const nowMs = this.context.nowMs();
     this.flight = undefined;
     for (const [key, rate] of this.rates) if (rate.isFull(nowMs)) this.rates.delete(key);
     const bytes = chunks.reduce((sum, { request }) => sum + request.bytes.length, 0);
     const maxMs = (UPLOAD_MS_PER_SEC * bytes) / (MIN_CHUNKS_PER_SEC * this.context.chat.limits.fileChunkBytes);
     if (nowMs - this.lastPost.atMs < AFTER_POST_MS && !isExempt(this.context.chat, client.person)) {
-      const rate = this.rates.get(payer) ?? new TokenBucket(UPLOAD_MS_PER_SEC, UPLOAD_BURST_MS, nowMs);
+      const rate = this.rates.get(budgetOwner) ?? new TokenBucket(UPLOAD_MS_PER_SEC, UPLOAD_BURST_MS, nowMs);
       rate.owe(Math.min(nowMs - sinceMs, maxMs), nowMs);
-      this.rates.set(payer, rate);
+      this.rates.set(budgetOwner, rate);
     }
     // Move this uploader's remaining chunks to the back of the queue, so that other people get their turn.
-    const rank = (one: Waiting) => Number(one.payer === payer);
+    const rank = (one: Waiting) => Number(one.budgetOwner === budgetOwner);
     this.waiting = this.waiting.toSorted((a, b) => rank(a) - rank(b));
     if (client.via) client.via.gateway.outbox.push({ type: 'refund', channel: client.via.channel, bytes });
     else this.context.send({ type: 'toBalancer', frame: { type: 'refund', assignment: client.assignment, bytes } });

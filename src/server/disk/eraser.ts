@@ -15,7 +15,7 @@ import { call } from '../../store/journal/file-tasks';
 import type { Indexer } from '../search/indexer';
 import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
-import type { IncidentReports } from './incident-reports';
+import type { DiskEventReports } from './disk-event-reports';
 
 export class Eraser {
   /** The latest erasure of deleted content that this server has completed on its disk. */
@@ -41,7 +41,7 @@ export class Eraser {
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly indexer: Indexer,
-    private readonly incidents: IncidentReports,
+    private readonly diskEvents: DiskEventReports,
     { snapshot, erased }: StoredServer,
   ) {
     const last = snapshot?.chat.lastErasure;
@@ -54,7 +54,7 @@ export class Eraser {
     const { context, checkpoints, finished } = this;
     this.maybePropose(nowMs);
     checkpoints.cleanUp(nowMs);
-    const isDue = checkpoints.cleanedUp.round > finished.round || (this.hasSpared && !this.incidents.hasLastCopy);
+    const isDue = checkpoints.cleanedUp.round > finished.round || (this.hasSpared && !this.diskEvents.hasLastCopy);
     if (isDue) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
     if (hasUnerased && this.isMarkedComplete && !this.isFinishing) this.withdrawMarker();
@@ -87,7 +87,7 @@ export class Eraser {
     if (committed < erasure.round || (isNeeded && nowMs < this.cutAtMs)) return;
     cut(erasure.round);
     this.isFinishing = true;
-    const { hasLastCopy } = this.incidents;
+    const { hasLastCopy } = this.diskEvents;
     // An incomplete erasure stores a different marker, so that the server resumes it after a restart.
     const isComplete = !this.checkpoints.hasUnerased && !hasLastCopy;
     const mark = isComplete ? markOf(erasure) : `in part: ${markOf(erasure)}`;

@@ -7,7 +7,7 @@ import { call, type Work } from '../../store/journal/file-tasks';
 import type { KeptFile } from '../../store/journal/storage';
 import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
-import type { IncidentReports } from './incident-reports';
+import type { DiskEventReports } from './disk-event-reports';
 
 /**
  * How often to check that the journal's files and the latest snapshot still exist. The interval is short, because a
@@ -32,7 +32,7 @@ export class Scrubber {
   constructor(
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
-    private readonly incidents: IncidentReports,
+    private readonly diskEvents: DiskEventReports,
     private last: string,
   ) {}
 
@@ -52,7 +52,7 @@ export class Scrubber {
     this.journalDueMs = Number.POSITIVE_INFINITY;
     this.context.files.runOnce(call('scrubJournal', isThorough), (isRewritten) => {
       this.journalDueMs = this.context.nowMs() + JOURNAL_MS;
-      if (isRewritten) this.incidents.onRepair('found its journal damaged or deleted, and has written it anew');
+      if (isRewritten) this.diskEvents.onRepair('found its journal damaged or deleted, and has written it anew');
     });
   }
 
@@ -81,7 +81,7 @@ export class Scrubber {
       this.last = file.name;
       this.fileDueMs = nowMs + share * cycleMs;
       if (found === 'damaged') return files.onDamaged(file.name);
-      if (found === 'rewritten') this.incidents.onRepair(`found ${file.name} damaged, and has written it anew`);
+      if (found === 'rewritten') this.diskEvents.onRepair(`found ${file.name} damaged, and has written it anew`);
       // The file is intact now. If it was marked as lost, an operator has put a good copy back.
       if (files.isLost(file.name)) files.onRepaired(file.name);
     });

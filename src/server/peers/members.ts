@@ -48,7 +48,7 @@ export class Members {
    * The protocol version for a new cluster: the newest that all connected servers support. Servers that are not
    * connected are ignored, so that they do not force the cluster to start with an old version.
    */
-  get foundingVersion(): number {
+  get bootstrapVersion(): number {
     return Math.min(this.maxVersion, ...this.versionOfPeer.values());
   }
 

@@ -7,7 +7,7 @@
  *   has a log            has another log ID, or has forked        are declined
  *   has none             has none                                 are accepted: the two may be about to start a log
  *   has none             has one                                  are accepted once this server has chosen that log
- *   was restored         anything                                 are declined until the log has an ID (founding.ts)
+ *   was restored         anything                                 are declined until the log has an ID (bootstrap.ts)
  *
  * A log forks if some servers are rolled back to older copies and continue, and then a server with the original history returns.
  * The log ID is then the same, so the fork is detected by the epochs (chat/values/epochs.ts).
@@ -140,8 +140,8 @@ export class PeerLogs {
     const others = this.peersWith((peerLog) => peerLog.logId !== '' && peerLog.logId !== logId).length;
     const leads = from === leader || (this.peerLogs.get(from)?.leads === true && having >= others);
     // A server that can vote but has no log ID is an initial member that missed the first round, which sets the ID.
-    const isFounder = chat.logId === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
-    if (isOffered && (leads || (isFounder && others === 0))) return this.choose(logId);
+    const isInitialMember = chat.logId === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
+    if (isOffered && (leads || (isInitialMember && others === 0))) return this.choose(logId);
     const [only = '', ...more] = new Set([...this.peerLogs.values()].map((peerLog) => peerLog.logId).filter(Boolean));
     const isAlone = more.length === 0 && this.peers.every((id) => this.peerLogs.has(id));
     if (isAlone && hasLogId(only) && continues(only, chat.logId)) this.choose(only);

@@ -18,7 +18,7 @@ import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/sn
 import { isSegment } from '../../store/history/copying';
 import { rebuildDirectory } from '../../store/history/damage';
 import type { Checkpoints } from '../disk/checkpoints';
-import type { IncidentReports } from '../disk/incident-reports';
+import type { DiskEventReports } from '../disk/disk-event-reports';
 import type { ServerContext } from '../state/context';
 import { Fetching, Sources } from './fetching';
 
@@ -71,7 +71,7 @@ export class Restoring {
   constructor(
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
-    private readonly incidents: Pick<IncidentReports, 'onRepair' | 'onLost'>,
+    private readonly diskEvents: Pick<DiskEventReports, 'onRepair' | 'onLost'>,
   ) {
     const { id, servers } = context.options;
     this.sources = new Sources(servers.filter((peer) => peer !== id));
@@ -217,7 +217,7 @@ export class Restoring {
     for (const name of this.damaged.keys()) {
       this.onRepaired(name);
       const isReplaced = !snapshot.segments.some((segment) => segment.name === name);
-      if (isReplaced) this.incidents.onRepair(`found ${name} damaged, and has fetched a newer file`);
+      if (isReplaced) this.diskEvents.onRepair(`found ${name} damaged, and has fetched a newer file`);
     }
     for (const file of snapshot.segments) if (job.refused.has(file.name)) this.repair(file);
   }
@@ -225,7 +225,7 @@ export class Restoring {
   private onFetched(file: FileInfo): void {
     if (this.damaged.has(file.name)) {
       this.onRepaired(file.name);
-      this.incidents.onRepair(`found ${file.name} damaged, and has repaired it from the others`);
+      this.diskEvents.onRepair(`found ${file.name} damaged, and has repaired it from the others`);
     }
     this.job?.refused.delete(file.name);
     if (this.job) this.onArrived(this.job, file);
@@ -315,7 +315,7 @@ export class Restoring {
   private onRefused(damage: Damage, isCertain: boolean): void {
     const { name } = damage.file;
     // Only a segment needs repair. A damaged snapshot is replaced by a new one.
-    if (!isSegment(damage.file) && this.checkpoints.find(name)) this.incidents.onLost(name);
+    if (!isSegment(damage.file) && this.checkpoints.find(name)) this.diskEvents.onLost(name);
     if (!this.context.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
     // Peers that have sent damaged copies are in backoff. Pause for at least as long, or there would never be a peer
@@ -378,7 +378,7 @@ export class Restoring {
       this.rebuilding.delete(name);
       if (!isRebuilt) return this.onLost(name);
       this.onRepaired(name);
-      this.incidents.onRepair(`found ${name} damaged, and has rebuilt its directory`);
+      this.diskEvents.onRepair(`found ${name} damaged, and has rebuilt its directory`);
     });
   }
 
@@ -386,7 +386,7 @@ export class Restoring {
   private onLost(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
     if (!this.context.files.isLost(name) && isSegment({ name })) this.context.log('warn', text);
-    this.incidents.onLost(name);
+    this.diskEvents.onLost(name);
     this.context.files.onLost(name);
   }
 

@@ -3,8 +3,8 @@
  * notification due.
  */
 
-import { isCurrent, Letters, MailService } from '../../chat/features/notifications/mailboxes';
-import type { PushNotification, Subscription } from '../../chat/features/notifications/push';
+import { isCurrent, MailService, TransactionalMails } from '../../chat/features/notifications/mail-state';
+import type { ContactMethod, PushNotification } from '../../chat/features/notifications/push';
 import { isTest } from '../../chat/rules/notification-tests';
 import { Credentials } from '../../chat/state/credentials';
 import type { ChatState } from '../../chat/state/state';
@@ -13,22 +13,22 @@ import type { PersonKey } from '../../chat/values/ids';
 import { Texts } from '../../chat/values/text';
 import type { DueMail } from '../../protocol/wire/pushes';
 import { presentViewOf } from '../state/delivery';
-import { callIn, isLost } from './next-push';
+import { escalationIn, isLost } from './next-push';
 
 const BLANK = { time: 0, messages: [], ended: [], invitee: '', room: '' };
 
 export function kindOf(chat: ChatState, person: PersonKey, notification: PushNotification) {
   if (isTest(chat, person, notification)) return 'test';
-  return callIn(chat, person, notification) ? 'call' : 'unread';
+  return escalationIn(chat, person, notification) ? 'call' : 'unread';
 }
 
 /**
  * The notifications that go into the next mail, given the first one that is due. All unread messages share one mail,
  * whereas a page or a test notification gets its own.
  */
-export function mailedWith(chat: ChatState, person: PersonKey, mailbox: Subscription, first: PushNotification) {
+export function mailedWith(chat: ChatState, person: PersonKey, mailMethod: ContactMethod, first: PushNotification) {
   const isUnread = (one: PushNotification) => kindOf(chat, person, one) === 'unread';
-  return isUnread(first) ? mailbox.notifications.filter(isUnread) : [first];
+  return isUnread(first) ? mailMethod.notifications.filter(isUnread) : [first];
 }
 
 /**
@@ -39,10 +39,10 @@ export function mailedWith(chat: ChatState, person: PersonKey, mailbox: Subscrip
 export function emptyMail(
   chat: ChatState,
   person: PersonKey,
-  mailbox: Subscription,
+  mailMethod: ContactMethod,
   ended: readonly number[],
 ): DueMail {
-  return { ...BLANK, id: mailbox.number, kind: 'unread', to: mailbox.endpoint, nick: chat.nickOf(person), ended };
+  return { ...BLANK, id: mailMethod.number, kind: 'unread', to: mailMethod.endpoint, nick: chat.nickOf(person), ended };
 }
 
 /**
@@ -52,28 +52,38 @@ export function emptyMail(
 export function mailOf(
   chat: ChatState,
   person: PersonKey,
-  mailbox: Subscription,
+  mailMethod: ContactMethod,
   notifications: readonly PushNotification[],
   messageOf: (notification: PushNotification) => EventRun | undefined,
 ): DueMail {
   const { withTexts } = chat.table(MailService).of();
   // The person may have lost access to a room while its messages were read from disk.
-  const readable = notifications.filter((one) => !isLost(chat, { person, device: mailbox.device }, one));
+  const readable = notifications.filter((one) => !isLost(chat, { person, device: mailMethod.device }, one));
   const messages = readable
     .flatMap((one) => messageOf(one) ?? [])
     .map((run) => (withTexts ? run : ({ ...run, kind: 'message', texts: Texts.of(['']), details: undefined } as const)))
     .map((run) => presentViewOf(run, person, chat));
   const first = notifications[0] as PushNotification;
   const ended = notifications.map(({ position }) => position);
-  return { ...emptyMail(chat, person, mailbox, ended), kind: kindOf(chat, person, first), time: first.time, messages };
+  return {
+    ...emptyMail(chat, person, mailMethod, ended),
+    kind: kindOf(chat, person, first),
+    time: first.time,
+    messages,
+  };
 }
 
 /**
  * The transactional mails (invitations and address confirmations) that wait to be sent, oldest first.
  * @param now the log's monotonic clock
  */
-export function dueLetters(chat: ChatState, now: number, busy: readonly number[], max: number): readonly DueMail[] {
-  const waiting = chat.table(Letters).find('status', 'waiting');
+export function dueTransactionalMails(
+  chat: ChatState,
+  now: number,
+  busy: readonly number[],
+  max: number,
+): readonly DueMail[] {
+  const waiting = chat.table(TransactionalMails).find('status', 'waiting');
   const due = waiting.filter((one) => !busy.includes(one.id) && isCurrent(chat, one, now)).sort((a, b) => a.id - b.id);
   return due.slice(0, max).map(({ id, by, to, invitation, room }) => {
     const owner = chat.table(Credentials).get(String(invitation))?.owner;

@@ -4,21 +4,21 @@
  */
 
 import { hasRead } from '../../chat/features/notifications/inbox';
-import { Mailboxes } from '../../chat/features/notifications/mailboxes';
+import { MailSettings } from '../../chat/features/notifications/mail-state';
 import {
   ACTIVE_MS,
-  isMailbox,
+  type ContactMethod,
+  isMailMethod,
   MAX_RETRY_MS,
   type PushNotification,
   type Subscriber,
-  type Subscription,
 } from '../../chat/features/notifications/push';
 import { Reminders } from '../../chat/features/notifications/reminders';
 import { isPaused } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
-import { isAlarmOn } from '../../chat/rules/alarms';
+import { allowsUrgent, escalationOf, type UrgentMessage } from '../../chat/rules/escalations';
 import { isTest } from '../../chat/rules/notification-tests';
-import { allowsUrgent, callOf, type UrgentMessage } from '../../chat/rules/urgent-calls';
+import { isSecurityNoticeOn } from '../../chat/rules/security-notices';
 import { isLockedOut, isReachable, mayRead } from '../../chat/rules/visibility';
 import type { Person } from '../../chat/state/people';
 import type { ChatState } from '../../chat/state/state';
@@ -49,39 +49,38 @@ export type Due =
  * @param time the log's wall time
  * @returns undefined if nothing is due until the state changes
  */
-export function dueOf(
-  chat: ChatState,
-  subscriber: Subscriber,
-  subscription: Subscription,
-  time: number,
-): Due | undefined {
-  const { device, notifications, retryAt } = subscription;
+export function dueOf(chat: ChatState, subscriber: Subscriber, method: ContactMethod, time: number): Due | undefined {
+  const { device, notifications, retryAt } = method;
   // Security notices are never held back or withdrawn. Otherwise somebody who has stolen the account could suppress one
   // by staying active, marking it as read or pausing notifications. Test notifications are sent at once too.
-  const isAlarm = (one: PushNotification) =>
-    isAlarmOn(chat, { person: subscriber.person, device }, one) || isTest(chat, subscriber.person, one);
+  const isSecurityNotice = (one: PushNotification) =>
+    isSecurityNoticeOn(chat, { person: subscriber.person, device }, one) || isTest(chat, subscriber.person, one);
   const ended = notifications.flatMap((notification) => {
-    const why = !isAlarm(notification) && whyOver(chat, subscriber, subscription, notification);
+    const why = !isSecurityNotice(notification) && whyOver(chat, subscriber, method, notification);
     return why ? endedNotification(chat, subscriber, notification, why) : [];
   });
   const waiting = notifications.filter(({ isShown }) => !isShown);
-  const isUrgent = (one: PushNotification) => callIn(chat, subscriber.person, one) !== undefined;
-  const notification = waiting.find(isAlarm) ?? waiting.find(isUrgent) ?? waiting[0];
+  const isUrgent = (one: PushNotification) => escalationIn(chat, subscriber.person, one) !== undefined;
+  const notification = waiting.find(isSecurityNotice) ?? waiting.find(isUrgent) ?? waiting[0];
   const due: Due | undefined =
     ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'message', notification };
-  const mayWait = due?.type === 'message' && !isAlarm(due.notification);
-  const isCall = mayWait && isUrgent(due.notification);
-  const obeysPause = mayWait && !(isCall && allowsUrgent(chat, subscriber.person));
+  const mayWait = due?.type === 'message' && !isSecurityNotice(due.notification);
+  const isUrgentPage = mayWait && isUrgent(due.notification);
+  const obeysPause = mayWait && !(isUrgentPage && allowsUrgent(chat, subscriber.person));
   if (obeysPause && isPaused(chat.table(Settings).of(subscriber.person), time)) return { type: 'paused' };
   const unreadMs = leftOf((notification?.time ?? 0) + UNREAD_MS - time, UNREAD_MS);
-  const heldMs = !mayWait || isCall ? 0 : isMailbox(subscription) ? unreadMs : activeMs(chat, subscriber, time);
+  const heldMs = !mayWait || isUrgentPage ? 0 : isMailMethod(method) ? unreadMs : activeMs(chat, subscriber, time);
   const afterMs = Math.max(heldMs, leftOf(retryAt - time, MAX_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }
 
 /** The urgent message for which this notification pages the person; undefined if it is an ordinary notification. */
-export function callIn(chat: ChatState, person: PersonKey, notification: PushNotification): UrgentMessage | undefined {
-  return notification.isReminder ? undefined : callOf(chat, person, notification);
+export function escalationIn(
+  chat: ChatState,
+  person: PersonKey,
+  notification: PushNotification,
+): UrgentMessage | undefined {
+  return notification.isReminder ? undefined : escalationOf(chat, person, notification);
 }
 
 export function endedNotification(
@@ -112,7 +111,7 @@ export function isLost(chat: ChatState, actor: Actor, notification: PushNotifica
       !chat.table(Reminders).get(personalKey(person.key, notification))?.isDue
     );
   const { room } = notification;
-  const call = callIn(chat, person.key, notification);
+  const call = escalationIn(chat, person.key, notification);
   const isMuted = levelOf(person, room) === 'muted';
   if (!call) return isMuted || !mayBePushed(chat, actor, notification);
   const mayReadIt = isReachable(chat, person, room) && mayRead(chat, actor, room);
@@ -135,16 +134,16 @@ function leftOf(ms: number, maxMs: number): number {
 function whyOver(
   chat: ChatState,
   { person: key, active }: Subscriber,
-  { form, device }: Subscription,
+  { form, device }: ContactMethod,
   notification: PushNotification,
 ): EndedNotification['why'] | undefined {
   const { time, isShown, isDeleted, isReminder } = notification;
   const isGone = isLost(chat, { person: key, device }, notification);
   // Reading an urgent message, or being active elsewhere, does not acknowledge it.
-  if (callIn(chat, key, notification)) return isGone ? (isShown ? 'other' : 'quietly') : undefined;
+  if (escalationIn(chat, key, notification)) return isGone ? (isShown ? 'other' : 'quietly') : undefined;
   if (form === 'mail') {
     const isWanted =
-      chat.table(Mailboxes).of(key).unread && !hasRead(chat, chat.people.get(key) as Person, notification);
+      chat.table(MailSettings).of(key).unread && !hasRead(chat, chat.people.get(key) as Person, notification);
     return isDeleted || isGone || !isWanted ? 'quietly' : undefined;
   }
   // A window still marks messages as read shortly after its user has left, so also require user activity after the message.

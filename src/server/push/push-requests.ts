@@ -4,23 +4,23 @@
  */
 
 import { isPostedMessage } from '../../chat/api/event-kinds';
-import { Letters, MailService, presentMailer } from '../../chat/features/notifications/mailboxes';
+import { MailService, presentMailer, TransactionalMails } from '../../chat/features/notifications/mail-state';
 import {
   ACTIVE_MS,
-  isMailbox,
+  type ContactMethod,
+  isMailMethod,
   Pushes,
   type PushNotification,
   PushSender,
   presentSender,
   type Subscriber,
-  type Subscription,
   touchedSubscribers,
 } from '../../chat/features/notifications/push';
 import type { Applied } from '../../chat/state/applied';
 import type { Person } from '../../chat/state/people';
 import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
 import type { PersonKey } from '../../chat/values/ids';
-import { MAX_SUBSCRIPTIONS_OF_ONE, MINUTE_MS } from '../../chat/values/limits';
+import { MAX_CONTACT_METHODS_OF_ONE, MINUTE_MS } from '../../chat/values/limits';
 import { storedDetails } from '../../chat/values/notified';
 import { DELETED_TEXT, EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/retention';
 import { clipped, Texts } from '../../chat/values/text';
@@ -44,8 +44,8 @@ import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
 import { presentViewOf } from '../state/delivery';
-import { dueLetters, emptyMail, kindOf, mailedWith, mailOf } from './mails';
-import { callIn, type Due, dueOf, endedNotification, isLost } from './next-push';
+import { dueTransactionalMails, emptyMail, kindOf, mailedWith, mailOf } from './mails';
+import { type Due, dueOf, endedNotification, escalationIn, isLost } from './next-push';
 import { findNotifications, notifyingRanges } from './recipients';
 
 /** The maximum number of pushes in one response. */
@@ -73,7 +73,7 @@ interface Gateway {
 
 interface Chosen {
   readonly subscriber: Subscriber;
-  readonly subscription: Subscription;
+  readonly method: ContactMethod;
   readonly due: Exclude<Due, { readonly type: 'later' | 'paused' }>;
 }
 
@@ -107,7 +107,7 @@ export class PushRequests {
   onActive(client: AssignedClient, on: boolean): void {
     const { chat, logClock, propose } = this.context;
     const { active, subscriptions } = chat.table(Pushes).get(client.person) ?? {};
-    if (!active || !subscriptions || subscriptions.every(isMailbox)) return;
+    if (!active || !subscriptions || subscriptions.every(isMailMethod)) return;
     const isHere = active.session === client.session && active.on;
     const isRecent = Math.abs(logClock.now.time - active.at) < ACTIVE_MS / 4;
     const wasNotified = subscriptions.some(({ notifications }) => (notifications.at(-1)?.time ?? 0) > active.at);
@@ -131,8 +131,10 @@ export class PushRequests {
         gateway.people?.add(person);
         gateway.mailPeople?.add(person);
       }
-      const hasLetters = gateway.mailPeople !== undefined && chat.table(Letters).changes.length > 0;
-      const hasWork = hasLetters || (gateway.people !== undefined && size > 0 && runs.length + touched.length > 0);
+      const hasTransactionalMails =
+        gateway.mailPeople !== undefined && chat.table(TransactionalMails).changes.length > 0;
+      const hasWork =
+        hasTransactionalMails || (gateway.people !== undefined && size > 0 && runs.length + touched.length > 0);
       if (!gateway.isWaiting || (!hasWork && gateway.known === this.situation())) continue;
       gateway.isWaiting = false;
       sendTo(client, { type: 'pushes-due' });
@@ -216,7 +218,7 @@ export class PushRequests {
     if (mailer !== client.session) return { ...service, mails: [] };
     const mails = work.mails.flatMap((one) => this.mailOf(one, work.messages, shown) ?? []);
     const free = MAX_MAILS_IN_FLIGHT - mailing.length - mails.length;
-    return { ...service, mails: [...mails, ...dueLetters(chat, logClock.now.monotonicTime, mailing, free)] };
+    return { ...service, mails: [...mails, ...dueTransactionalMails(chat, logClock.now.monotonicTime, mailing, free)] };
   }
 
   private recheckPaused(people: Set<PersonKey>, mailPeople: Set<PersonKey> | undefined): void {
@@ -240,7 +242,7 @@ export class PushRequests {
    * Rechecks a chosen notification: during the disk read, its recipient may have lost access to the room, or removed
    * the contact method.
    */
-  private stillHolds({ subscriber: { person }, subscription, due }: Chosen): boolean {
+  private stillHolds({ subscriber: { person }, method: subscription, due }: Chosen): boolean {
     const { chat } = this.context;
     const subscriber = chat.table(Pushes).get(person);
     const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
@@ -267,18 +269,18 @@ export class PushRequests {
       // A gateway with no room for more pushes need not be told to retry at once: it queries again when a push completes.
       if (chosen.length >= max) return { chosen: chosen.slice(0, max), againMs: max > 0 ? 0 : againMs };
       const subscriber = chat.table(Pushes).get(person);
-      let free = MAX_SUBSCRIPTIONS_OF_ONE - (inFlight.get(chat.people.get(person)?.number) ?? 0);
+      let free = MAX_CONTACT_METHODS_OF_ONE - (inFlight.get(chat.people.get(person)?.number) ?? 0);
       let isIdle = true;
       let isChosen = false;
-      for (const subscription of subscriber?.subscriptions ?? []) {
-        const due = isMailbox(subscription) ? undefined : dueOf(chat, subscriber as Subscriber, subscription, time);
+      for (const method of subscriber?.subscriptions ?? []) {
+        const due = isMailMethod(method) ? undefined : dueOf(chat, subscriber as Subscriber, method, time);
         if (due?.type === 'paused') this.paused.add(person);
         if (!due || due.type === 'paused') continue;
         isIdle = false;
-        if (busy.has(subscription.number)) continue;
+        if (busy.has(method.number)) continue;
         if (due.type === 'later') againMs = Math.min(againMs, due.afterMs);
         else if (free > 0) {
-          chosen.push({ subscriber: subscriber as Subscriber, subscription, due });
+          chosen.push({ subscriber: subscriber as Subscriber, method, due });
           free = free - 1;
           isChosen = true;
         }
@@ -301,29 +303,29 @@ export class PushRequests {
     let mailMs = Number.POSITIVE_INFINITY;
     for (const person of busy.length < MAX_MAILS_IN_FLIGHT ? people : []) {
       const subscriber = chat.table(Pushes).get(person) as Subscriber;
-      const subscription = subscriber?.subscriptions.find(isMailbox);
-      const due = subscription && dueOf(chat, subscriber, subscription, time);
+      const method = subscriber?.subscriptions.find(isMailMethod);
+      const due = method && dueOf(chat, subscriber, method, time);
       if (due?.type === 'paused') this.paused.add(person);
-      if (!subscription || !due || due.type === 'paused') people.delete(person);
+      if (!method || !due || due.type === 'paused') people.delete(person);
       else if (due.type === 'later') mailMs = Math.min(mailMs, due.afterMs);
-      else if (!busy.includes(subscription.number)) {
+      else if (!busy.includes(method.number)) {
         const mayWait = due.type === 'message' && kindOf(chat, person, due.notification) === 'unread';
-        (mayWait ? others : first).push({ subscriber, subscription, due });
+        (mayWait ? others : first).push({ subscriber, method, due });
       }
     }
     return { mails: [...first, ...others].slice(0, MAX_MAILS_IN_FLIGHT - busy.length), mailMs };
   }
 
-  private notificationsOf({ subscriber, subscription, due }: Chosen): readonly PushNotification[] {
+  private notificationsOf({ subscriber, method: subscription, due }: Chosen): readonly PushNotification[] {
     if (due.type === 'ended') return [];
-    return isMailbox(subscription)
+    return isMailMethod(subscription)
       ? mailedWith(this.context.chat, subscriber.person, subscription, due.notification)
       : [due.notification];
   }
 
   private mailOf(chosen: Chosen, messages: PushWork['messages'], shown: Filter): DueMail | undefined {
     const { chat } = this.context;
-    const { subscriber, subscription, due } = chosen;
+    const { subscriber, method: subscription, due } = chosen;
     if (!this.stillHolds(chosen)) return undefined;
     if (due.type === 'ended')
       return emptyMail(
@@ -337,9 +339,13 @@ export class PushRequests {
     );
   }
 
-  private pushOf({ subscriber, subscription, due }: Chosen, messages: PushWork['messages'], shown: Filter): DuePush {
+  private pushOf(
+    { subscriber, method: subscription, due }: Chosen,
+    messages: PushWork['messages'],
+    shown: Filter,
+  ): DuePush {
     const { chat } = this.context;
-    const { number, endpoint, p256dh, auth, form } = subscription as Subscription & Pick<DuePush, 'form'>;
+    const { number, endpoint, p256dh, auth, form } = subscription as ContactMethod & Pick<DuePush, 'form'>;
     const { person } = subscriber;
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
@@ -351,8 +357,8 @@ export class PushRequests {
     const { isReminder, time } = due.notification;
     // Give pages and reminders the notification's own time. The time is part of the notification's ID, and a browser
     // shows each ID only once, so a repeated page would otherwise not appear.
-    const isCall = callIn(chat, person, due.notification) !== undefined;
-    const timed = { ...withUrgency(run, isCall), ...((isReminder || isCall) && { time }) };
+    const isUrgentPage = escalationIn(chat, person, due.notification) !== undefined;
+    const timed = { ...withUrgency(run, isUrgentPage), ...((isReminder || isUrgentPage) && { time }) };
     // The gateway reports a push as shown by its message's position. A notification caused by an edit has a later
     // position and would never match that report, so mark it as ended with this push.
     return {
@@ -398,7 +404,9 @@ function reminderStandIn(
  * Marks a pushed message as urgent exactly if it pages this recipient, because a device rings only then. The stored
  * flag is not enough: an alert may page somebody long after it was posted.
  */
-function withUrgency(run: EventRun, isCall: boolean): EventRun {
+function withUrgency(run: EventRun, isUrgentPage: boolean): EventRun {
   const { urgent = false, ...others } = storedDetails(run);
-  return urgent === isCall ? run : { ...run, details: JSON.stringify({ ...others, urgent: isCall || undefined }) };
+  return urgent === isUrgentPage
+    ? run
+    : { ...run, details: JSON.stringify({ ...others, urgent: isUrgentPage || undefined }) };
 }

@@ -4,17 +4,17 @@
  */
 
 import { isPostedMessage } from '../../chat/api/event-kinds';
-import { Mailboxes } from '../../chat/features/notifications/mailboxes';
+import { MailSettings } from '../../chat/features/notifications/mail-state';
 import {
-  isMailbox,
+  type ContactMethod,
+  isMailMethod,
   MAX_NOTIFICATIONS,
   MAX_NOTIFIED,
   Pushes,
-  type Subscription,
 } from '../../chat/features/notifications/push';
 import { ignores } from '../../chat/features/settings/settings';
-import { isAlarmOn } from '../../chat/rules/alarms';
-import { callOf } from '../../chat/rules/urgent-calls';
+import { escalationOf } from '../../chat/rules/escalations';
+import { isSecurityNoticeOn } from '../../chat/rules/security-notices';
 import { mayRead } from '../../chat/rules/visibility';
 import { type Person, wasMember } from '../../chat/state/people';
 import { listenersOf, type Room } from '../../chat/state/rooms';
@@ -38,7 +38,7 @@ type NewNotification = PushesAnswer['notifications'][number];
 
 interface Listener {
   readonly person: Person;
-  readonly subscriptions: readonly Subscription[];
+  readonly subscriptions: readonly ContactMethod[];
 }
 
 /** The members of a room who have a contact method for notifications. */
@@ -129,18 +129,19 @@ function newNotifications(
 ): readonly NewNotification[] {
   const { position, author } = message;
   const { knownTo, notified } = storedDetails(message);
-  const concerns = (actor: Actor) => (knownTo ? isAlarmOn(chat, actor, message) : mayBePushed(chat, actor, message));
+  const concerns = (actor: Actor) =>
+    knownTo ? isSecurityNoticeOn(chat, actor, message) : mayBePushed(chat, actor, message);
   const mentioned = new Set(notified?.mention);
   const isMailed = ({ key, number }: Person) =>
-    chat.table(Mailboxes).of(key).unread && (isConversation(message.room) || mentioned.has(number));
+    chat.table(MailSettings).of(key).unread && (isConversation(message.room) || mentioned.has(number));
   const about = message.kind === 'edit' ? { ...message, index: message.target ?? 0 } : message;
   const to = listeners
     .filter(({ person }) => person.number !== author && !ignores(chat, person.key, author))
     // Skip the people whom this message pages. An urgent message has already queued its own notifications for them.
-    .filter(({ person }) => !callOf(chat, person.key, about))
+    .filter(({ person }) => !escalationOf(chat, person.key, about))
     .flatMap(({ person, subscriptions }) =>
       subscriptions.filter(
-        (one) => (!isMailbox(one) || isMailed(person)) && concerns({ person: person.key, device: one.device }),
+        (one) => (!isMailMethod(one) || isMailed(person)) && concerns({ person: person.key, device: one.device }),
       ),
     )
     .filter(({ through }) => through < position);
@@ -148,7 +149,7 @@ function newNotifications(
 }
 
 function endedNotifications({ room, target }: ChatEvent, listeners: readonly Listener[]): readonly NewNotification[] {
-  const notificationOf = ({ notifications }: Subscription) =>
+  const notificationOf = ({ notifications }: ContactMethod) =>
     notifications.find((one) => one.index === target && one.room === room);
   const to = listeners.flatMap(({ subscriptions }) => subscriptions.filter(notificationOf));
   const message = to[0] && notificationOf(to[0]);
@@ -158,7 +159,7 @@ function endedNotifications({ room, target }: ChatEvent, listeners: readonly Lis
 function inParts(
   { room, index, position, time }: Omit<NewNotification, 'isDeleted' | 'to'>,
   isDeleted: boolean,
-  subscriptions: readonly Subscription[],
+  subscriptions: readonly ContactMethod[],
 ): readonly NewNotification[] {
   return Array.from({ length: Math.ceil(subscriptions.length / MAX_NOTIFIED) }, (_, part) => {
     const to = subscriptions.slice(part * MAX_NOTIFIED, (part + 1) * MAX_NOTIFIED).map(({ number }) => number);

@@ -2,7 +2,7 @@
 
 import type { HealthNotice } from '../../chat/features/alerts/health-notices';
 import type { BackupHealth } from '../../chat/values/backup-report';
-import type { Incident } from '../../chat/values/incidents';
+import type { DiskEvent } from '../../chat/values/disk-events';
 import { Durations } from '../../lib/durations';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
@@ -31,7 +31,7 @@ export interface ServerFigures {
   readonly people: number;
   readonly admins: number;
   readonly healthNotices: readonly HealthNotice[];
-  readonly incidents: readonly Incident[];
+  readonly incidents: readonly DiskEvent[];
   readonly backups: readonly BackupHealth[];
   readonly rooms: number;
   /** How many events the search index lags behind. */

@@ -39,7 +39,7 @@ interface PendingGroup {
 
 interface PendingSession {
   /** The session's budget owner, whose rate limit it counts against; undefined if the session is exempt. */
-  readonly payer: PersonKey | undefined;
+  readonly budgetOwner: PersonKey | undefined;
   /** The session's uncommitted batches of commands, in sequence order. Their sequence numbers may overlap, but have no gaps. */
   groups: PendingGroup[];
   commands: number;
@@ -58,7 +58,7 @@ export class Pending {
   private readonly sessions = new Map<SessionId, PendingSession>();
   /** The sessions that have groups to propose, in round-robin order. */
   private readonly turns = new Set<SessionId>();
-  private readonly bytesByPayer = new Map<PersonKey, number>();
+  private readonly bytesByBudgetOwner = new Map<PersonKey, number>();
   private bytesOfAll = 0;
   /** The total bytes of groups that arrived while their session was being rate limited. */
   private slowedOfAll = 0;
@@ -77,7 +77,7 @@ export class Pending {
   add(session: SessionId, logged: number, firstSeq: number, count: number, bytes: Uint8Array): boolean {
     if (!this.accepts(session, logged, firstSeq, count, bytes.length)) return false;
     const lastSeq = firstSeq + count - 1;
-    const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.payerOf(session));
+    const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.budgetOwnerOf(session));
     const slowed = this.rateLimiter.isWaiting(session);
     waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed });
     waiting.commands += count;
@@ -91,7 +91,7 @@ export class Pending {
   /** Whether `add` would queue a group of this size. */
   accepts(session: SessionId, logged: number, firstSeq: number, count: number, bytes: number): boolean {
     const lastSeq = firstSeq + count - 1;
-    const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.payerOf(session));
+    const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.budgetOwnerOf(session));
     const newest = waiting.groups[waiting.groups.length - 1];
     const reached = Math.max(newest?.lastSeq ?? 0, logged);
     if (newest && lastSeq <= newest.lastSeq) return false;
@@ -102,7 +102,10 @@ export class Pending {
     const [sessionLimit, totalLimit] = slowed ? [slowedBytes, slowedBytesOfAll] : [pendingBytes, pendingBytesOfAll];
     const ofAll = slowed ? this.slowedOfAll : this.bytesOfAll;
     if (waiting.bytes + bytes > sessionLimit || ofAll + bytes > totalLimit) return false;
-    return !waiting.payer || (this.bytesByPayer.get(waiting.payer) ?? 0) + bytes <= PERSON_BYTES_FACTOR * pendingBytes;
+    return (
+      !waiting.budgetOwner ||
+      (this.bytesByBudgetOwner.get(waiting.budgetOwner) ?? 0) + bytes <= PERSON_BYTES_FACTOR * pendingBytes
+    );
   }
 
   /** Proposes queued commands until none is ready or the Paxos replica's queue is full. */
@@ -225,10 +228,10 @@ export class Pending {
     return true;
   }
 
-  private count({ payer }: PendingSession, bytes: number, slowed: boolean): void {
+  private count({ budgetOwner }: PendingSession, bytes: number, slowed: boolean): void {
     if (slowed) this.slowedOfAll += bytes;
     else this.bytesOfAll += bytes;
-    if (payer) addCount(this.bytesByPayer, payer, bytes);
+    if (budgetOwner) addCount(this.bytesByBudgetOwner, budgetOwner, bytes);
   }
 
   /** Gives the session a turn to propose, unless its next commands are waiting for the rate limiter. */
@@ -242,10 +245,10 @@ export function backoffMs(firstMs: number, retries: number): number {
   return firstMs * 2 ** Math.min(retries, MAX_DOUBLINGS);
 }
 
-function newSession(payer: PersonKey | undefined): PendingSession {
+function newSession(budgetOwner: PersonKey | undefined): PendingSession {
   const never = Number.NEGATIVE_INFINITY;
   return {
-    payer,
+    budgetOwner,
     groups: [],
     commands: 0,
     bytes: 0,

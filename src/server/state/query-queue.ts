@@ -31,7 +31,7 @@ interface Queue {
 }
 
 interface Reader {
-  readonly payer: string;
+  readonly budgetOwner: string;
   /** The queues by name; a session may have several. The most recently served one comes last. */
   readonly queues: Map<string, Queue>;
   busy: number;
@@ -55,8 +55,8 @@ export class QueryQueue {
   }
 
   /** Whether a budget owner has spent their budget, so that their next query has to wait. */
-  isOverdrawn(payer: string): boolean {
-    return (this.readers.get(payer)?.credit ?? 1) <= 0;
+  isOverdrawn(budgetOwner: string): boolean {
+    return (this.readers.get(budgetOwner)?.credit ?? 1) <= 0;
   }
 
   /**
@@ -69,9 +69,9 @@ export class QueryQueue {
    * @param options.key identifies the request. If a request with this key is still waiting, the new one takes its place
    * @returns false if the queue is full, or the budget owner has too many queues; the query is then dropped
    */
-  enqueue(name: string, start: Start, payer: string, { isUrgent = false, cost = 0, key = '' } = {}): boolean {
-    const reader = this.readers.get(payer) ?? {
-      payer,
+  enqueue(name: string, start: Start, budgetOwner: string, { isUrgent = false, cost = 0, key = '' } = {}): boolean {
+    const reader = this.readers.get(budgetOwner) ?? {
+      budgetOwner,
       queues: new Map(),
       busy: 0,
       credit: this.limits.answerBytesAtOnce,
@@ -84,7 +84,7 @@ export class QueryQueue {
       return true;
     }
     if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
-    this.readers.set(payer, reader);
+    this.readers.set(budgetOwner, reader);
     reader.queues.set(name, queue);
     queue.waiting.push({ start, cost, key });
     this.next(reader, name, queue);
@@ -115,8 +115,8 @@ export class QueryQueue {
     // Move the person to the back of the round-robin order, except for an urgent query. Otherwise a busy bot could
     // starve its owner's other queries.
     if (!queue.isUrgent) {
-      this.readers.delete(reader.payer);
-      this.readers.set(reader.payer, reader);
+      this.readers.delete(reader.budgetOwner);
+      this.readers.set(reader.budgetOwner, reader);
     }
     this.charge(reader, queue, QUERY_BYTES + query.cost);
     query.start((bytes) => {

@@ -32,17 +32,17 @@ export class RateLimiter {
   constructor(
     private readonly limits: RateLimits,
     /** Returns whose rate limit a session is charged to; undefined if it is exempt. */
-    readonly payerOf: (session: SessionId) => PersonKey | undefined,
+    readonly budgetOwnerOf: (session: SessionId) => PersonKey | undefined,
     /** Called when a session is throttled. */
     private readonly onSlowed: (session: SessionId) => void,
   ) {}
 
   /** Charges for `count` commands of `bytes` in total and returns true, or throttles the session and returns false. */
   admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
-    const payer = this.payerOf(session);
-    if (payer === undefined) return true;
+    const budgetOwner = this.budgetOwnerOf(session);
+    if (budgetOwner === undefined) return true;
     const bucket = this.bucketOf(session, nowMs);
-    const account = this.accountOf(payer, nowMs);
+    const account = this.accountOf(budgetOwner, nowMs);
     const cost = Math.max(count, bytes / COMMAND_BYTES);
     const sessionMs = bucket.waitMs(count, nowMs);
     const sharedMs = account.bucket.waitMs(cost, nowMs);
@@ -60,8 +60,8 @@ export class RateLimiter {
   }
 
   /** Charges a person for work that is already done. Their bucket may go into debt. */
-  charge(payer: PersonKey, bytes: number, nowMs: number): void {
-    this.accountOf(payer, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
+  charge(budgetOwner: PersonKey, bytes: number, nowMs: number): void {
+    this.accountOf(budgetOwner, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
   }
 
   isWaiting(session: SessionId): boolean {

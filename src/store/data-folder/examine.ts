@@ -6,7 +6,7 @@
 import { Files } from '../../chat/features/files/uploads';
 import { keyOfFile } from '../../chat/values/attachments';
 import { Digest } from '../../chat/values/digest';
-import { formatSpan } from '../../chat/values/incidents';
+import { formatSpan } from '../../chat/values/disk-events';
 import { counted } from '../../lib/format';
 import { type Ballot, NO_BALLOT } from '../../paxos/ballot';
 import type { StoredState } from '../../paxos/effects';

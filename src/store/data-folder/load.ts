@@ -17,7 +17,7 @@ export interface StoredServer {
   /** The ID of the last erasure of deleted content that the store has completed (`Storage.erase`). */
   readonly erased?: string | undefined;
   /** Whether the folder contains the file `founding-permit`, which allows the server to bootstrap a new cluster. */
-  readonly mayFound: boolean;
+  readonly mayBootstrap: boolean;
   /**
    * Describes the committed rounds that are in neither the snapshot nor the log, if any. Only a peer can supply them.
    */
@@ -31,7 +31,7 @@ export interface StoredServer {
 export async function loadStored(storage: Storage): Promise<StoredServer> {
   const log = await storage.load();
   const notes = {
-    mayFound: (await storage.readNote('founding-permit')) !== undefined,
+    mayBootstrap: (await storage.readNote('founding-permit')) !== undefined,
     erased: log && (await storage.readNote('erased')),
     scrubbed: await storage.readNote('scrubbed'),
     incidents: await storage.readNote('incidents'),

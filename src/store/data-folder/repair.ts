@@ -81,13 +81,13 @@ interface Inventory {
 /**
  * Plans the repair of a data folder. Planning discards nothing. It only restores damaged files for which an intact copy
  * exists, either as the second copy of a snapshot's part or in the backup.
- * @param founding a replacement for the log's first entry, which sets the log ID. It is used if the original is lost
+ * @param bootstrap a replacement for the log's first entry, which sets the log ID. It is used if the original is lost
  * @returns undefined if nothing is damaged
  * @throws StorageError if the folder cannot be repaired
  */
 export async function planRepair(
   storage: Storage,
-  founding: Entry,
+  bootstrap: Entry,
   backup?: RepairSource,
 ): Promise<Repair | undefined> {
   const { log, damage } = await loadLog(storage);
@@ -115,7 +115,7 @@ export async function planRepair(
   const chat = snapshot?.chat ?? new ChatMachine();
   const history = historyOf(snapshot);
   const mustReplay = isOfBackup || later.some(({ round }) => round > start.end);
-  const replayed = mustReplay ? replay(chat, history, first, later, founding) : undefined;
+  const replayed = mustReplay ? replay(chat, history, first, later, bootstrap) : undefined;
   const round = replayed ? 1 + (later.at(-1)?.round ?? first - 1) : first;
   const writesSnapshot = mustReplay || (check?.damaged.length ?? 0) > 0;
   const unneeded = [

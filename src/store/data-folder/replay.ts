@@ -74,16 +74,16 @@ export interface Replayed {
 
 /**
  * Applies `values`, the rounds from `first` on that are still readable, to the chat state and its history.
- * @param founding a replacement for the log's first entry, which sets the log ID. It is used if the original is lost
+ * @param bootstrap a replacement for the log's first entry, which sets the log ID. It is used if the original is lost
  */
 export function replay(
   chat: ChatMachine,
   history: History,
   first: number,
   values: readonly AcceptedValue[],
-  founding: Entry,
+  bootstrap: Entry,
 ): Replayed {
-  return new Replay(chat, history, founding).run(first, values);
+  return new Replay(chat, history, bootstrap).run(first, values);
 }
 
 class Replay {
@@ -104,7 +104,7 @@ class Replay {
   constructor(
     private readonly chat: ChatMachine,
     private readonly history: History,
-    private readonly founding: Entry,
+    private readonly bootstrap: Entry,
   ) {}
 
   run(first: number, values: readonly AcceptedValue[]): Replayed {
@@ -124,7 +124,7 @@ class Replay {
       next = round + 1;
       if ('bad' in batch) continue;
       found.untilMs ||= batch.time;
-      if (this.certain && !hasLogId(chat.logId)) this.apply(round, batch, [this.founding]);
+      if (this.certain && !hasLogId(chat.logId)) this.apply(round, batch, [this.bootstrap]);
       if (this.certain) for (const entry of batch.entries) this.applyAdjusted(round, batch, entry);
       else this.apply(round, batch, batch.entries);
     }

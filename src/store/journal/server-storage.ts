@@ -103,7 +103,7 @@ export async function isFree(folder: string): Promise<boolean> {
  * Writes the permit file that lets a server bootstrap a new cluster, unless its folder has data.
  * @throws StorageError
  */
-export async function permitFounding(folder: string): Promise<void> {
+export async function permitBootstrap(folder: string): Promise<void> {
   if (!(await isFree(folder))) return;
   try {
     makeFolder(folder, BY_UMASK);

@@ -1,7 +1,7 @@
 /**
  * Moves damaged data into a quarantine folder (`damaged`), where an operator can inspect it. The next erasure of
  * deleted messages removes that folder, because it may contain them. If the data may be the last copy of something, the
- * caller first records a `lastCopyIncident`, so that erasures keep the folder until an admin has acknowledged the disk
+ * caller first records a `lastCopyDiskEvent`, so that erasures keep the folder until an admin has acknowledged the disk
  * event.
  */
 import type { Disk } from './disk';

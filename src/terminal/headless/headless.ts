@@ -13,7 +13,11 @@ import { say } from '../../client/commands/actions';
 import { isCommand } from '../../client/commands/input';
 import { effectOf, reviewBefore } from '../../client/commands/people';
 import { withStatusEnd } from '../../client/commands/settings';
-import { type DisplayedMessages, NO_CALL, withTargetMessage } from '../../client/commands/target-message';
+import {
+  type DisplayedMessages,
+  NOTHING_TO_ACKNOWLEDGE,
+  withTargetMessage,
+} from '../../client/commands/target-message';
 import { Client, type ConnectOptions } from '../../client/session/client';
 import {
   type ClientEvent,
@@ -29,7 +33,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { ATTENDED_MS } from '../../config/client-limits';
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
-import { Calls } from './calls';
+import { Escalations } from './escalations';
 import type { LineFormat } from './formats';
 import { Output, readLines } from './streams';
 
@@ -94,7 +98,7 @@ class Headless {
    * lines fail instead of going to the previous room, for which they were not meant.
    */
   private room: string;
-  private readonly calls: Calls | undefined;
+  private readonly escalations: Escalations | undefined;
   private readonly errors = new ErrorCounts();
   private readonly recent = new RecentMessages(RECENT_MESSAGES);
   /** The user's nick as of the last printed event. */
@@ -138,9 +142,9 @@ class Headless {
     };
     this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready });
     const { ring, machine } = options;
-    this.calls =
+    this.escalations =
       ring &&
-      new Calls(this.client, {
+      new Escalations(this.client, {
         write: (text) => this.output.write(text),
         isSilenced: (name) =>
           this.levels.get(fold(name)) === 'muted' || isPaused(this.settings, machine.clock.wallMs()),
@@ -184,7 +188,8 @@ class Headless {
     if (action.type === 'invite') this.confirming = undefined;
     switch (action.type) {
       case 'command':
-        if (action.command.type === 'acknowledge' && action.command.index === 0) return this.acknowledgeCall(origin);
+        if (action.command.type === 'acknowledge' && action.command.index === 0)
+          return this.acknowledgeEscalation(origin);
         // Joining a room that the user is already in logs no event, so print a notice that the current room has changed.
         if (action.command.type === 'join' && this.options.input.isTTY)
           this.output.write(this.options.format.switched(action.command.room));
@@ -251,13 +256,13 @@ class Headless {
    * Handles `/ack` without a number. It acknowledges the oldest urgent message that is still paging the user or, if
    * there is none, the oldest one that nobody has acknowledged.
    */
-  private acknowledgeCall(origin: Origin): void {
+  private acknowledgeEscalation(origin: Origin): void {
     this.client.queryQuietly(queryOf('urgent-messages'), (answer) => {
       if (answer.type === 'error') return this.onError(errorEvent(answer.code, answer.message, origin));
       const rows = (answer.type === 'answer' ? answer.rows : []) as RowsOf<'urgent-messages'>;
-      const call = rows.find(({ state }) => state === 'waiting') ?? rows[0];
-      if (call) this.post({ type: 'acknowledge', room: call.room, index: call.index }, origin);
-      else this.onError(errorEvent('bad-input', NO_CALL, origin));
+      const escalation = rows.find(({ state }) => state === 'waiting') ?? rows[0];
+      if (escalation) this.post({ type: 'acknowledge', room: escalation.room, index: escalation.index }, origin);
+      else this.onError(errorEvent('bad-input', NOTHING_TO_ACKNOWLEDGE, origin));
     });
   }
 
@@ -269,7 +274,7 @@ class Headless {
 
   private onEvent(event: ClientEvent): void {
     this.noteState(event);
-    if (this.calls?.take(event)) return this.maybeClose();
+    if (this.escalations?.take(event)) return this.maybeClose();
     if (event.type === 'answer' && event.what === 'own-settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
     if (event.type === 'answer' && event.what === 'levels') {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));

@@ -110,9 +110,9 @@ export function alertRows(
   ];
   const shown = isUnfolded ? details : details.slice(0, Math.max(1, FOLDED_ROWS.alert - 1 - rest.length));
   const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');
-  const calls = plain(urgencyText(profiles, message, now), sheet, urgencyStyle(message));
+  const urgency = plain(urgencyText(profiles, message, now), sheet, urgencyStyle(message));
   const bar = ` ${barOf(color, sheet)} `;
-  const body = [...rest, ...shown.map((text, at) => text + end(at)), ...calls];
+  const body = [...rest, ...shown.map((text, at) => text + end(at)), ...urgency];
   return [mark + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
 }
 

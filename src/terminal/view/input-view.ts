@@ -1,7 +1,7 @@
 /** Renders the input area at the bottom of the window: the draft, and above it any notices, notes and open prompt. Pure. */
 
 import { clockOrDateOf } from '../../client/text/dates';
-import { currentCall, formatCall } from '../../ui/calls';
+import { currentEscalation, formatEscalation } from '../../ui/escalations';
 import { inputNotes } from '../../ui/input-notes';
 import type { ThreadModel } from '../../ui/room-model';
 import { threadAsCurrent } from '../../ui/thread';
@@ -27,7 +27,7 @@ const ROWS_PER_NOTE = 6;
 const MARGIN = 2;
 
 /** The minimum window width at which the row for an urgent message explains that Ctrl-O acknowledges it. */
-const WIDE_CALL_COLUMNS = 50;
+const WIDE_BANNER_COLUMNS = 50;
 
 /** How many cells a row of the draft has. */
 export function inputWidth({ columns }: Size): number {
@@ -50,7 +50,7 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const notes = overlay ? [] : inputNotes(threadAsCurrent(state.chat)).slice(0, Math.floor(free / ROWS_PER_NOTE));
   const prompt = [
     ...notes.map((note) => truncate(` ${printableLine(note)}`, size.columns)),
-    ...callRows(state),
+    ...escalationRows(state),
     ...promptRows(state),
   ];
   // Each row starts with `>` if it is the first of the draft, or with an arrow if more rows are hidden above or below.
@@ -63,12 +63,12 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
 }
 
 /** Renders the highlighted row that stays above the input for as long as an urgent message is paging the user. */
-function callRows({ chat, size }: WindowState): readonly string[] {
-  const call = currentCall(chat);
-  if (!call) return [];
-  const { length } = chat.calls.filter(({ state }) => state === 'waiting');
-  const key = size.columns < WIDE_CALL_COLUMNS ? ' Ctrl-O' : ' | Ctrl-O acknowledges';
-  const text = printableLine(` URGENT${length > 1 ? ` (1 of ${length})` : ''} ${formatCall(chat, call)}`);
+function escalationRows({ chat, size }: WindowState): readonly string[] {
+  const escalation = currentEscalation(chat);
+  if (!escalation) return [];
+  const { length } = chat.escalations.filter(({ state }) => state === 'waiting');
+  const key = size.columns < WIDE_BANNER_COLUMNS ? ' Ctrl-O' : ' | Ctrl-O acknowledges';
+  const text = printableLine(` URGENT${length > 1 ? ` (1 of ${length})` : ''} ${formatEscalation(chat, escalation)}`);
   return [SGR.loud + truncate(padTo(text, Math.max(0, size.columns - key.length)) + key, size.columns) + SGR.reset];
 }
 

@@ -24,12 +24,12 @@ export const BANNER_FROM_ROWS = 8;
 /**
  * Whether there is a problem to show: the client is not online, or a warning about missing messages is not dismissed.
  */
-export function hasConnectionProblem({ connection, alarm }: ChatModel): boolean {
+export function hasConnectionProblem({ connection, discontinuity: alarm }: ChatModel): boolean {
   return connection.state !== 'online' || alarm !== undefined;
 }
 
 /** Whether the banner shows the warning about missing messages. A connection problem takes precedence over it. */
-export function isAlarmShown({ connection, alarm }: ChatModel): boolean {
+export function isDiscontinuityShown({ connection, discontinuity: alarm }: ChatModel): boolean {
   return connection.state === 'online' && alarm !== undefined;
 }
 
@@ -50,7 +50,7 @@ export function bannerRow(state: WindowState): string {
 
 /** Describes the problem, most important part first, as it may be truncated. @param posts e.g. "2 not confirmed", or '' */
 function troubleText({ chat, cluster }: WindowState, posts: string): string {
-  const { connection, alarm, connecting } = chat;
+  const { connection, discontinuity: alarm, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;
   if (connecting && isConnecting(chat)) return `${connecting.what}${waiting}`;
   if (connection.state === 'online' && alarm) {

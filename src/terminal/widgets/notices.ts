@@ -5,7 +5,7 @@ import { isLooking } from '../../ui/rooms';
 import { chordOf, type Key } from '../state/keys';
 import type { WindowState } from '../state/state';
 import { isBrief, noticePage } from '../view/notice-rows';
-import { isAlarmShown } from '../view/status';
+import { isDiscontinuityShown } from '../view/status';
 
 /** For how many seconds a single-line notice stays. Only the time in which the user can see it counts. */
 const BRIEF_TICKS = 15;
@@ -60,10 +60,10 @@ export function onNoticeKey(state: WindowState, key: Key): WindowState | undefin
  */
 function dismissNotices(state: WindowState): WindowState | undefined {
   const { chat } = state;
-  const hasOtherUse = chat.thread || chat.current.highlighted || isAlarmShown(chat);
+  const hasOtherUse = chat.thread || chat.current.highlighted || isDiscontinuityShown(chat);
   const secrets = chat.notices.filter(({ kind }) => kind === 'secret');
   const notices = hasOtherUse || chat.notices.at(-1)?.kind !== 'secret' ? secrets : [];
   if (notices.length === chat.notices.length) return undefined;
-  const alarm = isAlarmShown(chat) ? undefined : chat.alarm;
-  return { ...state, chat: { ...chat, notices, alarm, confirmation: undefined } };
+  const discontinuity = isDiscontinuityShown(chat) ? undefined : chat.discontinuity;
+  return { ...state, chat: { ...chat, notices, discontinuity, confirmation: undefined } };
 }

@@ -17,7 +17,7 @@ import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } fro
 import { clipped } from '../../chat/values/text';
 import { type Recovery, settingsInEnvironment } from '../../config/keys/recovery-file';
 import { EXIT, ExitError } from '../../lib/exit';
-import { type Destination, type Listed, POINTS } from './destination';
+import { type Destination, type Listed, RESTORE_POINTS } from './destination';
 
 const CONNECT_MS = 10_000;
 /** A request fails when its connection has been silent for this long. It is tried three times. */
@@ -85,7 +85,7 @@ export class Bucket implements Destination {
   }
 
   keyOf(name: string): string {
-    if (name.startsWith(`${POINTS}/`)) return name;
+    if (name.startsWith(`${RESTORE_POINTS}/`)) return name;
     return `objects/${createHmac('sha256', this.recovery.identity).update(name).digest('hex')}`;
   }
 

@@ -22,7 +22,14 @@ import { memoryStorage } from '../../store/journal/server-storage';
 import type { KeptFile } from '../../store/journal/storage';
 import { ROUNDS } from './destination';
 import type { Progress } from './folder';
-import { backupFormatOf, DAMAGED, type Manifest, nameOf, type Point, type Points } from './points';
+import {
+  backupFormatOf,
+  DAMAGED,
+  type Manifest,
+  nameOf,
+  type RestorePoint,
+  type RestorePoints,
+} from './restore-points';
 import {
   type CopyOptions,
   fromAnyServer,
@@ -39,7 +46,7 @@ import {
  */
 const ORIGINAL_GONE_MS = 3_600_000;
 
-export interface PointOptions extends CopyOptions {
+export interface RestorePointOptions extends CopyOptions {
   /** The gateways' public key, which identifies the cluster even after a restore. */
   readonly owner: string | undefined;
   /** The configuration and the keys, if the destination is encrypted. */
@@ -51,7 +58,7 @@ export interface PointOptions extends CopyOptions {
 
 export interface Added {
   /** The new restore point; undefined if nothing has changed since the previous one. */
-  readonly point: Point | undefined;
+  readonly point: RestorePoint | undefined;
   readonly tail: LogTail;
   /** How many objects were damaged in the destination, and were written again. */
   readonly repaired: number;
@@ -60,7 +67,7 @@ export interface Added {
 }
 
 /** Adds a restore point, unless nothing has changed. @throws ExitError; all earlier restore points then remain valid */
-export function addPoint(points: Points, options: PointOptions): Promise<Added> {
+export function addRestorePoint(points: RestorePoints, options: RestorePointOptions): Promise<Added> {
   const upload = new Upload(points, options);
   return fromAnyServer(options, (source, others) => upload.from(source, others));
 }
@@ -75,8 +82,8 @@ class Upload {
   private readonly damaged = new Set<string>();
 
   constructor(
-    private readonly points: Points,
-    private readonly options: PointOptions,
+    private readonly points: RestorePoints,
+    private readonly options: RestorePointOptions,
   ) {}
 
   async from(source: Source, others: readonly Source[]): Promise<Added> {
@@ -224,7 +231,7 @@ function isQuiet(values: readonly Uint8Array[]): boolean {
  * @returns the log's generation (see `Manifest`), and the newest restore point if it belongs to this log
  * @throws ExitError if the backup has messages that the log lacks, unless the cluster was deliberately restored
  */
-async function placeAmong(points: Points, tail: LogTail, owner: string | undefined) {
+async function placeAmong(points: RestorePoints, tail: LogTail, owner: string | undefined) {
   const { logId } = tail.status;
   const refusal = (what: string) =>
     new ExitError(EXIT.data, `${points.destination.place}: ${what}; keep that backup, and point backup.to elsewhere`);

@@ -8,10 +8,10 @@ import { errorCode } from '../../lib/files';
 import { isUnreadable } from '../../store/journal/disk';
 import { KINDS } from '../../store/journal/files';
 
-export const POINTS = 'points';
+export const RESTORE_POINTS = 'points';
 export const INDEXES = 'indexes';
 export const ROUNDS = 'rounds';
-const FOLDERS: readonly string[] = [...KINDS, POINTS, INDEXES, ROUNDS];
+const FOLDERS: readonly string[] = [...KINDS, RESTORE_POINTS, INDEXES, ROUNDS];
 
 export interface Listed {
   /** In milliseconds since 1970. */

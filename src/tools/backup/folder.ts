@@ -4,7 +4,7 @@
  *   backup.json            names the current snapshot
  *   snapshots/, history/   immutable files (store/journal/files.ts)
  *   parts/                 the parts of a server's snapshot, only while a backup is being made from it
- *   points/, indexes/      the current snapshot and those of the last day (points.ts)
+ *   points/, indexes/      the current snapshot and those of the last day (restore-points.ts)
  *
  * `backup.json` is replaced once all new files are durable and verified, and old files are removed only a day later. An
  * interrupted backup, or a copy of the folder that overlaps a run, is therefore always complete.
@@ -36,8 +36,8 @@ import { FORMAT, LOCK, OWNER, refuseOldFormat } from '../../store/journal/folder
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { openFiles } from '../../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../../store/journal/storage';
-import { FolderDestination, INDEXES, POINTS, ROUNDS } from './destination';
-import { backupFormatOf, Points } from './points';
+import { FolderDestination, INDEXES, RESTORE_POINTS, ROUNDS } from './destination';
+import { backupFormatOf, RestorePoints } from './restore-points';
 
 /** The file whose presence marks a backup as complete. */
 export const LABEL = 'backup.json';
@@ -51,7 +51,7 @@ export const APPLYING = 'applying';
 /** The entries that a folder may have before its first backup is complete. */
 const UNFINISHED: readonly string[] = [
   ...KINDS,
-  POINTS,
+  RESTORE_POINTS,
   INDEXES,
   LOCK,
   NEXT_LABEL,
@@ -107,7 +107,7 @@ export async function withBackup<Result>(
 export async function refuseOldFolder(folder: string): Promise<void> {
   // Only 0.5.0 and later write restore points, so a backup that has any is readable whatever format its backup.json
   // states.
-  const names = existsSync(path.join(folder, POINTS)) ? [OWNER] : [LABEL, OWNER];
+  const names = existsSync(path.join(folder, RESTORE_POINTS)) ? [OWNER] : [LABEL, OWNER];
   for (const name of names) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
 }
 
@@ -139,7 +139,7 @@ export class Backup {
 
   /** Deletes the backup, whether it is complete or not. */
   async clear(): Promise<void> {
-    for (const name of [LABEL, POINTS]) rmSync(path.join(this.folder, name), { recursive: true, force: true });
+    for (const name of [LABEL, RESTORE_POINTS]) rmSync(path.join(this.folder, name), { recursive: true, force: true });
     for (const kind of KINDS) await this.files.removeOthers(kind, new Set());
   }
 
@@ -201,8 +201,8 @@ export class Backup {
     const { folder, files } = this;
     const { snapshot, lost } = await this.check(await this.keep(chat, history, round));
     if (lost.length > 0) await this.refuseNewLoss(lost);
-    const points = await Points.open(new FolderDestination(folder));
-    await addFullPoint(points, snapshot);
+    const points = await RestorePoints.open(new FolderDestination(folder));
+    await addFullRestorePoint(points, snapshot);
     await this.writeLabel(chat, round, snapshot.file);
     const needed = await points.prune(systemClock.wallMs(), 0);
     for (const kind of KINDS) await files.removeOthers(kind, needed);
@@ -248,7 +248,7 @@ export class Backup {
   }
 }
 
-async function addFullPoint(points: Points, { chat, round, file, segments }: Snapshot): Promise<void> {
+async function addFullRestorePoint(points: RestorePoints, { chat, round, file, segments }: Snapshot): Promise<void> {
   const index = await points.putIndex({ snapshot: file, files: segments.map(({ name }) => name) });
   const format = backupFormatOf(chat.cluster.version);
   await points.add(systemClock.wallMs(), { format, logId: chat.logId, generation: 0, round, index, rounds: [] });

@@ -14,7 +14,7 @@ import { openFiles, openUnlocked } from '../../store/journal/server-storage';
 import { type Destination, FolderDestination, ROUNDS } from './destination';
 import { Backup, type Progress, withBackup } from './folder';
 import { replay } from './from-cluster';
-import { DAMAGED, type Index, type Manifest, objectsOf, type Point, Points } from './points';
+import { DAMAGED, type Index, type Manifest, objectsOf, type RestorePoint, RestorePoints } from './restore-points';
 
 export interface ReadOptions {
   /** Ignore restore points after this time, in milliseconds since 1970. */
@@ -29,7 +29,7 @@ export interface ReadOptions {
 }
 
 export interface Chosen {
-  readonly point: Point;
+  readonly point: RestorePoint;
   readonly manifest: Manifest;
   readonly index: Index;
 }
@@ -39,7 +39,7 @@ export interface Chosen {
  * it was being written.
  * @throws ExitError
  */
-export async function choosePoint(points: Points, options: ReadOptions): Promise<Chosen | undefined> {
+export async function chooseRestorePoint(points: RestorePoints, options: ReadOptions): Promise<Chosen | undefined> {
   const { atMs = Infinity, logIds, warn } = options;
   const candidates = points.all.filter(({ timeMs }) => timeMs <= atMs).toReversed();
   for (const [skipped, point] of candidates.entries()) {
@@ -52,7 +52,7 @@ export async function choosePoint(points: Points, options: ReadOptions): Promise
   return undefined;
 }
 
-async function ifComplete(points: Points, point: Point): Promise<Chosen | undefined> {
+async function ifComplete(points: RestorePoints, point: RestorePoint): Promise<Chosen | undefined> {
   const manifest = await points.manifestOf(point);
   const index = manifest && (await points.indexOf(manifest));
   const isComplete = index && objectsOf(manifest, index).every((name) => points.has(name));
@@ -63,7 +63,7 @@ async function ifComplete(points: Points, point: Point): Promise<Chosen | undefi
  * Fails if a cluster kept writing to the backup after a restored copy of it had begun to. That happens if an old host
  * comes back, or after a restore rehearsal. Only the operator can decide which of the two is wanted.
  */
-async function refuseFork(points: Points, chosen: Chosen, newestFirst: readonly Point[]): Promise<void> {
+async function refuseFork(points: RestorePoints, chosen: Chosen, newestFirst: readonly RestorePoint[]): Promise<void> {
   for (const point of newestFirst) {
     const { generation = 0 } = (await points.manifestOf(point)) ?? {};
     if (generation <= chosen.manifest.generation || !(await ifComplete(points, point))) continue;
@@ -73,8 +73,11 @@ async function refuseFork(points: Points, chosen: Chosen, newestFirst: readonly 
   }
 }
 
-/** Creates the error that explains why `choosePoint` found no usable restore point. */
-export function noPoint({ all: [first], destination }: Points, { atMs = Infinity }: ReadOptions): ExitError {
+/** Creates the error that explains why `chooseRestorePoint` found no usable restore point. */
+export function noRestorePoint(
+  { all: [first], destination }: RestorePoints,
+  { atMs = Infinity }: ReadOptions,
+): ExitError {
   const refusal = (why: string) => new ExitError(EXIT.data, `${destination.place}: ${why}`);
   if (!first) return refusal('holds no backup; check its address');
   if (atMs < first.timeMs) return refusal(`the oldest restore point is from ${timeOf(first)}; give --at a later time`);
@@ -85,19 +88,19 @@ export function noPoint({ all: [first], destination }: Points, { atMs = Infinity
  * Opens a backup for the duration of `use`. Another process may add to it meanwhile.
  * @throws ExitError, StorageError
  */
-export async function withPoint<Result>(
+export async function withRestorePoint<Result>(
   destination: Destination,
   options: ReadOptions,
   use: (backup: Backup) => Promise<Result>,
 ): Promise<Result> {
   const { place } = destination;
   const { atMs, progress } = options;
-  const points = await Points.open(destination);
-  const chosen = await choosePoint(points, options);
+  const points = await RestorePoints.open(destination);
+  const chosen = await chooseRestorePoint(points, options);
   // For a full backup without a usable restore point, `withBackup` gives the more precise error.
   const isFull = destination instanceof FolderDestination && !existsSync(path.join(place, ROUNDS));
   if (!chosen && isFull && atMs === undefined) return withBackup(place, 'read', use, progress);
-  if (!chosen) throw noPoint(points, options);
+  if (!chosen) throw noRestorePoint(points, options);
   if (chosen.manifest.rounds.length === 0)
     return use(new Backup(place, openUnlocked(place), progress, chosen.index.snapshot));
   return withScratch(async (folder) => {
@@ -105,7 +108,7 @@ export async function withPoint<Result>(
     try {
       await download(points, chosen.index, folder, progress);
       const backup = new Backup(folder, files, progress, undefined, place);
-      await replayPoint(points, chosen, backup, options);
+      await replayRestorePoint(points, chosen, backup, options);
       return await use(backup);
     } finally {
       await files.close();
@@ -139,7 +142,7 @@ export async function withScratch<Result>(use: (folder: string) => Promise<Resul
  * Downloads a restore point's files, and skips unreadable ones. `Backup.load` reports those, and a repair can use the
  * rest.
  */
-async function download({ destination }: Points, { files }: Index, folder: string, progress: Progress) {
+async function download({ destination }: RestorePoints, { files }: Index, folder: string, progress: Progress) {
   for (const [at, name] of files.entries()) {
     progress(`reading file ${at + 1} of ${files.length}`);
     const content = await destination.read(name);
@@ -159,7 +162,12 @@ function inScratch<Result>(folder: string, act: () => Result): Result {
 /**
  * Replays a restore point's rounds, and saves the result as the snapshot of `backup`, which already holds its files.
  */
-async function replayPoint(points: Points, chosen: Chosen, backup: Backup, options: ReadOptions): Promise<void> {
+async function replayRestorePoint(
+  points: RestorePoints,
+  chosen: Chosen,
+  backup: Backup,
+  options: ReadOptions,
+): Promise<void> {
   const { point, manifest, index } = chosen;
   const { place } = points.destination;
   const damage = (what: string) =>
@@ -186,6 +194,6 @@ async function replayPoint(points: Points, chosen: Chosen, backup: Backup, optio
   await backup.writeLabel(chat, manifest.round, await backup.keep(chat, history, manifest.round));
 }
 
-function timeOf({ timeMs }: Point): string {
+function timeOf({ timeMs }: RestorePoint): string {
   return new Date(timeMs).toISOString();
 }

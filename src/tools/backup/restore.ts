@@ -3,7 +3,7 @@
  *
  * The output depends only on the backup, the server IDs and `--fence-above`, so each host can restore independently. The first half
  * of the new log ID is a hash of those inputs, so hosts restored from different backups cannot form a cluster. The servers add
- * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
+ * the second half when they start (server/peers/bootstrap.ts), so no two restores have the same log ID.
  */
 
 import { recordBackup } from '../../chat/features/alerts/health-notices';

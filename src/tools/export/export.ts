@@ -6,14 +6,14 @@ import { Heartbeats } from '../../chat/features/alerts/heartbeats';
 import { isLinkEnded } from '../../chat/features/credentials/device-links';
 import { Branding, pictureOf } from '../../chat/features/files/pictures';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/files/uploads';
-import { MailService } from '../../chat/features/notifications/mailboxes';
+import { MailService } from '../../chat/features/notifications/mail-state';
 import { Profiles } from '../../chat/features/profiles/profiles';
 import { isTimeZone } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
 import type { ChatMachine } from '../../chat/machine';
 import { OwnBudgets } from '../../chat/rules/budgets';
+import { allowsUrgent, UrgentMessages } from '../../chat/rules/escalations';
 import { EmailAddresses, emailOf, Identities } from '../../chat/rules/identity-state';
-import { allowsUrgent, UrgentMessages } from '../../chat/rules/urgent-calls';
 import { AlertGroups } from '../../chat/state/alerts';
 import type { Credential, LASTING_KINDS } from '../../chat/state/credentials';
 import { isBot, type Person } from '../../chat/state/people';
@@ -48,8 +48,8 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   const history = new History(segments, chat.position);
   yield* settingsAndPhotosOf(chat, history, backup);
   const linked = await linkedPositions(chat, segments, backup);
-  const calling = chat.table(UrgentMessages).find('state', 'waiting');
-  const waitingSince = new Map(calling.map((row) => [messageKey(row), row.postedAt]));
+  const paging = chat.table(UrgentMessages).find('state', 'waiting');
+  const waitingSince = new Map(paging.map((row) => [messageKey(row), row.postedAt]));
   /**
    * For each thread whose first message has expired, the earliest reply, which becomes the thread's root in the export.
    */

@@ -72,8 +72,8 @@ function ofNotice(key: string, checks: readonly Check[]): readonly Check[] {
   return checks.filter((check) => keyOf(check) === key);
 }
 
-function recoveryMsOf(incidents: number): number {
-  return RECOVERY_MS[Math.min(incidents, RECOVERY_MS.length) - 1] as number;
+function recoveryMsOf(diskEvents: number): number {
+  return RECOVERY_MS[Math.min(diskEvents, RECOVERY_MS.length) - 1] as number;
 }
 
 /** Whether a failing check still has to be announced: it is new, or has worsened from a warning to a problem. */

@@ -3,7 +3,7 @@
  * metrics and the admins' health notices all use this one list, so that they cannot disagree.
  */
 import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../chat/values/backup-report';
-import { adviceOn, INCIDENT_KINDS, type Incident } from '../../chat/values/incidents';
+import { adviceOn, DISK_EVENT_KINDS, type DiskEvent } from '../../chat/values/disk-events';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
 import {
   type BackupConfig,
@@ -56,7 +56,7 @@ export interface ClusterReport {
   /** The healthiest entry of `balancers`: one that serves clients, or failing that, one that answers. */
   readonly balancer: BalancerReport;
   /** The disk events (losses, reverts and repairs) that are not acknowledged. Undefined if no server has answered. */
-  readonly incidents?: readonly Incident[] | undefined;
+  readonly incidents?: readonly DiskEvent[] | undefined;
   /** The latest results of the backups. Undefined if no server has answered. */
   readonly backups?: readonly BackupHealth[] | undefined;
 }
@@ -81,7 +81,7 @@ export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: nu
     ...report.balancers.map((balancer) => ofBalancer(balancer, report, config)),
     ...gatewaysOf(config).flatMap((gateway) => ofGateway(gateway, probes)),
     ...answered(report.servers).flatMap((server) => ofDisk(server, config)),
-    ...ofIncidents(report),
+    ...ofDiskEvents(report),
     ...ofCertificates(probes, config, nowMs),
     ...ofBackups(report, config),
   ];
@@ -284,18 +284,18 @@ function ofDisk({ id, disk }: ServerStatus, config: ClusterConfig): readonly Che
   return [{ ...check, ...(freeBytes < MIN_FREE_BYTES ? problem : warning)(`${server} has only ${free}`, advice) }];
 }
 
-const NO_INCIDENT = {
+const NO_DISK_EVENT = {
   loss: 'no data are known to be lost',
   revert: 'no disk is known to have been reverted',
   repair: 'no disk has needed a repair in the last day',
 };
 
-function ofIncidents({ incidents }: ClusterReport): readonly Check[] {
+function ofDiskEvents({ incidents }: ClusterReport): readonly Check[] {
   if (!incidents) return [];
-  return INCIDENT_KINDS.map((kind) => {
+  return DISK_EVENT_KINDS.map((kind) => {
     const text = incidents.flatMap((one) => (one.kind === kind ? one.text : [])).join('; ');
     const failing = (kind === 'repair' ? warning : problem)(text, adviceOn(kind));
-    return { subject: 'data', name: kind, ...(text === '' ? ok(NO_INCIDENT[kind]) : failing) };
+    return { subject: 'data', name: kind, ...(text === '' ? ok(NO_DISK_EVENT[kind]) : failing) };
   });
 }
 

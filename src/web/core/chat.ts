@@ -493,11 +493,11 @@ export class Chat {
       case 'set-preference':
         return void this.prefer(effect.key, effect.text);
       case 'notify': {
-        if (effect.isCall) withPush((push) => push.ring());
+        if (effect.isUrgentPage) withPush((push) => push.ring());
         if (this.model.preferences.notify === 'off') return;
         const { profiles, nick } = this.model;
         const note =
-          cause?.type === 'message' && !effect.isCall
+          cause?.type === 'message' && !effect.isUrgentPage
             ? noteOf({ ...withMentionNames(profiles, cause), urgent: false }, nick)
             : effect.note;
         return withPush((push) => note && push.showNote(note));

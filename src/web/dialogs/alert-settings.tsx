@@ -40,13 +40,13 @@ export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings
   return (
     <>
       <DialogHeader icon={isWebhook ? 'link' : 'bot'} title={nick} />
-      <Calls {...{ nick, person, settings }} />
+      <PagedGroup {...{ nick, person, settings }} />
       {isWebhook && <Heartbeat {...{ nick, person, settings }} />}
     </>
   );
 }
 
-function Calls({ person, settings: { group = '', severity } }: Props) {
+function PagedGroup({ person, settings: { group = '', severity } }: Props) {
   const { requests } = useDialogContext().chat;
   const groups = useRows('groups', {}).rows?.map(({ name }) => [`@${name}`, `@${name}`]);
   const set = (name: string, from: Severity) =>

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { dateTimeOf } from '#local-times';
-import { INCIDENT_PREFIX } from '../../chat/values/incidents';
+import { DISK_EVENT_PREFIX } from '../../chat/values/disk-events';
 import { AUDIT_ROOM } from '../../chat/values/names';
 import { healthFacts, votes } from '../../client/text/cluster';
 import { counted, formatDuration } from '../../lib/format';
@@ -55,7 +55,7 @@ export function Servers() {
         {notices.map((text) => (
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
         ))}
-        {notices.some((text) => text.startsWith(INCIDENT_PREFIX)) && (
+        {notices.some((text) => text.startsWith(DISK_EVENT_PREFIX)) && (
           <Entry title="Disk events stay here until an admin acknowledges them">
             <Button label="Acknowledge" action={() => requests.post({ type: 'acknowledge-incidents' })} />
           </Entry>

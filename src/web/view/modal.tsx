@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Chat } from '../core/chat';
 import { Icon, IconButton } from '../core/icon';
 import { withLinks } from './markdown';
-import { CallBanner } from './urgent';
+import { EscalationBanner } from './urgent';
 
 /** The minimum distance from the edge of the screen, in CSS pixels. */
 const MARGIN_PX = 8;
@@ -67,7 +67,7 @@ export function Modal({ chat, title, class: style, isBare, near, children }: Pro
           <IconButton icon="close" label="Close" onClick={closeAll} />
         </div>
       )}
-      {!isBare && <CallBanner chat={chat} />}
+      {!isBare && <EscalationBanner chat={chat} />}
       <div class="content">{children}</div>
       <ToastList chat={chat} />
     </dialog>

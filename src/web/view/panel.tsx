@@ -6,7 +6,7 @@ import { focusRoom, focusSoon, onArrows } from '../core/focus';
 import { IconButton } from '../core/icon';
 import type { Panel as PanelLayer } from '../core/navigation';
 import { screenSize } from '../core/screen';
-import { CallBanner } from './urgent';
+import { EscalationBanner } from './urgent';
 
 export function showPanel(chat: Chat, type: PanelLayer['type']): void {
   chat.navigation.open({ type });
@@ -44,7 +44,7 @@ export function Panel({ chat, title, note, action, children }: PanelProps) {
         {action}
         {isBeside && <IconButton icon="close" label="Close" onClick={() => closePanel(chat)} />}
       </div>
-      {!isBeside && <CallBanner chat={chat} />}
+      {!isBeside && <EscalationBanner chat={chat} />}
       {children}
     </section>
   );

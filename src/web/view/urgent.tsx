@@ -5,7 +5,7 @@ import { isOpen } from '../../chat/values/urgency';
 import type { MessageEvent } from '../../client/session/events';
 import { urgencyText } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { currentCall, formatCall } from '../../ui/calls';
+import { currentEscalation, formatEscalation } from '../../ui/escalations';
 import { goToMessage } from '../../ui/goto';
 import type { DisplayedMessage } from '../../ui/room-model';
 import type { Chat } from '../core/chat';
@@ -59,12 +59,12 @@ export function UrgentState({
  * The banner that is shown while an urgent message pages the user, until somebody acknowledges it. Its text becomes a
  * new element each time the page is repeated, so that a screen reader announces it again.
  */
-export function CallBanner({ chat }: { chat: Chat }) {
+export function EscalationBanner({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;
-  const call = currentCall(model);
-  if (!call) return null;
-  const { message } = call;
-  const waiting = model.calls.filter(({ state }) => state === 'waiting').length;
+  const escalation = currentEscalation(model);
+  if (!escalation) return null;
+  const { message } = escalation;
+  const waiting = model.escalations.filter(({ state }) => state === 'waiting').length;
   const show = () => {
     navigation.beforeJump(model.current.name);
     if (message) chat.act((now) => goToMessage(now, message));
@@ -74,12 +74,13 @@ export function CallBanner({ chat }: { chat: Chat }) {
       <button type="button" class="item" onClick={show}>
         <Icon name="alert" />
         <span key={message?.urgency?.time} role="alert">
-          <b>Urgent{waiting > 1 && ` (1 of ${waiting})`}:</b> <bdi>{sanitizeLine(formatCall(model, call))}</bdi>
+          <b>Urgent{waiting > 1 && ` (1 of ${waiting})`}:</b>{' '}
+          <bdi>{sanitizeLine(formatEscalation(model, escalation))}</bdi>
           <span class="sr-only"> Press {ACKNOWLEDGE_KEY} to acknowledge it.</span>
         </span>
       </button>
       {/* Ignore the second click of a double click, which would acknowledge the next urgent message. */}
-      <button type="button" onClick={({ detail }) => detail < 2 && acknowledge(chat, call)}>
+      <button type="button" onClick={({ detail }) => detail < 2 && acknowledge(chat, escalation)}>
         Acknowledge <kbd>{ACKNOWLEDGE_KEY}</kbd>
       </button>
     </div>

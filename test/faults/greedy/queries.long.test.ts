@@ -21,7 +21,7 @@ const SMALL_BUDGET = { answerBytesPerSec: 1024 * 1024, answerBytesAtOnce: 128 * 
 /** The most profile rows per second under the small budget. The usual budget allows 12,800, which take about a tenth of a second. */
 const ROWS_PER_SECOND = 800;
 
-const lettersOf = (number: number, alphabet = 'abcdefghjk') =>
+const transactionalMailsOf = (number: number, alphabet = 'abcdefghjk') =>
   `${number}`.replace(/\d/g, (digit) => alphabet[Number(digit)] as string);
 const times = <Item>(length: number, make: (at: number) => Item) => Array.from({ length }, (_, at) => make(at));
 
@@ -53,11 +53,13 @@ class Scene extends ServerHarness {
   }
 
   /** Invites people, and adds them to rooms. */
-  fill(rooms: readonly string[], count = MEMBERS, nickOf = (at: number) => `x${lettersOf(at)}`): void {
+  fill(rooms: readonly string[], count = MEMBERS, nickOf = (at: number) => `x${transactionalMailsOf(at)}`): void {
     const nicks = times(count, nickOf);
     this.does(
       ANN,
-      ...nicks.map((nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${lettersOf(at)}`) })),
+      ...nicks.map(
+        (nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${transactionalMailsOf(at)}`) }),
+      ),
     );
     for (const room of rooms)
       this.does(ANN, { type: 'join', room }, ...nicks.map((nick): Command => ({ type: 'add-to-room', room, nick })));
@@ -133,7 +135,7 @@ test.each<[string, (scene: Scene) => readonly number[]]>([
     "a member's bots",
     (scene) =>
       times(4, (at) => {
-        const nick = `bot${lettersOf(at)}`;
+        const nick = `bot${transactionalMailsOf(at)}`;
         scene.does(MAL, { type: 'add-bot', nick, room: HALL, renew: false, code: code(nick) });
         scene.assign(10 + at);
         scene.open(10 + at, 10 + at, '', { code: nick });
@@ -145,7 +147,12 @@ test.each<[string, (scene: Scene) => readonly number[]]>([
     (scene) =>
       times(4, (at) => {
         scene.assign(10 + at);
-        scene.open(10 + at, 10 + at, `anon${lettersOf(at)}`, at % 2 === 0 ? { anonymous: true } : { visit: 'reading' });
+        scene.open(
+          10 + at,
+          10 + at,
+          `anon${transactionalMailsOf(at)}`,
+          at % 2 === 0 ? { anonymous: true } : { visit: 'reading' },
+        );
         return 10 + at;
       }),
   ],
@@ -196,7 +203,7 @@ test.each<[string, object, (scene: Scene) => void]>([
   [
     'similar names, among names that are slow to compare',
     queryOf('similar', { room: 'x' }),
-    (scene) => scene.fill([], MEMBERS, (at) => lettersOf(at, 'бгджзилпфц').padStart(30, 'Ж')),
+    (scene) => scene.fill([], MEMBERS, (at) => transactionalMailsOf(at, 'бгджзилпфц').padStart(30, 'Ж')),
   ],
   [
     'the place of a time, among messages that are still in memory',

@@ -10,9 +10,9 @@ import { ChatMachine } from '../../../src/chat/machine';
 import type { ChatImage } from '../../../src/chat/snapshot';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import type { ChatState } from '../../../src/chat/state/state';
+import type { DiskEvent } from '../../../src/chat/values/disk-events';
 import { type ChatEvent, eventsOf } from '../../../src/chat/values/events';
 import { NOTICE_SENDER, type PersonKey } from '../../../src/chat/values/ids';
-import type { Incident } from '../../../src/chat/values/incidents';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../../src/paxos/ballot';
 import { checkReplica } from '../../../src/paxos/invariants';
@@ -589,7 +589,7 @@ export class Checks {
       const { time } = this.reference;
       for (const entry of batch.entries) {
         if (entry.type === 'version') this.onVersion(entry.version);
-        if (entry.type === 'incident') this.onIncident(entry);
+        if (entry.type === 'incident') this.onDiskEvent(entry);
         if (entry.type === 'checkpoint') this.onCheckpointRequested(round);
       }
       const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
@@ -636,7 +636,7 @@ export class Checks {
   }
 
   /** Checks that every reported data loss or disk revert has really happened. */
-  private onIncident({ id, kind, text }: Incident): void {
+  private onDiskEvent({ id, kind, text }: DiskEvent): void {
     this.count += 1;
     this.paths.take(`a ${kind} reported`);
     const isReverted = (host: CheckedHost) =>

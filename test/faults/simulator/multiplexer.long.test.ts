@@ -322,7 +322,7 @@ describe('access', () => {
 describe('limits', () => {
   test('a client that does not read delays no other, and later catches up from the history', async () => {
     const { scene, ann, bob } = await annAndBob();
-    let stuck: Promise<void> | undefined = undefined;
+    let stuck: Promise<void> | undefined;
     let readOn: () => void = () => {};
     const slow = scene.hosted('slow', { ready: () => stuck });
     await scene.does(slow.session, join('dev'));
@@ -342,7 +342,7 @@ describe('limits', () => {
 
   test('queries from a client that does not read are held back, but its posts still reach the server', async () => {
     const { scene, ann, bob } = await annAndBob();
-    let stuck: Promise<void> | undefined = undefined;
+    let stuck: Promise<void> | undefined;
     let readOn: () => void = () => {};
     const slow = scene.hosted('slow', { ready: () => stuck });
     await scene.does(slow.session, join('dev'));

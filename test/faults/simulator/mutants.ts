@@ -367,12 +367,12 @@ export const mutants: readonly Mutant[] = [
     to: 'if (!again) memory.hold(entry);',
   }),
   mutant('two-restores-have-one-log-id', {
-    path: 'src/server/peers/founding.ts',
+    path: 'src/server/peers/bootstrap.ts',
     from: 'new Digest().row(disks).hex()',
     to: 'new Digest().hex()',
   }),
   mutant('a-restored-server-joins-an-earlier-restore', {
-    path: 'src/server/peers/founding.ts',
+    path: 'src/server/peers/bootstrap.ts',
     from: ' && entry.disks?.includes(this.offer)',
     to: '',
   }),
@@ -526,7 +526,7 @@ export const mutants: readonly Mutant[] = [
     from: 'if (isLost) return this.onArrived(job, file);',
     to: '',
   }),
-  mutant('an-acknowledged-call-is-still-pushed', {
+  mutant('an-acknowledged-page-is-still-pushed', {
     path: 'src/server/push/next-push.ts',
     from: "call.state === 'acknowledged' || ",
     to: '',

@@ -1,6 +1,6 @@
 /** Tests the real push senders on a simulated cluster with random faults, while gateways are killed and push services fail. */
 import type { Command } from '../../../src/chat/api/commands';
-import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../../src/chat/values/limits';
+import { MAX_CONTACT_METHODS_OF_ONE } from '../../../src/chat/values/limits';
 import type { ChatSession } from '../../../src/client/session/chat-session';
 import { subscribing } from '../../unit/chat/subscribing';
 import { FaultInjector } from './fault-injector';
@@ -50,7 +50,7 @@ test('many subscribers get their pushes while one member keeps subscribing at pu
   run.startGateway(0);
   const writer = run.enter('writer', WRITER);
   while ((await run.settled(writer.query('push')))?.length === 0);
-  const all = (name: string) => Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => subscribing(name + at));
+  const all = (name: string) => Array.from({ length: MAX_CONTACT_METHODS_OF_ONE }, (_, at) => subscribing(name + at));
   const does = (session: ChatSession, commands: readonly Command[]) =>
     run.settled(Promise.all(commands.map((one) => session.post(one))));
   const greedy = run.enter('stuck', FIRST_READER);
@@ -67,8 +67,8 @@ test('many subscribers get their pushes while one member keeps subscribing at pu
     void reader.close();
   }
   await does(writer, [join, { type: 'say', room: 'lobby', text: 'to all', kind: 'message' }]);
-  const wanted = nicks.length * MAX_SUBSCRIPTIONS_OF_ONE;
+  const wanted = nicks.length * MAX_CONTACT_METHODS_OF_ONE;
   await run.until(() => run.pushed.length === wanted);
   for (const index of run.cluster.indexes.values()) index.close();
-  expect([run.pushed.length, run.stuck]).toEqual([wanted, MAX_SUBSCRIPTIONS_OF_ONE]);
+  expect([run.pushed.length, run.stuck]).toEqual([wanted, MAX_CONTACT_METHODS_OF_ONE]);
 });

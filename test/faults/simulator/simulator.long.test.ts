@@ -39,7 +39,7 @@ test.each([
   ['a-value-from-before-a-lost-write-is-kept', 2, ['lost-vote', 'two-values'], 'something else than was durable'],
   ['takes-no-chunk-from-the-other-copy', 3, ['all-segments'], 'no server has a good copy'],
   ['the-scrubber-leaves-the-journal-damaged', 1, ['rotten-journal'], 'damage'],
-  ['an-acknowledged-call-is-still-pushed', 1, ['urgent'], 'and still pushed'],
+  ['an-acknowledged-page-is-still-pushed', 1, ['urgent'], 'and still pushed'],
   ['missed-steps-are-made-up', 1, ['urgent'], 'before it is due'],
   ['the-last-acknowledgement-wins', 1, ['urgent'], 'as the message is acknowledged'],
   ['an-outage-counts-against-a-heartbeat', 2, ['alerts'], 'false alarm'],

@@ -30,7 +30,7 @@ export interface Urgent {
   /** The time at which each group of the chain was first paged. */
   since: number[];
   /** Each page, as `nick time`. */
-  readonly calls: Set<string>;
+  readonly escalations: Set<string>;
   /** The time of the latest escalation step. `owed` holds the recipients whose devices that step has not reached yet. */
   steppedAt: number;
   owed: Set<string>;
@@ -82,7 +82,8 @@ export class UrgentModel {
   onPush(gateway: number, nick: string, index: number, time: number): () => void {
     const message = this.messages.get(index);
     if (!message) return () => {};
-    if (!message.calls.has(`${nick} ${time}`) || nick === OPTED_OUT) fail(`${nick} must not get this push of ${index}`);
+    if (!message.escalations.has(`${nick} ${time}`) || nick === OPTED_OUT)
+      fail(`${nick} must not get this push of ${index}`);
     if (message.state === 'acknowledged' || message.state === 'deleted') {
       // One late push is allowed, as it may come from a response that was in flight. The gateway asks again only after committing a round.
       if (message.late.has(`${gateway} ${nick}`)) fail(`message ${index} is ${message.state}, and still pushed`);
@@ -106,7 +107,7 @@ export class UrgentModel {
       const posted: Urgent = {
         ...{ index, sender: nick, named, state: 'waiting', postedAt: time, dueAt: time, steppedAt: time },
         since: named.includes('oncall') ? [time] : [],
-        ...{ calls: new Set(), owed: new Set(), volunteers: new Set(), late: new Set(), outcomes: [] },
+        ...{ escalations: new Set(), owed: new Set(), volunteers: new Set(), late: new Set(), outcomes: [] },
       };
       this.messages.set(index, posted);
       this.step(posted, time);
@@ -118,7 +119,8 @@ export class UrgentModel {
     if (kind === 'delete') message.state = 'deleted';
     else if (kind === 'message' && nick === NOTICE_SENDER_NICK) this.see(message, 'the room is told');
     else if (kind === 'message') {
-      if (isOpen && [...message.calls].some((call) => call.startsWith(`${nick} `))) this.acknowledge(message, nick);
+      if (isOpen && [...message.escalations].some((escalation) => escalation.startsWith(`${nick} `)))
+        this.acknowledge(message, nick);
     } else if (kind === 'urgency') {
       const { state, called = [] }: UrgencyDetails = JSON.parse(details);
       const isCaused = this.expected.length > 0;
@@ -150,11 +152,11 @@ export class UrgentModel {
 
   private call(message: Urgent, time: number): void {
     const { index, sender, named, since, postedAt } = message;
-    const callable = (nicks: readonly string[] = []) => nicks.filter((one) => this.inRoom.has(one) && one !== sender);
-    const called = new Set(callable(named));
+    const pageable = (nicks: readonly string[] = []) => nicks.filter((one) => this.inRoom.has(one) && one !== sender);
+    const called = new Set(pageable(named));
     message.dueAt = postedAt + REPEAT_MS * (1 + Math.floor((time - postedAt) / REPEAT_MS));
     for (const [at, from] of since.entries()) {
-      const members = callable(this.members.get(CHAIN[at] as string));
+      const members = pageable(this.members.get(CHAIN[at] as string));
       for (const nick of members) called.add(nick);
       const escalatesAt = from + (this.delaysMs[at] ?? Number.POSITIVE_INFINITY);
       if (at < since.length - 1 || at === CHAIN.length - 1) continue;
@@ -162,7 +164,7 @@ export class UrgentModel {
       else message.dueAt = Math.min(message.dueAt, escalatesAt);
     }
     if (since.length === CHAIN.length) this.paths.take('an urgent message escalated twice');
-    for (const nick of called) message.calls.add(`${nick} ${time}`);
+    for (const nick of called) message.escalations.add(`${nick} ${time}`);
     message.steppedAt = time;
     message.owed = new Set([...called].filter((nick) => nick !== OPTED_OUT));
     this.expected.push(`${index} ${['waiting', ...[...called].sort()].join(' ')}`);

@@ -4,12 +4,12 @@
  * one counts against, and what frees it.
  */
 
-import { MAX_SUBSCRIPTIONS, Pushes } from '../../../src/chat/features/notifications/push';
+import { MAX_CONTACT_METHODS, Pushes } from '../../../src/chat/features/notifications/push';
 import { Locks, MAX_CLAIMS } from '../../../src/chat/features/programs/locks';
 import type { ChatMachine } from '../../../src/chat/machine';
 import { ChatFacts, TABLES } from '../../../src/chat/snapshot';
 import { maxRoomKeyUnits, Rooms } from '../../../src/chat/state/rooms';
-import { type ChatLimits, MAX_KEYS, MAX_SUBSCRIPTIONS_OF_ONE } from '../../../src/chat/values/limits';
+import { type ChatLimits, MAX_CONTACT_METHODS_OF_ONE, MAX_KEYS } from '../../../src/chat/values/limits';
 import type { Schema } from '../../../src/lib/schema';
 
 const KEY = 43;
@@ -122,7 +122,11 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
       .flatMap((lock) => lock.claims.filter(({ owner }) => owner === key));
     check('claims of a person and their bots', claims.length, MAX_CLAIMS);
   }
-  check('subscriptions', state.table(Pushes).used, MAX_SUBSCRIPTIONS + MAX_SUBSCRIPTIONS_OF_ONE * state.admins.size);
+  check(
+    'subscriptions',
+    state.table(Pushes).used,
+    MAX_CONTACT_METHODS + MAX_CONTACT_METHODS_OF_ONE * state.admins.size,
+  );
   return [...found];
 }
 

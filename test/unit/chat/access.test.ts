@@ -20,10 +20,10 @@ import { FEATURES } from '../../../src/chat/api/features';
 import { answerQuery, problemIn, QUERIES as QUERY_KINDS, type QueryKind, queryOf } from '../../../src/chat/api/queries';
 import { Heartbeats } from '../../../src/chat/features/alerts/heartbeats';
 import { Files } from '../../../src/chat/features/files/uploads';
-import { Letters, MailService, setMailbox } from '../../../src/chat/features/notifications/mailboxes';
+import { MailService, setMailMethod, TransactionalMails } from '../../../src/chat/features/notifications/mail-state';
 import { PushSender } from '../../../src/chat/features/notifications/push';
 import type { ChatMachine } from '../../../src/chat/machine';
-import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
+import { UrgentMessages } from '../../../src/chat/rules/escalations';
 import { AlertCards } from '../../../src/chat/state/alerts';
 import { Credentials } from '../../../src/chat/state/credentials';
 import { conversationKey } from '../../../src/chat/state/rooms';
@@ -650,9 +650,9 @@ function addMail(state: ChatMachine, round: number, by: string): void {
   state.table(PushSender).merge({ session });
   state.table(MailService).merge({ session });
   if (!['admin', 'member', 'guest'].includes(role)) return;
-  setMailbox(state, by, 'old@example.org', 0);
+  setMailMethod(state, by, 'old@example.org', 0);
   const letter = { id: 1, by, at: state.monotonicTime, to: 'new@example.org', invitation: 0, room: '' };
-  state.table(Letters).put({ ...letter, status: 'accepted', problem: '', hash: code('mailed') });
+  state.table(TransactionalMails).put({ ...letter, status: 'accepted', problem: '', hash: code('mailed') });
 }
 
 describe('for commands,', () => {

@@ -229,7 +229,7 @@ describe('an alert that is severe enough to page a group', () => {
 
   test('pages when its severity rises, when it fires again, and when a new outage begins before the last was resolved', () => {
     const world = monitored();
-    const calls = (event: Partial<AlertEvent>) => {
+    const escalations = (event: Partial<AlertEvent>) => {
       const found = urgencies(report(world, { key: 'a', ...CRITICAL, ...event }));
       world.does(BOB, acknowledge(1));
       return found.join();
@@ -241,7 +241,7 @@ describe('an alert that is severe enough to page a group', () => {
       RESOLVED,
       { startsAt: 3 },
     ] as const;
-    expect(events.map(calls)).toEqual(['', '1 waiting', '1 waiting', '', '1 waiting']);
+    expect(events.map(escalations)).toEqual(['', '1 waiting', '1 waiting', '', '1 waiting']);
   });
 
   test('prevents the removal of that group until the webhook no longer pages it', () => {

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
 import { Reminders } from '../../../src/chat/features/notifications/reminders';
 import { roomOfKey } from '../../../src/chat/rules/application';
-import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
+import { UrgentMessages } from '../../../src/chat/rules/escalations';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { MAX_EXPIRING_ROOMS } from '../../../src/chat/sweep';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';

@@ -1,3 +1,4 @@
+import { DiskEvents } from '../../../src/chat/features/alerts/disk-events';
 import {
   type AnnounceAlerts,
   backupHealthOf,
@@ -5,7 +6,6 @@ import {
   HealthNotices,
   LastBackup,
 } from '../../../src/chat/features/alerts/health-notices';
-import { Incidents } from '../../../src/chat/features/alerts/incidents';
 import { listOwnRooms } from '../../../src/chat/features/notifications/read-markers';
 import { mayRead } from '../../../src/chat/rules/visibility';
 import { Alerts } from '../../../src/chat/state/alerts';
@@ -161,7 +161,7 @@ test('a disk event is skipped if its log round has no work budget left, and is r
   const world = chat();
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 1024 } });
   const incidents = ['1', '2'].map((id) => ({ type: 'incident', id, kind: 'loss', text: `loss ${id}` }) as const);
-  const logged = () => world.state.table(Incidents).rows().length;
+  const logged = () => world.state.table(DiskEvents).rows().length;
   world.apply(...incidents);
   expect(logged()).toBe(1);
   world.apply(...incidents);

@@ -1,7 +1,7 @@
 /** E-mail in the replicated state: which gateway sends it, and the addresses from single sign-on. */
 
 import type { Command } from '../../../src/chat/api/commands';
-import { mailboxOf, mailProblem } from '../../../src/chat/features/notifications/mailboxes';
+import { mailMethodOf, mailProblem } from '../../../src/chat/features/notifications/mail-state';
 import { presentSender } from '../../../src/chat/features/notifications/push';
 import { ANONYMOUS_MS } from '../../../src/chat/state/people';
 import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
@@ -47,7 +47,7 @@ test('the admins get one notice about a mail server that fails again and again',
 
 describe('an email address that single sign-on has verified', () => {
   const email = 'eve@example.org';
-  const addressOf = ({ state }: World, session: string) => mailboxOf(state, keyFor(session))?.endpoint;
+  const addressOf = ({ state }: World, session: string) => mailMethodOf(state, keyFor(session))?.endpoint;
 
   test("becomes the person's contact method, but is not added again after the person has removed it", () => {
     const world = withGateways();

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import type { AnswerCommand, Command, Entry, Open } from '../../../src/chat/api/commands';
 import { auditedMessages } from '../../../src/chat/features/accounts/people';
-import { Letters } from '../../../src/chat/features/notifications/mailboxes';
+import { TransactionalMails } from '../../../src/chat/features/notifications/mail-state';
 import { Pushes } from '../../../src/chat/features/notifications/push';
 import { Locks } from '../../../src/chat/features/programs/locks';
 import { DELETERS, INVITERS } from '../../../src/chat/state/permissions';
@@ -284,7 +284,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   if (command.type === 'pushed' || command.type === 'pushed-call')
     return { ...command, subscription: numbers[command.subscription] ?? 0, shown: state.position + command.shown };
   if (command.type === 'mail-code' || command.type === 'mailed') {
-    const letters = state.table(Letters).find('status', 'waiting');
+    const letters = state.table(TransactionalMails).find('status', 'waiting');
     return { ...command, id: [...letters.map((one) => one.id).sort(), ...numbers][command.id] ?? 0 };
   }
   if (command.type !== 'advance') return command;

@@ -1,6 +1,6 @@
 /** Invariants of any log that began with an admin, computed from people and rooms and not from the indexes. */
 
-import { isMailbox, Pushes } from '../../../src/chat/features/notifications/push';
+import { isMailMethod, Pushes } from '../../../src/chat/features/notifications/push';
 import { Locks } from '../../../src/chat/features/programs/locks';
 import { isBot } from '../../../src/chat/state/people';
 import type { ChatState } from '../../../src/chat/state/state';
@@ -62,10 +62,10 @@ export function brokenPromises(state: ChatState): readonly string[] {
   for (const { person, subscriptions } of state.table(Pushes).byKey.values()) {
     const devices = state.credentialsOf(person).flatMap((row) => (state.isUsable(row) ? row.key : []));
     promise(
-      !subscriptions.some(isMailbox) || state.people.get(person)?.state === 'active',
+      !subscriptions.some(isMailMethod) || state.people.get(person)?.state === 'active',
       'a mailbox is of somebody present',
     );
-    for (const { number, device } of subscriptions.filter((one) => !isMailbox(one)))
+    for (const { number, device } of subscriptions.filter((one) => !isMailMethod(one)))
       promise(devices.includes(device), `subscription ${number} is of a device of its person`);
   }
   for (const { id, person, device } of state.sessions.values()) {

@@ -2,12 +2,12 @@
 
 import { type Command, GroupCommand } from '../../../src/chat/api/commands';
 import {
+  MAX_CONTACT_METHODS,
   MAX_NOTIFICATIONS,
   MAX_NOTIFICATIONS_OF_ROOM,
-  MAX_SUBSCRIPTIONS,
   Pushes,
 } from '../../../src/chat/features/notifications/push';
-import { FIRST_LIMITS, MAX_SUBSCRIPTIONS_OF_ONE } from '../../../src/chat/values/limits';
+import { FIRST_LIMITS, MAX_CONTACT_METHODS_OF_ONE } from '../../../src/chat/values/limits';
 import { seededRandom } from '../../../src/lib/prng';
 import { beyondBounds } from '../../support/greedy/bounds';
 import { Greed } from '../../support/greedy/greed';
@@ -30,9 +30,9 @@ function withSender(): World {
   return world;
 }
 
-const subscriptionsOf = ({ state }: World, session: string) =>
+const contactMethodsOf = ({ state }: World, session: string) =>
   state.table(Pushes).get(keyFor(session))?.subscriptions ?? [];
-const endpoints = (world: World, session = BOB) => subscriptionsOf(world, session).map(({ endpoint }) => endpoint);
+const endpoints = (world: World, session = BOB) => contactMethodsOf(world, session).map(({ endpoint }) => endpoint);
 
 describe('the gateway that sends push notifications', () => {
   test('connects to a closed cluster with its key, but gets no account and cannot join rooms', () => {
@@ -77,7 +77,7 @@ describe('a push subscription', () => {
     const web = (name: string) => subscribing(name, { form: 'web' });
     world.does(BOB, subscribing('irc'), web('old'), subscribing('irc'), web('new'));
     expect(endpoints(world)).toEqual(['irc', 'new'].map(endpointOf));
-    const names = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => `n${at}`);
+    const names = Array.from({ length: MAX_CONTACT_METHODS_OF_ONE }, (_, at) => `n${at}`);
     world.does(BOB, ...names.map((name) => subscribing(name)), { type: 'unsubscribe', endpoint: endpointOf('irc') });
     expect([endpoints(world), endpoints(world, ALICE)]).toEqual([names.map(endpointOf), [endpointOf('irc')]]);
   });
@@ -98,10 +98,10 @@ describe('a push subscription', () => {
   test('keeps a bounded number of notifications per room and in total, without duplicates', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
-    const to = subscriptionsOf(world, BOB).map(({ number }) => number);
+    const to = contactMethodsOf(world, BOB).map(({ number }) => number);
     const notification = (room: string, position: number) =>
       world.does(GATEWAY, { type: 'add-notification', room, index: position, position, time: 0, isDeleted: false, to });
-    const positions = () => subscriptionsOf(world, BOB)[0]?.notifications.map(({ position }) => position);
+    const positions = () => contactMethodsOf(world, BOB)[0]?.notifications.map(({ position }) => position);
     notification('quiet', 100);
     for (const position of [...Array(50).keys(), 49, 3]) notification('busy', 101 + position);
     expect(positions()).toEqual([100, ...Array.from({ length: MAX_NOTIFICATIONS_OF_ROOM }, (_, at) => 143 + at)]);
@@ -114,9 +114,9 @@ describe('a push subscription', () => {
     const subscribe = (session: string, count: number) =>
       verdicts(world.does(session, ...Array.from({ length: count }, (_, at) => subscribing(`n${at}`))));
     world.governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
-    for (let at = 0; at < MAX_SUBSCRIPTIONS / MAX_SUBSCRIPTIONS_OF_ONE; at += 1) {
+    for (let at = 0; at < MAX_CONTACT_METHODS / MAX_CONTACT_METHODS_OF_ONE; at += 1) {
       world.open(id(0x1000 + at), `n${at}`);
-      subscribe(id(0x1000 + at), MAX_SUBSCRIPTIONS_OF_ONE);
+      subscribe(id(0x1000 + at), MAX_CONTACT_METHODS_OF_ONE);
     }
     expect([subscribe(BOB, 1), subscribe(ALICE, 1), subscribe(id(0x1000), 1)]).toEqual([['list-full'], ['ok'], ['ok']]);
   });
@@ -128,7 +128,7 @@ test('a flood of push subscriptions and notifications keeps the state bounded, a
   const largest = { endpoint: endpointOf('').padEnd(1020, 'x') };
   for (let round = 0; round < 300; round += 1) {
     if (round % 20 === 0) world.does(BOB, subscribing('', { ...largest, endpoint: largest.endpoint + round }));
-    const to = subscriptionsOf(world, BOB).map(({ number }) => number);
+    const to = contactMethodsOf(world, BOB).map(({ number }) => number);
     const fitted = (one: Command, at: number): readonly Command[] =>
       one.type === 'add-notification' ? [{ ...one, to, position: 100 * round + at, isDeleted: false }] : [];
     const kinds = GroupCommand.members.filter(({ type }) => type === 'add-notification');
@@ -137,7 +137,7 @@ test('a flood of push subscriptions and notifications keeps the state bounded, a
     world.apply({ type: 'active', session: BOB, on: round % 2 === 0 });
   }
   const copy = restored(world.state);
-  expect(subscriptionsOf(world, BOB)[0]?.notifications).toHaveLength(MAX_NOTIFICATIONS);
+  expect(contactMethodsOf(world, BOB)[0]?.notifications).toHaveLength(MAX_NOTIFICATIONS);
   expect([beyondBounds(world.state), fullDigest(copy)]).toEqual([[], fullDigest(world.state)]);
   expect([...copy.table(Pushes).byKey]).toEqual([...world.state.table(Pushes).byKey]);
 });

@@ -2,8 +2,8 @@ import type { Command } from '../../../src/chat/api/commands';
 import { Grants, MAX_GRANTS } from '../../../src/chat/features/credentials/grants';
 import { markerOn } from '../../../src/chat/features/notifications/read-markers';
 import { ownSettings } from '../../../src/chat/features/settings/settings';
-import { Alarms } from '../../../src/chat/rules/alarms';
-import { allowsUrgent } from '../../../src/chat/rules/urgent-calls';
+import { allowsUrgent } from '../../../src/chat/rules/escalations';
+import { SecurityNotices } from '../../../src/chat/rules/security-notices';
 import { newPerson } from '../../../src/chat/state/people';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
@@ -492,7 +492,7 @@ describe('a device that signs out', () => {
     const team = new Team();
     team.as('phone', { type: 'export-person', who: 'bob' }, JOIN_LINK, SIGN_OUT);
     const kinds = team.state
-      .table(Alarms)
+      .table(SecurityNotices)
       .rows()
       .flatMap(({ action }) => action?.kind ?? []);
     expect(kinds).toEqual(['export', 'sign-out']);

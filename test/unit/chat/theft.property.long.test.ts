@@ -93,7 +93,7 @@ class Chat extends World {
     this.does(GATEWAY, ...checking(subject, 'revoked'));
   }
 
-  get showsAlarm(): boolean {
+  get showsSecurityNotice(): boolean {
     const read = markerOn(this.state, { person: keyFor(BOB), device: keyFor(BOB) }, NOTICES) ?? 0;
     const isMuted = levelOf(this.state.personNamed('bob') as Person, NOTICES) !== 'all';
     return read < (this.state.roomsByKey.get(NOTICES)?.messages ?? 0) && !isMuted;
@@ -203,7 +203,7 @@ test('one theft report or recovery locks the thief out, and unrelated credential
       const leftWayIn = chat.history.some(
         ({ room, text }) => room === NOTICES && text.includes('that it let in still work'),
       );
-      if (chat.works(BOB)) expect(chat.showsAlarm).toBe(added.length > 0 || leftWayIn);
+      if (chat.works(BOB)) expect(chat.showsSecurityNotice).toBe(added.length > 0 || leftWayIn);
 
       // If the stolen credential is no longer listed, Bob reports one of the credentials that the thief has added instead.
       const listed = chat.state.credentialsOf(keyFor(BOB)).filter(({ id }) => id >= stolen);

@@ -1,9 +1,9 @@
 /** Tests urgent messages in the replicated state: who is paged when, what acknowledges them, and whom their sender cannot reach. */
 
 import { type Command, toGroupCommands } from '../../../src/chat/api/commands';
-import { Pushes, type Subscriber, type Subscription } from '../../../src/chat/features/notifications/push';
-import { UrgentMessages } from '../../../src/chat/rules/urgent-calls';
-import { DAY_MS, HOUR_MS, MAX_CALLED, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
+import { type ContactMethod, Pushes, type Subscriber } from '../../../src/chat/features/notifications/push';
+import { UrgentMessages } from '../../../src/chat/rules/escalations';
+import { DAY_MS, HOUR_MS, MAX_PAGED, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
 import { storedDetails } from '../../../src/chat/values/notified';
 import type { UrgencyDetails } from '../../../src/chat/values/urgency';
 import { dueOf } from '../../../src/server/push/next-push';
@@ -134,7 +134,7 @@ describe('an urgent message', () => {
 
   test('that mentions a small group and an oversized one pages the small group, and reports how many people were left out', () => {
     const world = onCall();
-    const crowd = Array.from({ length: MAX_CALLED + 6 }, (_, at) => `n${at}x`);
+    const crowd = Array.from({ length: MAX_PAGED + 6 }, (_, at) => `n${at}x`);
     for (const [at, nick] of crowd.entries()) {
       world.open(id(0x1000 + at), nick);
       world.join(id(0x1000 + at), 'lobby');
@@ -148,7 +148,7 @@ describe('an urgent message', () => {
 
   test('that mentions too many individuals reports how many of them were not paged', () => {
     const world = team();
-    const crowd = Array.from({ length: MAX_CALLED + 6 }, (_, at) => `n${at}x`);
+    const crowd = Array.from({ length: MAX_PAGED + 6 }, (_, at) => `n${at}x`);
     for (const [at, nick] of crowd.entries()) {
       world.open(id(0x1000 + at), nick);
       world.join(id(0x1000 + at), 'lobby');
@@ -286,7 +286,7 @@ const OPT_OUT: Command = { type: 'allow-urgent', on: false };
 
 describe('the push notification for a page', () => {
   const subscriberOf = ({ state }: World) => state.table(Pushes).get(keyFor(BOB)) as Subscriber;
-  const phoneOf = (world: World) => subscriberOf(world).subscriptions[0] as Subscription;
+  const phoneOf = (world: World) => subscriberOf(world).subscriptions[0] as ContactMethod;
   const nextPush = (world: World) => dueOf(world.state, subscriberOf(world), phoneOf(world), world.timeMs);
   const report = (world: World, result: 'done' | 'failed') => {
     const { number: subscription, notifications } = phoneOf(world);

@@ -68,7 +68,7 @@ export class ServerHarness {
       maxVersion,
     };
     this.options = options;
-    this.core = new ServerCore(options, { log: undefined, snapshot: undefined, missing: [], mayFound: false });
+    this.core = new ServerCore(options, { log: undefined, snapshot: undefined, missing: [], mayBootstrap: false });
     this.perform(this.core.start());
     this.pass(2000);
   }

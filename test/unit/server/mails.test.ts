@@ -6,8 +6,8 @@ import { Credentials } from '../../../src/chat/state/credentials';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { hashOfCode } from '../../../src/chat/values/codes';
 import {
-  LETTERS_OF_MEMBER,
-  MAX_SUBSCRIPTIONS_OF_ONE,
+  MAILS_OF_MEMBER,
+  MAX_CONTACT_METHODS_OF_ONE,
   MINUTE_MS,
   TESTS_PER_HOUR,
 } from '../../../src/chat/values/limits';
@@ -28,7 +28,7 @@ const UNREAD: Command = { type: 'mail-unread', on: true };
 const TEST: Command = { type: 'test-notifications' };
 const urgent = (text: string): Command => ({ type: 'say', room: 'lobby', text, kind: 'urgent' });
 const direct = (text: string): Command => ({ type: 'say', room: '@bob', text, kind: 'message' });
-const codeOf = (letter: number) => `CODE${letter}`;
+const codeOf = (mail: number) => `CODE${mail}`;
 
 /** Ann, an admin, and Bob are in the lobby. A gateway sends mail. */
 class Story {
@@ -47,14 +47,14 @@ class Story {
     this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 }, { type: 'send-mail', problem: '' });
   }
 
-  static withMailbox(...ofBob: readonly Command[]): Story {
+  static withMailMethod(...ofBob: readonly Command[]): Story {
     const story = new Story().confirms(BOB);
     return ofBob.length > 0 ? story.does(BOB, ...ofBob) : story;
   }
 
   confirms(who: number, email = ADDRESS): this {
-    const [letter] = this.does(who, { type: 'set-mailbox', email }).mails();
-    return this.does(who, { type: 'confirm-mailbox', code: /code is (\S+)/.exec(letter?.text ?? '')?.[1] ?? '' });
+    const [mail] = this.does(who, { type: 'set-mailbox', email }).mails();
+    return this.does(who, { type: 'confirm-mailbox', code: /code is (\S+)/.exec(mail?.text ?? '')?.[1] ?? '' });
   }
 
   does(who: number, ...commands: readonly Command[]): this {
@@ -144,7 +144,7 @@ class Story {
 
 describe('an urgent message', () => {
   test('is mailed at once even if notifications are paused, and again at each escalation step in the same mail thread, until acknowledged', () => {
-    const story = Story.withMailbox({ type: 'pause', minutes: 60 }).does(ANN, urgent('@bob wake up'));
+    const story = Story.withMailMethod({ type: 'pause', minutes: 60 }).does(ANN, urgent('@bob wake up'));
     const [first, none] = story.mails();
     const [second] = story.passMinutes(5.5).mails();
     expect([first?.to, first?.subject, none]).toEqual([ADDRESS, 'Urgent: ann in #lobby: @bob wake up', undefined]);
@@ -153,26 +153,26 @@ describe('an urgent message', () => {
   });
 
   test('is mailed again with the same ID if the mail server was unreachable, but not if the mail server refused it', () => {
-    const story = Story.withMailbox().does(ANN, urgent('@bob wake up'));
+    const story = Story.withMailMethod().does(ANN, urgent('@bob wake up'));
     const tries = story.mails('unreachable');
     expect([tries.length, story.passMinutes(0.1).mails('refused')]).toEqual([1, tries]);
     expect(story.passMinutes(1).mails()).toEqual([]);
   });
 
   test('is handed out as a mail only to a gateway that polls for mail, not to one that polls only for pushes', () => {
-    const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
+    const story = Story.withMailMethod(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     expect([...story.pushes(), ...story.pushes()].map(({ form }) => form)).toEqual(['irc']);
     expect(story.mails()).toHaveLength(1);
   });
 
   test('is still pushed while the maximum number of mails is waiting for the mail server', () => {
-    const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
+    const story = Story.withMailMethod(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     const { mails, pushes } = story.poll(Array.from({ length: MAX_MAILS_IN_FLIGHT }, (_, at) => at + 1));
     expect([mails.length, pushes.length]).toEqual([0, 1]);
   });
 
   test('is pushed and mailed again if the next escalation step is due while the previous notifications are still in flight', () => {
-    const story = Story.withMailbox(subscribing('phone')).does(ANN, urgent('@bob wake up'));
+    const story = Story.withMailMethod(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     const { pushes, mails } = story.poll();
     story.passMinutes(5.5);
     for (const { subscription, message } of pushes)
@@ -184,7 +184,7 @@ describe('an urgent message', () => {
   });
 
   test('is mailed without its text after an admin has turned off message texts in mail', () => {
-    const [mail] = Story.withMailbox().does(ANN, { type: 'mail-texts', on: false }, urgent('@bob secret')).mails();
+    const [mail] = Story.withMailMethod().does(ANN, { type: 'mail-texts', on: false }, urgent('@bob secret')).mails();
     expect(mail?.subject).toBe('Urgent: ann in #lobby');
     expect(JSON.stringify(mail)).not.toContain('secret');
   });
@@ -192,7 +192,7 @@ describe('an urgent message', () => {
 
 describe('unread messages', () => {
   test('that are mentions or direct messages are sent together in one mail after 15 minutes', () => {
-    const story = Story.withMailbox(UNREAD, { type: 'level', room: 'lobby', level: 'all' });
+    const story = Story.withMailMethod(UNREAD, { type: 'level', room: 'lobby', level: 'all' });
     story.does(ANN, say('chatter'), say('@bob one'), direct('two'));
     expect([story.mails(), story.passMinutes(14).mails()]).toEqual([[], []]);
     const mails = story.passMinutes(1.1).mails();
@@ -206,7 +206,7 @@ describe('unread messages', () => {
     ['is in a room that the person has lost', ANN, { type: 'kick', room: 'lobby', who: 'bob', text: '' }],
     ['is no longer wanted', BOB, { type: 'mail-unread', on: false }],
   ])('are mailed without a message that %s', (_, who, command) => {
-    const story = Story.withMailbox(UNREAD).does(ANN, say('@bob one'), direct('two'));
+    const story = Story.withMailMethod(UNREAD).does(ANN, say('@bob one'), direct('two'));
     story.mails();
     const mails = story.does(who, command).passMinutes(15.1).mails();
     expect(mails.flatMap(({ text }) => text.match(/\bone|two/g))).toEqual(
@@ -215,7 +215,7 @@ describe('unread messages', () => {
   });
 
   test("are mailed only after the recipient's notification pause has ended", () => {
-    const story = Story.withMailbox(UNREAD, { type: 'pause', minutes: 17 }).does(ANN, direct('one'));
+    const story = Story.withMailMethod(UNREAD, { type: 'pause', minutes: 17 }).does(ANN, direct('one'));
     expect([story.mails(), story.passMinutes(16).mails()]).toEqual([[], []]);
     expect(story.passMinutes(2).mails()).toHaveLength(1);
   });
@@ -239,22 +239,22 @@ describe("a member's e-mail address", () => {
   );
 
   test('cannot be set, and no invitation can be mailed, once the member has used up the daily quota of transactional mail', () => {
-    const story = new Story().does(BOB, ...Array.from({ length: LETTERS_OF_MEMBER }, () => SET_ADDRESS));
+    const story = new Story().does(BOB, ...Array.from({ length: MAILS_OF_MEMBER }, () => SET_ADDRESS));
     expect(story.refusalOf(BOB, SET_ADDRESS)).toMatch(/tomorrow/);
     expect(story.refusalOf(BOB, { type: 'invite-by-mail', nick: 'eve', email: ADDRESS })).toMatch(/tomorrow/);
     expect(story.refusalOf(ANN, SET_ADDRESS)).toBe('');
   });
 
   test('is kept when push subscriptions are added, when the device that set it is removed, and when the VAPID key changes', () => {
-    const many = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE + 1 }, (_, at) => subscribing(`n${at}`));
-    const story = Story.withMailbox(...many, { type: 'unsubscribe', endpoint: ADDRESS }).addsToBob('invite');
+    const many = Array.from({ length: MAX_CONTACT_METHODS_OF_ONE + 1 }, (_, at) => subscribing(`n${at}`));
+    const story = Story.withMailMethod(...many, { type: 'unsubscribe', endpoint: ADDRESS }).addsToBob('invite');
     expect(story.refusalOf(BOBS_PHONE, { type: 'remove-device', device: '*', stolen: false })).toBe('');
     story.does(GATEWAY, { type: 'send-pushes', vapid: 'another', position: 0 });
     expect(story.channels(BOBS_PHONE)?.email).toBe(ADDRESS);
   });
 
   test('cannot be changed or removed with a chat-only token', () => {
-    const story = Story.withMailbox().addsToBob('add-token');
+    const story = Story.withMailMethod().addsToBob('add-token');
     for (const email of ['', 'thief@example.org'])
       expect(story.refusalOf(BOBS_PHONE, { type: 'set-mailbox', email })).toMatch(/can only chat/);
   });
@@ -294,7 +294,7 @@ describe("a member's e-mail address", () => {
   });
 
   test("gets no mail while the member's account is suspended after a device theft", () => {
-    const story = Story.withMailbox().does(ANN, { type: 'invite', code: hashOfCode('secret') });
+    const story = Story.withMailMethod().does(ANN, { type: 'invite', code: hashOfCode('secret') });
     story.server.assign(ANNS_PHONE);
     story.server.open(ANNS_PHONE, ANNS_PHONE, '', { code: 'secret' });
     story.does(ANNS_PHONE, { type: 'role', who: 'bob', role: 'admin' });
@@ -308,7 +308,7 @@ describe("a member's e-mail address", () => {
     { type: 'remove-person', who: 'bob', text: '' },
     { type: 'erase-person', who: 'bob', confirmed: true },
   ])('is removed by the command $type', (command) => {
-    const story = Story.withMailbox().does(ANN, urgent('@bob wake up'), command);
+    const story = Story.withMailMethod().does(ANN, urgent('@bob wake up'), command);
     expect([story.mails(), story.poll().isInUse]).toEqual([[], false]);
   });
 });
@@ -376,7 +376,7 @@ describe('an invitation by mail', () => {
 
 describe('a test notification', () => {
   test('is sent even if notifications are paused, and reports a result for each contact method', () => {
-    const story = Story.withMailbox(subscribing('phone'), { type: 'pause', minutes: 60 }, TEST);
+    const story = Story.withMailMethod(subscribing('phone'), { type: 'pause', minutes: 60 }, TEST);
     const statuses = () => story.channels()?.test.map(({ status, problem }) => problem || status);
     expect(statuses()).toEqual(['waiting', 'waiting']);
     story.pushes();
@@ -389,7 +389,7 @@ describe('a test notification', () => {
 
   test('is refused if the member has no contact method, or has requested too many tests in an hour', () => {
     expect(new Story().refusalOf(BOB, TEST)).toMatch(/nothing can notify you/);
-    const story = Story.withMailbox(...Array.from({ length: TESTS_PER_HOUR }, () => TEST));
+    const story = Story.withMailMethod(...Array.from({ length: TESTS_PER_HOUR }, () => TEST));
     expect(story.refusalOf(BOB, TEST)).toMatch(/test notifications in an hour/);
   });
 });
@@ -400,7 +400,7 @@ describe('the list of delivery problems for admins', () => {
   const NOBODY = 'nobody in @oncall can be reached';
 
   test('includes a group that can be reached only by e-mail while the mail server is down or refuses the address', () => {
-    const story = onCall(Story.withMailbox());
+    const story = onCall(Story.withMailMethod());
     expect(story.problems()).toEqual([]);
     expect(story.does(GATEWAY, { type: 'send-mail', problem: 'down' }).problems()).toEqual([
       'no mail is sent: down',
@@ -417,7 +417,7 @@ describe('the list of delivery problems for admins', () => {
   });
 
   test("includes a mail failure that a gateway reported until a later mail is accepted, and does not blame a member's address for it", () => {
-    const story = onCall(Story.withMailbox()).does(ANN, urgent('@oncall'));
+    const story = onCall(Story.withMailMethod()).does(ANN, urgent('@oncall'));
     story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' }).mails('unreachable');
     expect(story.problems()).toEqual(['the latest mail was not sent: no']);
     story.passMinutes(0.1).mails();

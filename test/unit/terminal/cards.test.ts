@@ -95,7 +95,12 @@ describe('an alert', () => {
   test('that pages the user is named in the URGENT row above the input', () => {
     const rows = [{ room: 'lobby', index: 2, state: 'waiting' }] as const;
     const story = Story.online().hear({ type: 'answer', what: 'urgent-messages', args: {}, rows, isNews: true });
-    story.answer('call', { type: 'history', room: 'lobby', messages: [alertMessage(2, FIRING, DISK)], more: false });
+    story.answer('escalation', {
+      type: 'history',
+      room: 'lobby',
+      messages: [alertMessage(2, FIRING, DISK)],
+      more: false,
+    });
     expect(inputRows(story)[0]).toMatch(/^ URGENT prom in #lobby: DiskFull on db-2 +\| Ctrl-O/);
   });
 

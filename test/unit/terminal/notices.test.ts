@@ -44,7 +44,7 @@ describe('a notice', () => {
   test.each<[string, (story: Story) => Story, (story: Story) => unknown]>([
     ['closes a thread', (story) => story.press('M-o'), ({ chat }) => chat.thread],
     ['deselects a message', (story) => story.press('C-up'), ({ room }) => room.highlighted],
-    ['hides the alarm', (story) => story.hear(MISSING), ({ chat }) => chat.alarm],
+    ['hides the alarm', (story) => story.hear(MISSING), ({ chat }) => chat.discontinuity],
   ])('with a secret survives an Esc that %s', (_, open, opened) => {
     const story = open(Story.online().hear(message({}))).hear(SECRET);
     expect(opened(story)).toBeDefined();

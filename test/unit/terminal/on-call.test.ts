@@ -31,7 +31,7 @@ test('a page shows an URGENT row in every pane, and Ctrl-O acknowledges it witho
   expect(story.effects()).toEqual([]);
   story.hear(news('urgent-messages', [{ room: 'lobby', index: 2, state: 'waiting' }]));
   story
-    .answer('call', { type: 'history', room: 'lobby', messages: [PAGE], more: false })
+    .answer('escalation', { type: 'history', room: 'lobby', messages: [PAGE], more: false })
     .press('f1')
     .effects();
   expect(pane(story, 'input')).toEqual(['URGENT bob in #lobby: @oncall wake up | Ctrl-O acknowledges', '> half']);

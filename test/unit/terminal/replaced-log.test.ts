@@ -31,7 +31,7 @@ test.each(['other-log', 'log-rolled-back'])(
     const story = renewed(code).hear(message({ index: 3, position: 7, text: 'alice: look' }));
     expect(status(story)).toContain('| up to date');
     expect(lobby(story)).toMatchObject({ unread: 1, mentions: 1 });
-    expect(story.chat.alarm).toBeUndefined();
+    expect(story.chat.discontinuity).toBeUndefined();
   },
 );
 

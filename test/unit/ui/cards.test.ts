@@ -14,24 +14,24 @@ import { message, OWN, roomEvent, sidebar, TIME } from '../client/events';
 import { idOfRoom } from '../client/rows';
 import { TestClient } from './driver';
 
-const alertCalls = ({ subscribed }: TestClient) => subscribed.filter(({ what }) => what === 'alert-cards');
+const alertQueries = ({ subscribed }: TestClient) => subscribed.filter(({ what }) => what === 'alert-cards');
 const callFor = (room: string) => queryOf('alert-cards', { room: idOfRoom(room) });
 
 describe("a room's open alerts", () => {
   test('are subscribed to only for the room on screen, and late results for another room are not shown', () => {
     const client = TestClient.online().hear(openAlerts([openAlert()]));
-    expect(alertCalls(client)).toEqual([callFor('lobby')]);
+    expect(alertQueries(client)).toEqual([callFor('lobby')]);
     expect(client.chat.openAlerts).toHaveLength(1);
     client.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN })).show(2);
-    expect([client.current, alertCalls(client)]).toEqual(['dev', [callFor('dev')]]);
+    expect([client.current, alertQueries(client)]).toEqual(['dev', [callFor('dev')]]);
     expect(client.hear(openAlerts([openAlert()])).chat.openAlerts).toEqual([]);
   });
 
   test('are not subscribed to in a direct message, and are cleared when the user is kicked', () => {
     const client = TestClient.online().hear(openAlerts([openAlert()]));
     client.hear(roomEvent({ event: 'kick', nick: 'alice', author: 2, person: 1, position: 2 }));
-    expect([alertCalls(client), client.chat.openAlerts]).toEqual([[], []]);
-    expect(alertCalls(client.hear(message({ room: '@bob' })).enter('/msg bob'))).toEqual([]);
+    expect([alertQueries(client), client.chat.openAlerts]).toEqual([[], []]);
+    expect(alertQueries(client.hear(message({ room: '@bob' })).enter('/msg bob'))).toEqual([]);
   });
 });
 
@@ -73,7 +73,12 @@ test('a held alert rings once it starts paging, is silent after it is resolved, 
     const rows = [{ room: 'lobby', index: 2, state: 'waiting' }];
     client.hear(roomEvent({ event: 'urgency', target: 2, index: 2, ...urgency }));
     client.hear({ type: 'answer', what: 'urgent-messages', args: {}, rows, isNews: true } as ClientEvent);
-    client.answer('call', { type: 'history', room: 'lobby', messages: [{ ...alertMessage(2), urgency }], more: false });
+    client.answer('escalation', {
+      type: 'history',
+      room: 'lobby',
+      messages: [{ ...alertMessage(2), urgency }],
+      more: false,
+    });
     return client.effects().flatMap((one) => (one.type === 'notify' ? one.title : []));
   };
   expect(rings('waiting', 1)).toEqual(['Urgent: prom in #lobby']);

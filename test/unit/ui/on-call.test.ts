@@ -3,9 +3,9 @@
 import type { RowOf } from '../../../src/chat/api/queries';
 import type { Urgency } from '../../../src/chat/values/urgency';
 import type { ClientEvent } from '../../../src/client/session/events';
-import { currentCall } from '../../../src/ui/calls';
 import { menuFor } from '../../../src/ui/completion';
 import { setDraft } from '../../../src/ui/drafts';
+import { currentEscalation } from '../../../src/ui/escalations';
 import { inboxCount } from '../../../src/ui/inbox';
 import { inputNotes } from '../../../src/ui/input-notes';
 import { setUrgent } from '../../../src/ui/reach';
@@ -26,7 +26,7 @@ const fetched = (urgency: Partial<Urgency> = {}): ClientEvent => ({
 const rings = (client: TestClient) => client.effects().filter((effect) => effect.type === 'notify');
 const commands = (client: TestClient) => client.effects().flatMap((one) => (one.type === 'post' ? one.command : []));
 const queries = (client: TestClient) => client.effects().flatMap((one) => (one.type === 'query' ? one.query : []));
-const call = (client: TestClient) => client.hear(PAGE, step(3), listed()).answer('call', fetched());
+const escalation = (client: TestClient) => client.hear(PAGE, step(3), listed()).answer('escalation', fetched());
 const paused = () => TestClient.online().hear(settingsNews({ pausedUntil: TIME + 1 }));
 const muted = () => TestClient.online().hear(news('levels', [{ room: 'lobby', level: 'muted' }]));
 
@@ -38,40 +38,44 @@ describe('an urgent message that pages the user', () => {
     ['in a muted room', muted],
     ['with notifications off', () => TestClient.online().prefer({ notify: 'off' })],
   ])('%s rings exactly once', (_, client) => {
-    expect(rings(call(client()))).toMatchObject([{ isCall: true, how: 'bell', title: 'Urgent: bob in #lobby' }]);
+    expect(rings(escalation(client()))).toMatchObject([
+      { isUrgentPage: true, how: 'bell', title: 'Urgent: bob in #lobby' },
+    ]);
   });
 
   test.each([paused, muted])(
     'is shown without ringing during a pause or in a muted room if the user has opted out of urgent messages',
     (client) => {
-      const optedOut = call(client().hear(news('urgent-setting', [{ on: false }])));
-      expect([rings(optedOut), currentCall(optedOut.chat)?.index]).toEqual([[], 2]);
+      const optedOut = escalation(client().hear(news('urgent-setting', [{ on: false }])));
+      expect([rings(optedOut), currentEscalation(optedOut.chat)?.index]).toEqual([[], 2]);
     },
   );
 
   test('rings again at each repetition, but not twice for the same one', () => {
-    const client = call(TestClient.online());
+    const client = escalation(TestClient.online());
     client.effects();
-    expect(rings(client.hear(step(4)).answer('call', fetched()))).toHaveLength(0);
-    expect(rings(client.hear(step(5)).answer('call', fetched({ time: TIME + 1 })))).toHaveLength(1);
+    expect(rings(client.hear(step(4)).answer('escalation', fetched()))).toHaveLength(0);
+    expect(rings(client.hear(step(5)).answer('escalation', fetched({ time: TIME + 1 })))).toHaveLength(1);
   });
 
   test('does not ring for a replayed repetition if it has been acknowledged meanwhile', () => {
-    const client = call(TestClient.online());
+    const client = escalation(TestClient.online());
     client.effects();
-    client.hear(step(4)).answer('call', fetched({ state: 'acknowledged', called: undefined, time: TIME + 1 }));
-    expect([rings(client), client.hear(news('urgent-messages', [])).chat.calls]).toEqual([[], []]);
+    client.hear(step(4)).answer('escalation', fetched({ state: 'acknowledged', called: undefined, time: TIME + 1 }));
+    expect([rings(client), client.hear(news('urgent-messages', [])).chat.escalations]).toEqual([[], []]);
   });
 
   test('rings without its text if that cannot be fetched, unless the user has opted out', () => {
-    const fails = (client: TestClient) => rings(client.hear(listed()).answer('call', REFUSED));
-    expect(fails(TestClient.online())).toMatchObject([{ isCall: true, title: 'Urgent: #lobby' }]);
+    const fails = (client: TestClient) => rings(client.hear(listed()).answer('escalation', REFUSED));
+    expect(fails(TestClient.online())).toMatchObject([{ isUrgentPage: true, title: 'Urgent: #lobby' }]);
     expect(fails(paused().hear(news('urgent-setting', [{ on: false }])))).toEqual([]);
   });
 
   test('is shown and rings even if it was sent before the client started', () => {
     const client = TestClient.online().hear(listed());
-    expect([currentCall(client.chat)?.index, rings(client.answer('call', fetched())).length]).toEqual([2, 1]);
+    expect([currentEscalation(client.chat)?.index, rings(client.answer('escalation', fetched())).length]).toEqual([
+      2, 1,
+    ]);
   });
 
   test('rings only for its recipients: another user gets one ordinary notification', () => {
@@ -83,7 +87,7 @@ describe('an urgent message that pages the user', () => {
   });
 
   test('counts once in the inbox, whether or not its message is read', () => {
-    const client = call(TestClient.online().focus(false)).hear(sidebar({ read: 1, messages: 2, mentions: [2] }));
+    const client = escalation(TestClient.online().focus(false)).hear(sidebar({ read: 1, messages: 2, mentions: [2] }));
     expect([inboxCount(client.chat), inboxCount(client.hear(sidebar({ read: 2 })).chat)]).toEqual([1, 1]);
   });
 

@@ -13,7 +13,7 @@ import { VERSION_0_5 } from '../../values/cluster';
 import { HOST_ADMIN, PersonKey } from '../../values/ids';
 import { HOUR_MS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
-import { raiseActionAlarm } from '../credentials/sign-in';
+import { sendActionNotice } from '../credentials/sign-in';
 import { refuseNonMember } from './people';
 
 const GRANT_MS = 4 * HOUR_MS;
@@ -57,7 +57,7 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   application.audit(author, `exported the messages and files of ${found.nick}`);
   const what = isOwn ? 'your messages and files' : `the messages and files of ${found.nick}`;
   const warning = `You have exported ${what}. If that was not you, report a stolen device under Devices (/devices).`;
-  raiseActionAlarm(application, credential, 'export', warning);
+  sendActionNotice(application, credential, 'export', warning);
   const by = person.key === HOST_ADMIN ? 'Somebody with the key of a server' : `The admin ${person.nick}`;
   const text = `${by} has exported your messages and files, including what you wrote in direct messages.`;
   // The notice has no author, so the admin cannot edit or delete it.

@@ -17,25 +17,25 @@ import { Credentials } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
 import { hashOfCode } from '../../values/codes';
 import { Name } from '../../values/ids';
-import { HOUR_MS, LETTERS_OF_ADMIN, LETTERS_OF_ALL, LETTERS_OF_MEMBER } from '../../values/limits';
+import { HOUR_MS, MAILS_OF_ADMIN, MAILS_OF_ALL, MAILS_OF_MEMBER } from '../../values/limits';
 import { MAIL_ADDRESS, Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { refuse } from '../../values/refusals';
-import { raiseMailAlarm } from '../credentials/sign-in';
+import { sendMailNotice } from '../credentials/sign-in';
 import {
   confirmationOf,
   endConfirmation,
   eraseInviteeAddresses,
   isCurrent,
-  type Letter,
-  Letters,
-  Mailboxes,
   MailResult,
   MailService,
-  mailboxOf,
+  MailSettings,
+  mailMethodOf,
   presentMailer,
-  setMailbox,
-} from '../notifications/mailboxes';
+  setMailMethod,
+  type TransactionalMail,
+  TransactionalMails,
+} from '../notifications/mail-state';
 import { MAX_NOTIFICATIONS, Pushes, PushSender, presentSender, recordPush } from '../notifications/push';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { inviteAs } from './invitations';
@@ -49,60 +49,67 @@ const TELL_AGAIN_MS = 12 * HOUR_MS;
  * Refuses a transactional mail that is invalid or over the daily limits. Such mail goes to unconfirmed addresses, so
  * the limits keep the chat from being used for spam.
  */
-function refuseLetter({ state, person, actor }: Request, address: string): Result {
-  const letters = state.table(Letters);
+function refuseTransactionalMail({ state, person, actor }: Request, address: string): Result {
+  const mails = state.table(TransactionalMails);
   const isAdmin = state.actsAsAdmin(actor);
   if (!MAIL_ADDRESS.test(address)) return refuse('bad-email');
   if (presentMailer(state) === '') return refuse('no-mailer');
-  const own = isAdmin ? LETTERS_OF_ADMIN : LETTERS_OF_MEMBER;
-  if (letters.count('by', person.key) >= own) return refuse('too-many-letters', own);
-  return letters.size < (isAdmin ? LETTERS_OF_ALL : LETTERS_OF_ALL / 2) ? undefined : refuse('too-many-letters-in-all');
+  const own = isAdmin ? MAILS_OF_ADMIN : MAILS_OF_MEMBER;
+  if (mails.count('by', person.key) >= own) return refuse('too-many-letters', own);
+  return mails.size < (isAdmin ? MAILS_OF_ALL : MAILS_OF_ALL / 2) ? undefined : refuse('too-many-letters-in-all');
 }
 
-function addLetter({ state, application, person }: Request, to: string, invitation = 0, room = ''): undefined {
+function addTransactionalMail(
+  { state, application, person }: Request,
+  to: string,
+  invitation = 0,
+  room = '',
+): undefined {
   const id = state.newNumber();
   const by = person.key;
   const at = application.monotonicTime;
-  return state.table(Letters).put({ id, by, at, to, invitation, room, status: 'waiting', problem: '', hash: '' });
+  return state
+    .table(TransactionalMails)
+    .put({ id, by, at, to, invitation, room, status: 'waiting', problem: '', hash: '' });
 }
 
 function changeAddress({ application, state, person: { key }, credential }: Request, address: string): undefined {
   endConfirmation(state, key);
-  if (address === (mailboxOf(state, key)?.endpoint ?? '')) return;
-  setMailbox(state, key, address, credential.id);
-  raiseMailAlarm(application, credential, address === '' ? 'removed' : 'set');
+  if (address === (mailMethodOf(state, key)?.endpoint ?? '')) return;
+  setMailMethod(state, key, address, credential.id);
+  sendMailNotice(application, credential, address === '' ? 'removed' : 'set');
 }
 
-function refuseMailbox(person: Person): Result {
+function refuseMailMethod(person: Person): Result {
   return person.role === 'anonymous' || isBot(person) ? refuse('only-people-get-mail') : undefined;
 }
 
 const setAddress = command('set-mailbox', { email: EmailAddress }, (request, { email }): Result => {
   const { state, person } = request;
-  const isVerified = email.toLowerCase() === state.table(Mailboxes).of(person.key).verified;
-  const isKnown = email === '' || isVerified || email === mailboxOf(state, person.key)?.endpoint;
-  const refusal = refuseMailbox(person) ?? (isKnown ? undefined : refuseLetter(request, email));
+  const isVerified = email.toLowerCase() === state.table(MailSettings).of(person.key).verified;
+  const isKnown = email === '' || isVerified || email === mailMethodOf(state, person.key)?.endpoint;
+  const refusal = refuseMailMethod(person) ?? (isKnown ? undefined : refuseTransactionalMail(request, email));
   if (refusal) return refusal;
   if (isKnown) return changeAddress(request, email);
   endConfirmation(state, person.key);
-  return addLetter(request, email);
+  return addTransactionalMail(request, email);
 }).publish(
   'get urgent messages at this e-mail address, or with an empty one nowhere; unless single sign-on has verified it, it is sent a code for confirm-mailbox',
 );
 
 const confirm = command('confirm-mailbox', { code: Name }, (request, { code }): Result => {
   const { application, state, person } = request;
-  const letter = confirmationOf(state, person.key);
-  if (!letter?.hash || letter.hash !== hashOfCode(code) || !isCurrent(state, letter, application.monotonicTime))
+  const mail = confirmationOf(state, person.key);
+  if (!mail?.hash || mail.hash !== hashOfCode(code) || !isCurrent(state, mail, application.monotonicTime))
     return refuse('wrong-mail-code');
-  return changeAddress(request, letter.to);
+  return changeAddress(request, mail.to);
 }).publish('confirm your e-mail address with the code that was sent to it');
 
 const mailUnread = command(
   'mail-unread',
   { on: withDefault(flag, true) },
   ({ state, person }, { on }): Result =>
-    refuseMailbox(person) ?? state.table(Mailboxes).merge({ person: person.key, unread: on }),
+    refuseMailMethod(person) ?? state.table(MailSettings).merge({ person: person.key, unread: on }),
 ).publish('also get a mail about mentions and direct messages that are unread after 15 minutes; on: false ends that');
 
 const mailTexts = adminCommand('mail-texts', { on: withDefault(flag, true) }, ({ state }, { on }): AdminResult => {
@@ -117,11 +124,11 @@ const inviteByMail = command(
     const { state, author } = request;
     // The invitation needs a hash before its code exists. No code matches this placeholder, which `mail-code` replaces.
     const hash = sha256(new TextEncoder().encode(`no code ${author.session} ${author.seq}`)).slice(0, 32);
-    const refusal = refuseLetter(request, email) ?? inviteAs(request, 'member', nick, hash, ' by mail');
+    const refusal = refuseTransactionalMail(request, email) ?? inviteAs(request, 'member', nick, hash, ' by mail');
     if (refusal) return refusal;
     const room = state.roomNamed(firstRoom);
     const name = room && request.person.rooms.has(room.key) ? room.name : '';
-    return addLetter(request, email, state.credentialWithHash(hash)?.id, name);
+    return addTransactionalMail(request, email, state.credentialWithHash(hash)?.id, name);
   },
 ).publish(
   'invite somebody, or replace the link of your invitee, and mail the link to them; notification-channels says whether it was sent',
@@ -161,11 +168,11 @@ const mailCode = gatewayCommand(
   { id: count, hash: textTo(32) },
   ({ state, monotonicTime }, { id, hash }, session): Result => {
     if (presentMailer(state) !== session) return refuse('not-push-sender');
-    const letter = state.table(Letters).get(String(id));
-    if (letter?.status !== 'waiting' || !isCurrent(state, letter, monotonicTime)) return refuse('unusable-code');
-    if (letter.invitation === 0) return state.table(Letters).put({ ...letter, hash });
-    if (state.credentialWithHash(hash)?.id === letter.invitation) return;
-    return refuseCode(state, hash) ?? state.table(Credentials).merge({ id: letter.invitation, hash });
+    const mail = state.table(TransactionalMails).get(String(id));
+    if (mail?.status !== 'waiting' || !isCurrent(state, mail, monotonicTime)) return refuse('unusable-code');
+    if (mail.invitation === 0) return state.table(TransactionalMails).put({ ...mail, hash });
+    if (state.credentialWithHash(hash)?.id === mail.invitation) return;
+    return refuseCode(state, hash) ?? state.table(Credentials).merge({ id: mail.invitation, hash });
   },
 );
 
@@ -182,12 +189,12 @@ const mailed = gatewayCommand(
     if (presentMailer(state) !== session) return refuse('not-push-sender');
     const wasAnswered = result !== 'skipped' && result !== 'unreachable';
     if (wasAnswered) state.table(MailService).merge({ refusal: problem });
-    const letter = state.table(Letters).get(String(id));
-    if (letter?.status === 'waiting') endLetter(application, letter, result === 'accepted', problem);
+    const mail = state.table(TransactionalMails).get(String(id));
+    if (mail?.status === 'waiting') endTransactionalMail(application, mail, result === 'accepted', problem);
     const { person } = state.table(Pushes).first('subscription', id) ?? {};
     if (!person) return;
-    if (wasAnswered) state.table(Mailboxes).merge({ person, refusal: problem });
-    const test = mailboxOf(state, person)?.notifications.find((one) => isTest(state, person, one));
+    if (wasAnswered) state.table(MailSettings).merge({ person, refusal: problem });
+    const test = mailMethodOf(state, person)?.notifications.find((one) => isTest(state, person, one));
     const isOfTest = test !== undefined && ended.includes(test.position);
     if (isOfTest) recordTest(application, person, id, result === 'skipped' ? 'its notice was deleted' : problem);
     const isRetried = !isOfTest && (result === 'deferred' || result === 'unreachable');
@@ -196,20 +203,25 @@ const mailed = gatewayCommand(
   },
 );
 
-function endLetter(application: Application, letter: Letter, isAccepted: boolean, problem: string): void {
+function endTransactionalMail(
+  application: Application,
+  mail: TransactionalMail,
+  isAccepted: boolean,
+  problem: string,
+): void {
   const { state } = application;
-  state.table(Letters).put({ ...letter, status: isAccepted ? 'accepted' : 'failed', problem });
-  state.editPerson(letter.by);
+  state.table(TransactionalMails).put({ ...mail, status: isAccepted ? 'accepted' : 'failed', problem });
+  state.editPerson(mail.by);
   if (problem === '') return;
-  const invitee = state.table(Credentials).get(String(letter.invitation))?.owner;
+  const invitee = state.table(Credentials).get(String(mail.invitation))?.owner;
   const what = invitee ? `invitation for ${state.nickOf(invitee)}` : 'code for your e-mail address';
-  tell(application, letter.by, `The ${what} was not sent: \`${problem}\``, NOTICE_SENDER_NICK);
+  tell(application, mail.by, `The ${what} was not sent: \`${problem}\``, NOTICE_SENDER_NICK);
 }
 
-export const mail = feature({
+export const accountMail = feature({
   commands: [setAddress, confirm, mailUnread, mailTexts, inviteByMail, sendMail, mailCode, mailed],
   queries: [enabledVersion],
-  tables: [Mailboxes, Letters, MailService],
+  tables: [MailSettings, TransactionalMails, MailService],
   triggers: {
     personErased: eraseInviteeAddresses,
     personForgotten(state, { role }) {

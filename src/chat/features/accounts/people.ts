@@ -53,7 +53,7 @@ import { Grants, recordGrant } from '../credentials/grants';
 import { isWayIn } from '../credentials/passkeys';
 import { cancelLinksOf, endJoinLinks, revoke } from '../credentials/revocation';
 import { issue, renewDeviceAllowance } from '../credentials/sign-in';
-import { forgetMailbox } from '../notifications/mailboxes';
+import { forgetMailSettings } from '../notifications/mail-state';
 import { endClaimsOf } from '../programs/locks';
 import { type AdminResult, adminCommand, reason } from '../rooms/moderation';
 import { GuestEndDates } from './guest-end-dates';
@@ -370,7 +370,7 @@ export function lockOut(application: Application, person: EditablePerson, refusa
     if (!isOriginalSignOn(row) || row.isUnconfirmed) revoke(application, row, refusal);
   state.endCode(person);
   cancelLinksOf(application, person.key);
-  forgetMailbox(state, person.key);
+  forgetMailSettings(state, person.key);
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), refuse('owner-locked-out', person.nick));
 }

@@ -8,11 +8,11 @@ import { counted } from '../../../lib/format';
 import { count, listOf, nameOrId, oneOf, optional, text } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { announceStopped } from '../../rules/bot-owners';
+import { allowsUrgent, UrgentOptOuts } from '../../rules/escalations';
 import { listed, query } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
 import { tell, tellAdmins } from '../../rules/notices';
 import { onlyAdminsMay } from '../../rules/preconditions';
-import { allowsUrgent, UrgentOptOuts } from '../../rules/urgent-calls';
 import { byId, type Credential, Credentials, isLink } from '../../state/credentials';
 import { type EditablePerson, isBot, People, type Person, Role } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -32,7 +32,7 @@ import {
   withDescendants,
 } from '../credentials/revocation';
 import { labelOf } from '../credentials/sign-in';
-import { mailboxOf } from '../notifications/mailboxes';
+import { mailMethodOf } from '../notifications/mail-state';
 import { Settings } from '../settings/settings';
 
 const AUTHOR = withoutCommand(NOTICE_SENDER_NICK);
@@ -131,7 +131,7 @@ export function resetPagingSettings(application: Application, person: EditablePe
     quietHours && `your quiet hours (${quietHours.from} to ${quietHours.to})`,
     ignored.length > 0 && counted(ignored.length, 'ignored account'),
     lowered > 0 && `the lowered notification level of ${counted(lowered, 'room')}`,
-    mailboxOf(state, key) && 'your e-mail address',
+    mailMethodOf(state, key) && 'your e-mail address',
   ].filter(Boolean);
   state.table(UrgentOptOuts).delete(key);
   state.table(Settings).merge({ key, pausedUntil: 0, quietHours: undefined, ignored: [] });

@@ -45,7 +45,7 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
 import { clipped, refuseText } from '../../values/text';
 import { destinationOf } from '../messages/messages';
-import { callOrHold, dueCalls, isCalling } from './alert-calls';
+import { dueEscalations, isPaging, pageOrHold } from './alert-pages';
 import { byImportance, highestSeverity, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
 import { applyReport, resolveByHand, SUMMARY_MS, usedBy } from './reports';
@@ -239,7 +239,7 @@ const cardList = query('alert-cards', {
         reports: most('reports'),
         stale: isStale(card, time - lastAt),
         firing: alerts.length,
-        calling: isCalling(state, card),
+        calling: isPaging(state, card),
       };
     });
     return rows.sort((a, b) => SEVERITIES.indexOf(b.severity) - SEVERITIES.indexOf(a.severity));
@@ -296,9 +296,9 @@ function runTimedWork(application: Application): void {
     if (application.work.isSpent) application.cleanUp = 'partial';
     else updateCard(application, card);
   }
-  for (const card of dueCalls(application.state, application)) {
+  for (const card of dueEscalations(application.state, application)) {
     if (application.work.isSpent) application.cleanUp = 'partial';
-    else if (card.held) callOrHold(application, card, card.held);
+    else if (card.held) pageOrHold(application, card, card.held);
   }
 }
 
@@ -313,7 +313,8 @@ export const alerts = feature({
   },
   timedWork: {
     order: 6,
-    isDue: (state, now) => isLookDue(state, now) || dueSummaries(state, now).length + dueCalls(state, now).length > 0,
+    isDue: (state, now) =>
+      isLookDue(state, now) || dueSummaries(state, now).length + dueEscalations(state, now).length > 0,
     run: runTimedWork,
   },
 });

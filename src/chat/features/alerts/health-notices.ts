@@ -13,10 +13,10 @@ import { singleRow, table } from '../../state/table';
 import { ALERT_REPORT } from '../../values/alerts';
 import { type BackupHealth, type BackupReport, MAX_BACKUP_SUBJECTS, REPORT_FIELDS } from '../../values/backup-report';
 import { VERSION_0_5 } from '../../values/cluster';
-import { formatIncident } from '../../values/incidents';
+import { formatDiskEvent } from '../../values/disk-events';
 import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
-import { openIncidents } from './incidents';
+import { openDiskEvents } from './disk-events';
 
 /**
  * A health notice is forgotten this long after it was resolved. If its checks fail again sooner, that counts as a
@@ -132,9 +132,9 @@ const health = query('health', {
     if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and health notices');
     const { round, time } = state.table(LastBackup).of();
     const all = state.table(HealthNotices).rows();
-    const incidents = openIncidents(state, state.monotonicTime).map(formatIncident);
+    const diskEvents = openDiskEvents(state, state.monotonicTime).map(formatDiskEvent);
     const notices = all.flatMap((one) => (one.announced.length > 0 ? one.text : []));
-    return [{ lastBackup: round && time, alerts: [...incidents, ...notices] }];
+    return [{ lastBackup: round && time, alerts: [...diskEvents, ...notices] }];
   },
   format: (rows, _, dateOf) =>
     rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),

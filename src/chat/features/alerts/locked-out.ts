@@ -5,9 +5,9 @@
 
 import { counted } from '../../../lib/format';
 import type { Application } from '../../rules/application';
+import { UrgentMessages } from '../../rules/escalations';
 import { feature } from '../../rules/feature';
 import { tell, tellAdmins } from '../../rules/notices';
-import { UrgentMessages } from '../../rules/urgent-calls';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';

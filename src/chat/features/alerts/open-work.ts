@@ -6,7 +6,7 @@
 
 import { counted } from '../../../lib/format';
 import type { Application } from '../../rules/application';
-import { type UrgentMessage, UrgentMessages } from '../../rules/urgent-calls';
+import { type UrgentMessage, UrgentMessages } from '../../rules/escalations';
 import { isLockedOut } from '../../rules/visibility';
 import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
 import { type Mark, retentionOf } from '../../state/retention';
@@ -18,7 +18,7 @@ import { HOUR_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { shorten } from '../../values/text';
 import { Pins } from '../messages/pins';
-import { moveCall } from '../notifications/urgent';
+import { moveEscalation } from '../notifications/urgent';
 import { EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
 import { HEARTBEAT_KEY } from './heartbeats';
 
@@ -46,24 +46,24 @@ export function expireHistory(application: Application, room: string, floor: Mar
     ? []
     : open.filter(hasSender).filter((card) => mayRepeat || isFromMonitor(card));
   const urgent = expiring(state.table(UrgentMessages).ofRoom(room)).filter((row) => row.state !== 'acknowledged');
-  const calls = urgent.filter(hasSender).filter((row) => row.state === 'waiting' || mayRepeat);
+  const escalations = urgent.filter(hasSender).filter((row) => row.state === 'waiting' || mayRepeat);
   const ended = {
     'open alert card': open.length - cards.length,
-    'unanswered urgent message': urgent.length - calls.length,
+    'unanswered urgent message': urgent.length - escalations.length,
     'pinned message': state.isEnabled(VERSION_0_5) ? expiring(state.table(Pins).ofRoom(room)).length : 0,
   };
   const firing = cards.map((card) => state.table(Alerts).find('firing', messageKey(card)));
   state.moveFloor(state.editRoom(room), floor);
-  const callsByIndex = new Map(calls.map((row) => [row.index, row]));
+  const escalationsByIndex = new Map(escalations.map((row) => [row.index, row]));
   for (const [at, card] of cards.entries()) {
-    const call = callsByIndex.get(card.index);
-    callsByIndex.delete(card.index);
+    const escalation = escalationsByIndex.get(card.index);
+    escalationsByIndex.delete(card.index);
     // A heartbeat's card need not be posted again: if the heartbeat is still overdue, it fires a new alert.
     if (card.cardKey === HEARTBEAT_KEY) continue;
     repostCard(application, card, firing[at] ?? []);
-    if (call) moveCall(application, call);
+    if (escalation) moveEscalation(application, escalation);
   }
-  for (const call of callsByIndex.values()) repostCall(application, call);
+  for (const escalation of escalationsByIndex.values()) repostEscalation(application, escalation);
   const losses = Object.entries(ended).flatMap(([what, count]) => (count > 0 ? counted(count, what) : []));
   if (losses.length > 0) postNote(application, room, `The retention limit has deleted ${losses.join(' and ')}.`);
   for (const member of listenersOf(found)) application.onAttentionChanged(member, room);
@@ -82,10 +82,14 @@ function repostCard(application: Application, card: AlertCard, alerts: readonly 
   postCard(application, { ...card, index, content, isExpired }, author, '');
 }
 
-function repostCall(application: Application, call: UrgentMessage): void {
-  const sender = application.state.personNumbered(call.author)?.nick ?? 'somebody';
-  postNote(application, call.room, `An urgent message from ${sender} has expired, and nobody has acknowledged it yet.`);
-  moveCall(application, call);
+function repostEscalation(application: Application, escalation: UrgentMessage): void {
+  const sender = application.state.personNumbered(escalation.author)?.nick ?? 'somebody';
+  postNote(
+    application,
+    escalation.room,
+    `An urgent message from ${sender} has expired, and nobody has acknowledged it yet.`,
+  );
+  moveEscalation(application, escalation);
 }
 
 function postNote(application: Application, room: string, text: string): void {

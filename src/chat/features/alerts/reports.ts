@@ -26,9 +26,9 @@ import { movedMentions } from '../../values/cards';
 import { HOUR_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { Resolution } from '../../values/notified';
 import { clipped } from '../../values/text';
-import type { Callees } from '../../values/urgency';
+import type { PageRecipients } from '../../values/urgency';
 import { acknowledgeFor, markUrgent } from '../notifications/urgent';
-import { callOrHold, groupToCall, hasJustCalled, isCalling, onCardResolved, whyHeld } from './alert-calls';
+import { groupToPage, hasJustPaged, isPaging, onCardResolved, pageOrHold, whyHeld } from './alert-pages';
 import { highestSeverity, postCard, SUMMARY_CONTENT, updateCard } from './card-messages';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
@@ -250,8 +250,8 @@ class ReportReader {
    */
   private countWithoutRow(event: AlertEvent): void {
     const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
-    const wouldCall = this.report.urgent || groupToCall(this.state, summary.author, event.severity);
-    const isKnown = summary.isFull && (!wouldCall || hasJustCalled(summary, this.application.monotonicTime));
+    const wouldPage = this.report.urgent || groupToPage(this.state, summary.author, event.severity);
+    const isKnown = summary.isFull && (!wouldPage || hasJustPaged(summary, this.application.monotonicTime));
     if (event.state !== 'firing' || isKnown) return;
     const touched = this.touch(summary);
     touched.card = { ...touched.card, isFull: true };
@@ -325,15 +325,15 @@ function publish(
   const { held, calledAt } = (!isNew && cards.get(AlertCards.key(touched.card))) || touched.card;
   const card = { ...touched.card, held, calledAt };
   const isFiring = card.isFull || state.table(Alerts).count('firing', messageKey(card)) > 0;
-  const callees = isFiring ? calleesOf(application, { ...touched, card }, report, resolution) : undefined;
+  const recipients = isFiring ? recipientsOfCard(application, { ...touched, card }, report, resolution) : undefined;
   const firstRun = application.runs.length;
   const isSameState = isFiring === (card.resolvedAt === undefined);
-  if (isNew) postNewCard(application, author, card, callees, textOfReport(report), resolution);
+  if (isNew) postNewCard(application, author, card, recipients, textOfReport(report), resolution);
   else if (card.cardKey === SUMMARY && isSameState && monotonicTime < card.shownAt + SUMMARY_MS)
     cards.put({ ...card, isBehind: true });
   else updateCard(application, card);
   const shown = cards.get(AlertCards.key(card)) as AlertCard;
-  if (callees && callOrHold(application, shown, callees) && isNew) markUrgent(application, firstRun);
+  if (recipients && pageOrHold(application, shown, recipients) && isNew) markUrgent(application, firstRun);
   if (!isFiring) onCardResolved(application, shown);
 }
 
@@ -341,15 +341,15 @@ function publish(
  * Returns whom a card should page now, if anybody. New alerts page nobody if they join an ongoing outage that has paged
  * within the last hour.
  */
-function calleesOf(
+function recipientsOfCard(
   { state, monotonicTime }: Application,
   { card, continuing, raised }: Touched,
   { urgent }: AlertReport,
   resolution: Resolution | undefined,
-): Callees | undefined {
-  const isKnown = continuing > 0 && hasJustCalled(card, monotonicTime);
-  if (raised.length === 0 || isKnown || isCalling(state, card)) return undefined;
-  const group = groupToCall(state, card.author, highestSeverity(raised));
+): PageRecipients | undefined {
+  const isKnown = continuing > 0 && hasJustPaged(card, monotonicTime);
+  if (raised.length === 0 || isKnown || isPaging(state, card)) return undefined;
+  const group = groupToPage(state, card.author, highestSeverity(raised));
   if (!group && !urgent) return undefined;
   const mentioned = (urgent && resolution?.mentions.flatMap(({ person }) => person || [])) || [];
   const named = [...new Set([...mentioned, ...(group ? [group.number] : [])])];
@@ -365,13 +365,13 @@ function postNewCard(
   application: Application,
   author: Author,
   card: AlertCard,
-  callees: Callees | undefined,
+  recipients: PageRecipients | undefined,
   reported: string,
   resolution: Resolution | undefined,
 ): void {
   const { state } = application;
-  const calls = callees !== undefined && !whyHeld(state, card, callees, application.monotonicTime);
-  const group = calls ? groupNumbered(state, callees.groups.at(-1) ?? 0) : undefined;
+  const pages = recipients !== undefined && !whyHeld(state, card, recipients, application.monotonicTime);
+  const group = pages ? groupNumbered(state, recipients.groups.at(-1) ?? 0) : undefined;
   const isNamed = resolution?.mentions.some(({ person }) => person === group?.number);
   const mention = group && !isNamed ? `@${group.name}` : '';
   const text = postCard(application, card, author, mention && `\n${mention}`);

@@ -16,12 +16,12 @@ import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonKey } from '../../values/ids';
 import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
 import { explain, refuse } from '../../values/refusals';
-import { forgetMailbox, Mailboxes, mailboxOf } from '../notifications/mailboxes';
+import { forgetMailSettings, MailSettings, mailMethodOf } from '../notifications/mail-state';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from './device-links';
 import { Grants, grantsOf, traceTheft } from './grants';
 import { isLastWayIn } from './passkeys';
 import { holderOf, revoke, suspendInvitees, withDescendants } from './revocation';
-import { issue, labelOf, raiseActionAlarm, refuseDevice, tellQuietly } from './sign-in';
+import { issue, labelOf, refuseDevice, sendActionNotice, tellQuietly } from './sign-in';
 
 /** The minimum length of a key prefix that selects a device. */
 const MIN_KEY = 4;
@@ -142,7 +142,7 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   suspendInvitees(application, person, given.stolen ? tree : ended, given.since || state.time - THEFT_MS);
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
   if (given.stolen) disownIdentity(request, tree);
-  disownMailbox(request, tree, given);
+  disownMailMethod(request, tree, given);
 }).publish(
   'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
 );
@@ -175,7 +175,7 @@ function reportLeftovers(request: Request, device: string): void {
   if (names.length === 0) return;
   const more = names.length > LISTED_ADDITIONS ? ` and ${names.length - LISTED_ADDITIONS} more` : '';
   const text = `Your ${device === '*' ? 'other devices were' : `${labelOf(state, roots[0] as Credential)} was`} signed out, but these links, bots or accounts that it let in still work: ${names.slice(0, LISTED_ADDITIONS).join(', ')}${more}. If you do not know them, report the device as stolen under Removed devices (/devices removed).`;
-  raiseActionAlarm(application, credential, 'sign-out', text);
+  sendActionNotice(application, credential, 'sign-out', text);
 }
 
 /**
@@ -204,15 +204,15 @@ function disownIdentity({ application, state, person }: Request, stolen: readonl
  * there. A recently set address is deleted, unless the person says that nothing was stolen. Otherwise the person is
  * asked to check it.
  */
-function disownMailbox(
+function disownMailMethod(
   { application, state, person }: Request,
   removed: readonly Credential[],
   { stolen, since }: { readonly stolen?: boolean | undefined; readonly since?: number | undefined },
 ): void {
-  const { setBy, setAt } = state.table(Mailboxes).of(person.key);
-  if (!removed.some(({ id }) => id === setBy) || !mailboxOf(state, person.key)) return;
+  const { setBy, setAt } = state.table(MailSettings).of(person.key);
+  if (!removed.some(({ id }) => id === setBy) || !mailMethodOf(state, person.key)) return;
   const isSuspect = stolen !== false && setAt >= (since || state.time - THEFT_MS);
-  if (isSuspect) forgetMailbox(state, person.key);
+  if (isSuspect) forgetMailSettings(state, person.key);
   const text = isSuspect
     ? 'You get no more mail, because the removed device has set your address. Add it again under Notifications (/mail).'
     : 'Your mail still goes to the address that the removed device has set. Check it under Notifications (/mail).';
@@ -305,7 +305,7 @@ const ownDevices = query('devices', {
   row: { ...DEVICE_ROW, current: flag },
   advice: 'ask an admin to recover your account',
   answer: ({ state, person, actor }, { removed }) => {
-    const setBy = mailboxOf(state, person) && state.table(Mailboxes).of(person).setBy;
+    const setBy = mailMethodOf(state, person) && state.table(MailSettings).of(person).setBy;
     const hasLeftSomething = ({ id }: Credential) =>
       id === setBy || state.table(Credentials).count('parent', id) > 0 || state.table(Grants).count('by', id) > 0;
     const rows = removed ? state.revokedOf(person).filter(hasLeftSomething) : listedOf(state, person);

@@ -3,11 +3,11 @@
  * such case, because it adds a device (ADR 55).
  */
 
-import { type Action, Alarms, isUnreadOn } from '../../rules/alarms';
 import { leaksToInviter } from '../../rules/allowances';
 import type { Application } from '../../rules/application';
 import { Identities, issuerOfLinks } from '../../rules/identity-state';
 import { tell } from '../../rules/notices';
+import { type Action, isUnreadOn, SecurityNotices } from '../../rules/security-notices';
 import {
   type Credential,
   Credentials,
@@ -50,7 +50,7 @@ export function issue(application: Application, source: Credential | undefined, 
   if (!state.isEnabled(VERSION_0_5)) tell(application, source.owner, formatAddition(state, row, source));
   else if (row.owner === source.owner && !isLink(row)) {
     const maker = state.table(Credentials).get(String(row.parent));
-    if (maker) raiseAlarm(application, maker, row, formatAddition(state, row, maker));
+    if (maker) sendSecurityNotice(application, maker, row, formatAddition(state, row, maker));
   }
   return row;
 }
@@ -64,28 +64,31 @@ function formatAddition(state: ChatState, added: Credential, source: Credential)
  * Sends a security notice about a changed e-mail address. Whoever sets the address can read messages, and whoever
  * removes it can silence pages.
  */
-export function raiseMailAlarm(application: Application, maker: Credential, how: 'set' | 'removed'): void {
+export function sendMailNotice(application: Application, maker: Credential, how: 'set' | 'removed'): void {
   const text = `The e-mail address for your notifications was ${how} with your ${labelOf(application.state, maker)}. If that was not you, check Notifications and Devices in your settings (/mail, /devices).`;
-  raiseActionAlarm(application, maker, 'mail', text);
+  sendActionNotice(application, maker, 'mail', text);
 }
 
 /**
  * Sends a security notice to a person's other credentials about what `maker` has done. It replaces an earlier notice of
  * the same kind.
  */
-export function raiseActionAlarm(application: Application, maker: Credential, kind: Action['kind'], text: string) {
+export function sendActionNotice(application: Application, maker: Credential, kind: Action['kind'], text: string) {
   const { state } = application;
   const { id, owner } = maker;
-  const alarms = state.table(Alarms);
-  alarms.deleteAll(alarms.find('owner', owner).filter(({ action }) => action?.kind === kind));
-  raiseAlarm(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, { kind, credential: id });
+  const notices = state.table(SecurityNotices);
+  notices.deleteAll(notices.find('owner', owner).filter(({ action }) => action?.kind === kind));
+  sendSecurityNotice(application, maker, { id: state.newCredentialId(), owner, key: '' }, text, {
+    kind,
+    credential: id,
+  });
 }
 
 /**
  * Posts a security notice, which is unread only on the older credentials other than `maker`. If there are none, the
  * notice is skipped, unless it is about an export or a sign-out.
  */
-function raiseAlarm(
+function sendSecurityNotice(
   application: Application,
   maker: Credential,
   added: Pick<Credential, 'id' | 'owner' | 'key'>,
@@ -99,12 +102,12 @@ function raiseAlarm(
   if ((others.length === 0 && !isAlwaysAnnounced) || owner === HOST_ADMIN) return;
   const knownTo = [maker.key, added.key].filter(Boolean);
   const { room, index } = tellQuietly(application, owner, text, knownTo);
-  const alarms = state.table(Alarms);
-  alarms.put({ id, owner, index, seenBy: [], action });
-  const all = alarms.find('owner', owner);
+  const notices = state.table(SecurityNotices);
+  notices.put({ id, owner, index, seenBy: [], action });
+  const all = notices.find('owner', owner);
   application.work.chargeScan(owner, all.length);
   // Drop the notices that are no longer unread on any remaining credential.
-  alarms.deleteAll(all.filter((alarm) => ![maker, ...others].some((row) => isUnreadOn(state, row, alarm))));
+  notices.deleteAll(all.filter((notice) => ![maker, ...others].some((row) => isUnreadOn(state, row, notice))));
   // Unmute the conversation that has the notices. Version 0.4.0 allowed muting it.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);

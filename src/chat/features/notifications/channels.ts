@@ -20,17 +20,17 @@ import { refuse } from '../../values/refusals';
 import {
   confirmationOf,
   isCurrent,
-  type Letter,
-  Letters,
-  Mailboxes,
   MailService,
-  mailboxOf,
+  MailSettings,
+  mailMethodOf,
   mailProblem,
   NO_MAILER,
   presentMailer,
-} from './mailboxes';
-import { isMailbox, Pushes, presentSender, pushCall, type Subscription } from './push';
-import { channelProblem, hasOpenClient, obstacleTo } from './unreachable';
+  type TransactionalMail,
+  TransactionalMails,
+} from './mail-state';
+import { type ContactMethod, isMailMethod, Pushes, presentSender, pushUrgent } from './push';
+import { contactMethodProblem, hasOpenClient, obstacleTo } from './unreachable';
 
 /** How many failing contact methods are listed for admins. */
 const MAX_LISTED = 50;
@@ -39,8 +39,8 @@ const MAX_LISTED = 50;
  * The label of a contact method. E-mail is labelled only "e-mail", because the label goes into a notice that remains
  * after the address is deleted.
  */
-function nameOf(state: ChatState, subscription: Subscription): string {
-  return isMailbox(subscription) ? 'e-mail' : (state.credentialWithKey(subscription.device)?.name ?? '');
+function nameOf(state: ChatState, method: ContactMethod): string {
+  return isMailMethod(method) ? 'e-mail' : (state.credentialWithKey(method.device)?.name ?? '');
 }
 
 const test = command('test-notifications', {}, ({ application, state, person: { key: person }, actor }): Result => {
@@ -58,8 +58,8 @@ const test = command('test-notifications', {}, ({ application, state, person: { 
     (one) => ({ subscription: one.number, to: nameOf(state, one), status: 'waiting', problem: '' }) as const,
   );
   tests.put({ person, position, startedAt: [...recent, now], results });
-  const untried = presentMailer(state) === '' ? mailboxOf(state, person) : undefined;
-  pushCall(state, person, { room, index, position, time: application.time }, untried?.number);
+  const untried = presentMailer(state) === '' ? mailMethodOf(state, person) : undefined;
+  pushUrgent(state, person, { room, index, position, time: application.time }, untried?.number);
   if (untried) recordTest(application, person, untried.number, NO_MAILER);
 }).publish(
   'send a test to each device that gets your pushes, and to your e-mail address; notification-channels has the results',
@@ -75,21 +75,22 @@ const own = query('notification-channels', {
     ...{ test: listOf(Delivery), confirmation: optional(Delivery), invitations: listOf(Delivery) },
   },
   answer: ({ state, person }) => {
-    const { verified, unread } = state.table(Mailboxes).of(person);
+    const { verified, unread } = state.table(MailSettings).of(person);
     const { session, withTexts } = state.table(MailService).of();
-    const letters = state.table(Letters).find('by', person);
-    letters.sort((a, b) => b.id - a.id);
+    const mails = state.table(TransactionalMails).find('by', person);
+    mails.sort((a, b) => b.id - a.id);
     const confirmation = confirmationOf(state, person);
-    const isDropped = (one: Letter) => one.status === 'waiting' && !isCurrent(state, one, state.monotonicTime);
-    const shown = (one: Letter) =>
+    const isDropped = (one: TransactionalMail) =>
+      one.status === 'waiting' && !isCurrent(state, one, state.monotonicTime);
+    const shown = (one: TransactionalMail) =>
       deliveryOf(isDropped(one) ? { ...one, status: 'failed', problem: 'it is no longer valid' } : one);
-    const email = mailboxOf(state, person)?.endpoint ?? '';
+    const email = mailMethodOf(state, person)?.endpoint ?? '';
     return [
       {
         ...{ email, verified, unread, hasMail: session !== '', texts: withTexts },
         test: state.table(NotificationTests).get(person)?.results.map(deliveryOf) ?? [],
         confirmation: confirmation && shown(confirmation),
-        invitations: letters.filter(({ invitation }) => invitation > 0).map(shown),
+        invitations: mails.filter(({ invitation }) => invitation > 0).map(shown),
       },
     ];
   },
@@ -109,11 +110,11 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
   const { refusal } = state.table(MailService).of();
   const subscribers = state.table(Pushes).rows();
   const checkMail = 'check the mail server, and mail in cluster.json';
-  const hasMailboxes = subscribers.some(({ subscriptions }) => subscriptions.some(isMailbox));
-  const problem = isConfigured || hasMailboxes || presentMailer(state) ? mailProblem(state) : '';
+  const hasMailMethods = subscribers.some(({ subscriptions }) => subscriptions.some(isMailMethod));
+  const problem = isConfigured || hasMailMethods || presentMailer(state) ? mailProblem(state) : '';
   const failing = subscribers.flatMap(({ person, subscriptions }) =>
     subscriptions.flatMap((one) => {
-      const why = hasAccess(state, person) && channelProblem(state, person, one);
+      const why = hasAccess(state, person) && contactMethodProblem(state, person, one);
       if (!why || why === problem) return [];
       return found(`${nameOf(state, one)} of ${state.nickOf(person)}: ${why}`, 'ask them to send themselves a test');
     }),

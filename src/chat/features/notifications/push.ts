@@ -8,18 +8,18 @@
  */
 
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../../lib/schema';
-import { Alarms, alarmsOn, isAlarmOn } from '../../rules/alarms';
 import type { Application, Request } from '../../rules/application';
+import { escalationOf, UrgentMessages } from '../../rules/escalations';
 import { command, feature, gatewayCommand, isGatewaySession, query, type Result } from '../../rules/feature';
 import { isTest, recordTest } from '../../rules/notification-tests';
-import { callOf, UrgentMessages } from '../../rules/urgent-calls';
+import { isSecurityNoticeOn, SecurityNotices, securityNoticesOn } from '../../rules/security-notices';
 import { isBot, People } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
 import { NOTICE_SENDER, PersonKey, SessionId } from '../../values/ids';
-import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../values/limits';
+import { MAX_CONTACT_METHODS_OF_ONE } from '../../values/limits';
 import { refuse } from '../../values/refusals';
 import { Settings } from '../settings/settings';
 
@@ -55,7 +55,7 @@ export const NEW_NOTIFICATION = { ...NOTIFIED_MESSAGE, isDeleted: flag, to: list
 // ---- State --------------------------------------------------------------------------------------------------------
 
 /** The maximum number of push contact methods in the cluster. Admins may exceed it. */
-export const MAX_SUBSCRIPTIONS = 10_000;
+export const MAX_CONTACT_METHODS = 10_000;
 /** How many notifications from one room a contact method keeps, the newest ones. */
 export const MAX_NOTIFICATIONS_OF_ROOM = 8;
 /** A person counts as active for this long after interacting with a device. */
@@ -77,7 +77,7 @@ const AUTH = /^[\w-]{22}$/;
 const PushNotification = record({ ...NOTIFIED_MESSAGE, isShown: flag, isDeleted: flag, isReminder: flag });
 export type PushNotification = Of<typeof PushNotification>;
 
-const Subscription = record({
+const ContactMethod = record({
   number: count,
   device: PersonKey,
   ...DESTINATION,
@@ -98,9 +98,9 @@ const Subscription = record({
   /** The pending notifications, in log order. */
   notifications: listOf(PushNotification, MAX_NOTIFICATIONS),
 });
-export type Subscription = Of<typeof Subscription>;
+export type ContactMethod = Of<typeof ContactMethod>;
 
-export function isMailbox({ form }: Subscription): boolean {
+export function isMailMethod({ form }: ContactMethod): boolean {
   return form === 'mail';
 }
 
@@ -108,7 +108,7 @@ export const Subscriber = record({
   person: PersonKey,
   /** On which device and when (log time) the person was last active. `on`: false once they have put that device away. */
   active: record({ session: textTo(16), device: textTo(43), at: count, on: flag }),
-  subscriptions: listOf(Subscription, MAX_SUBSCRIPTIONS_OF_ONE + 1),
+  subscriptions: listOf(ContactMethod, MAX_CONTACT_METHODS_OF_ONE + 1),
 });
 export type Subscriber = Of<typeof Subscriber>;
 
@@ -127,36 +127,36 @@ export const Pushes = table('subscribers', {
   key: ({ person }) => person,
   indexes: { subscription: ({ subscriptions }) => subscriptions.map(({ number }) => number) },
   unique: ['subscription'],
-  cost: ({ subscriptions }) => subscriptions.filter((one) => !isMailbox(one)).length,
-  bounds: (limits) => ({ rows: Math.max(MAX_SUBSCRIPTIONS, limits.people) }),
+  cost: ({ subscriptions }) => subscriptions.filter((one) => !isMailMethod(one)).length,
+  bounds: (limits) => ({ rows: Math.max(MAX_CONTACT_METHODS, limits.people) }),
   deleteOn: { personForgotten: ['key'] },
 });
 
 /** Returns the updated contact method, or undefined to remove it. */
-type Update = (subscription: Subscription) => Subscription | undefined;
+type Update = (method: ContactMethod) => ContactMethod | undefined;
 
-function updateSubscriptions(state: ChatState, person: PersonKey, update: Update): undefined {
+function updateContactMethods(state: ChatState, person: PersonKey, update: Update): undefined {
   const pushes = state.table(Pushes);
   const subscriptions = pushes.get(person)?.subscriptions.flatMap((one) => update(one) ?? []) ?? [];
   return subscriptions.length > 0 ? pushes.merge({ person, subscriptions }) : pushes.delete(person);
 }
 
 /** Removes some of a person's push contact methods, but never their e-mail address. */
-function endPushes(state: ChatState, person: PersonKey, isEnded: (one: Subscription) => boolean): undefined {
-  return updateSubscriptions(state, person, (one) => (!isMailbox(one) && isEnded(one) ? undefined : one));
+function endPushes(state: ChatState, person: PersonKey, isEnded: (one: ContactMethod) => boolean): undefined {
+  return updateContactMethods(state, person, (one) => (!isMailMethod(one) && isEnded(one) ? undefined : one));
 }
 
-function newSubscription(state: ChatState) {
+function newContactMethod(state: ChatState) {
   if (state.table(Pushes).size === 0) state.table(PushSender).merge({ position: state.position });
   return { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, notifications: [] };
 }
 
 /** Replaces a person's e-mail contact method by one with an empty queue. @param endpoint the address; '' for none */
 export function setMailAddress(state: ChatState, person: PersonKey, endpoint: string): void {
-  updateSubscriptions(state, person, (one) => (isMailbox(one) ? undefined : one));
+  updateContactMethods(state, person, (one) => (isMailMethod(one) ? undefined : one));
   if (endpoint === '') return;
-  const mailbox = {
-    ...newSubscription(state),
+  const mailMethod = {
+    ...newContactMethod(state),
     device: NOTICE_SENDER,
     endpoint,
     p256dh: '',
@@ -164,13 +164,13 @@ export function setMailAddress(state: ChatState, person: PersonKey, endpoint: st
     form: 'mail',
   } as const;
   const { active = NEVER_ACTIVE, subscriptions = [] } = state.table(Pushes).get(person) ?? {};
-  state.table(Pushes).put({ person, active, subscriptions: [...subscriptions, mailbox] });
+  state.table(Pushes).put({ person, active, subscriptions: [...subscriptions, mailMethod] });
 }
 
 /** Updates the contact method with this number, if it still exists. */
-function updateSubscription(state: ChatState, number: number, update: Update): void {
+function updateContactMethod(state: ChatState, number: number, update: Update): void {
   const { person = '' } = state.table(Pushes).first('subscription', number) ?? {};
-  updateSubscriptions(state, person, (one) => (one.number === number ? update(one) : one));
+  updateContactMethods(state, person, (one) => (one.number === number ? update(one) : one));
 }
 
 /**
@@ -180,8 +180,8 @@ function updateSubscription(state: ChatState, number: number, update: Update): v
 export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
   const pushes = state.table(Pushes);
   const changes = [...pushes.changes, ...state.table(People).changes, ...state.table(Settings).changes];
-  const called = state.table(UrgentMessages).changes.flatMap(({ before }) => before?.called ?? []);
-  const keys = [...changes, ...called.flatMap((one) => state.personNumbered(one) ?? [])].map(({ key }) => key);
+  const paged = state.table(UrgentMessages).changes.flatMap(({ before }) => before?.called ?? []);
+  const keys = [...changes, ...paged.flatMap((one) => state.personNumbered(one) ?? [])].map(({ key }) => key);
   return keys.filter((key) => pushes.has(key));
 }
 
@@ -201,16 +201,16 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
   if (vapid === '' || vapid !== sender.of().vapid) return refuse('unknown-push-key');
   const device = credential.key;
   const { active = NEVER_ACTIVE, subscriptions: all = [] } = pushes.get(person.key) ?? {};
-  const before = all.filter((one) => !isMailbox(one));
+  const before = all.filter((one) => !isMailMethod(one));
   const same = before.find((one) => one.endpoint === endpoint);
-  const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
+  const isReplaced = (one: ContactMethod) => form === 'web' && one.form === 'web' && one.device === device;
   const staying = before.filter((one) => one !== same && !isReplaced(one));
-  const evicted = staying.length < MAX_SUBSCRIPTIONS_OF_ONE ? undefined : evictedBy(request, staying);
+  const evicted = staying.length < MAX_CONTACT_METHODS_OF_ONE ? undefined : evictedBy(request, staying);
   const others = staying.filter((one) => one !== evicted);
-  if (others.length === before.length && pushes.used >= MAX_SUBSCRIPTIONS && !state.actsAsAdmin(actor))
-    return refuse('too-many-subscriptions', MAX_SUBSCRIPTIONS);
-  const subscription = { ...(same ?? newSubscription(state)), device, endpoint, p256dh, auth, form };
-  pushes.put({ person: person.key, active, subscriptions: [...others, subscription, ...all.filter(isMailbox)] });
+  if (others.length === before.length && pushes.used >= MAX_CONTACT_METHODS && !state.actsAsAdmin(actor))
+    return refuse('too-many-subscriptions', MAX_CONTACT_METHODS);
+  const method = { ...(same ?? newContactMethod(state)), device, endpoint, p256dh, auth, form };
+  pushes.put({ person: person.key, active, subscriptions: [...others, method, ...all.filter(isMailMethod)] });
 });
 
 /**
@@ -218,12 +218,13 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
  * else the oldest of a device without an unread security notice, so that a thief cannot keep such a notice from
  * arriving.
  */
-function evictedBy({ state, actor, application }: Request, all: readonly Subscription[]): Subscription | undefined {
+function evictedBy({ state, actor, application }: Request, all: readonly ContactMethod[]): ContactMethod | undefined {
   if (!state.isEnabled(VERSION_0_5)) return all[0];
-  application.work.chargeScan(actor.person, all.length * state.table(Alarms).count('owner', actor.person));
+  application.work.chargeScan(actor.person, all.length * state.table(SecurityNotices).count('owner', actor.person));
   const room = conversationKey(actor.person, actor.person);
-  const hasNoAlarm = ({ device }: Subscription) => alarmsOn(state, { ...actor, device }, room).length === 0;
-  return all.find(({ device }) => device === actor.device) ?? all.find(hasNoAlarm) ?? all.at(-1);
+  const hasNoSecurityNotice = ({ device }: ContactMethod) =>
+    securityNoticesOn(state, { ...actor, device }, room).length === 0;
+  return all.find(({ device }) => device === actor.device) ?? all.find(hasNoSecurityNotice) ?? all.at(-1);
 }
 
 const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, ({ state, person }, one): Result => {
@@ -255,7 +256,7 @@ const addNotification = gatewayCommand(
   ({ state, work }, added, session): Result => {
     if (presentSender(state) !== session) return refuse('not-push-sender');
     work.addOutcomes(added.to.length);
-    for (const number of added.to) updateSubscription(state, number, (one) => withNotification(state, one, added));
+    for (const number of added.to) updateContactMethod(state, number, (one) => withNotification(state, one, added));
   },
 );
 
@@ -273,7 +274,7 @@ type Report = ValuesOf<typeof REPORT> & { readonly time?: number | undefined };
 
 const pushed = gatewayCommand('pushed', REPORT, onPushed);
 /** A gateway's report on pushing a page. `time` identifies the step of the escalation that it belongs to. */
-const pushedCall = gatewayCommand('pushed-call', { ...REPORT, time: count }, onPushed);
+const pushedUrgent = gatewayCommand('pushed-call', { ...REPORT, time: count }, onPushed);
 
 function onPushed(application: Application, report: Report, session: SessionId): Result {
   const { state } = application;
@@ -287,7 +288,7 @@ function onPushed(application: Application, report: Report, session: SessionId):
   recordTest(application, person, subscription, shown === test ? '' : TEST_PROBLEMS[result]);
   // A test notification is not retried, so remove it from the queue after a failure.
   if (result === 'failed')
-    updateSubscription(state, subscription, (one) => ({
+    updateContactMethod(state, subscription, (one) => ({
       ...one,
       notifications: one.notifications.filter(({ position }) => position !== test),
     }));
@@ -306,10 +307,10 @@ const TEST_PROBLEMS = {
  */
 export function recordPush({ state, time }: Application, report: Report, hasArrived: boolean): void {
   const { person = '' } = state.table(Pushes).first('subscription', report.subscription) ?? {};
-  const isCalling = (one: PushNotification) => !one.isShown && callOf(state, person, one)?.state === 'waiting';
+  const isPaging = (one: PushNotification) => !one.isShown && escalationOf(state, person, one)?.state === 'waiting';
   const keepsFailures = report.result === 'done' && !hasArrived && state.isEnabled(VERSION_0_5);
-  updateSubscription(state, report.subscription, (one) => {
-    const after = afterPush(one, report, time, one.notifications.some(isCalling) ? MAX_URGENT_RETRY_MS : MAX_RETRY_MS);
+  updateContactMethod(state, report.subscription, (one) => {
+    const after = afterPush(one, report, time, one.notifications.some(isPaging) ? MAX_URGENT_RETRY_MS : MAX_RETRY_MS);
     return after && keepsFailures ? { ...after, failures: one.failures } : after;
   });
 }
@@ -344,7 +345,7 @@ const ownPush = query('push', {
 });
 
 export const push = feature({
-  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed, pushedCall],
+  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed, pushedUrgent],
   queries: [ownPush],
   tables: [Pushes, PushSender],
   triggers: {
@@ -363,18 +364,18 @@ export function presentSender(state: ChatState): SessionId {
 
 function withNotification(
   state: ChatState,
-  subscription: Subscription,
+  method: ContactMethod,
   added: ValuesOf<typeof NEW_NOTIFICATION>,
-): Subscription {
+): ContactMethod {
   const { room, index, position, time, isDeleted } = added;
-  const { notifications: before, through } = subscription;
+  const { notifications: before, through } = method;
   if (isDeleted)
     return {
-      ...subscription,
+      ...method,
       notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)),
     };
-  if (position <= through) return subscription;
-  return { ...enqueued(state, subscription, { room, index, position, time }, false), through: position };
+  if (position <= through) return method;
+  return { ...enqueued(state, method, { room, index, position, time }, false), through: position };
 }
 
 /**
@@ -382,7 +383,7 @@ function withNotification(
  * @param message its `time` is when the reminder was due
  */
 export function pushReminder(state: ChatState, person: PersonKey, message: NotifiedMessage): void {
-  updateSubscriptions(state, person, (one) => (isMailbox(one) ? one : enqueued(state, one, message, true)));
+  updateContactMethods(state, person, (one) => (isMailMethod(one) ? one : enqueued(state, one, message, true)));
 }
 
 /**
@@ -390,51 +391,46 @@ export function pushReminder(state: ChatState, person: PersonKey, message: Notif
  * @param message its `time` is that of the escalation's step, or of the test
  * @param except the number of a contact method to leave out
  */
-export function pushCall(state: ChatState, person: PersonKey, message: NotifiedMessage, except = 0): void {
-  updateSubscriptions(state, person, (one) =>
+export function pushUrgent(state: ChatState, person: PersonKey, message: NotifiedMessage, except = 0): void {
+  updateContactMethods(state, person, (one) =>
     one.number === except ? one : { ...enqueued(state, one, message, false), retryAt: 0 },
   );
 }
 
 function enqueued(
   state: ChatState,
-  subscription: Subscription,
+  method: ContactMethod,
   message: NotifiedMessage,
   isReminder: boolean,
-): Subscription {
+): ContactMethod {
   const { room, position } = message;
-  const before = subscription.notifications.filter((one) => one.position !== position);
+  const before = method.notifications.filter((one) => one.position !== position);
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const ofRoom = before.filter((one) => one.room === room);
   const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
   const isOrdinary = (one: PushNotification) => {
-    const { person = '' } = state.table(Pushes).first('subscription', subscription.number) ?? {};
-    return !isAlarmOn(state, { person, device: subscription.device }, one) && !callOf(state, person, one);
+    const { person = '' } = state.table(Pushes).first('subscription', method.number) ?? {};
+    return !isSecurityNoticeOn(state, { person, device: method.device }, one) && !escalationOf(state, person, one);
   };
   const dropped = crowd.find(({ isShown }) => isShown) ?? crowd.find(isOrdinary) ?? crowd.at(-1);
   const notification = { ...message, isShown: false, isDeleted: false, isReminder };
-  return { ...subscription, notifications: [...before.filter((one) => one !== dropped), notification] };
+  return { ...method, notifications: [...before.filter((one) => one !== dropped), notification] };
 }
 
-function afterPush(
-  subscription: Subscription,
-  report: Report,
-  time: number,
-  maxRetryMs: number,
-): Subscription | undefined {
+function afterPush(method: ContactMethod, report: Report, time: number, maxRetryMs: number): ContactMethod | undefined {
   const { result, shown, ended } = report;
-  const { failures } = subscription;
+  const { failures } = method;
   if (result === 'gone') return undefined;
   if (result === 'failed' && failures < MAX_FAILURES) {
     const retryAt = time + Math.min(maxRetryMs, FIRST_RETRY_MS * 2 ** failures);
-    return { ...subscription, failures: failures + 1, retryAt };
+    return { ...method, failures: failures + 1, retryAt };
   }
   // Match by time too: the next page for an urgent message has the same position, and may have replaced the reported
   // one while that was in flight.
   const isReported = (one: PushNotification) => !report.time || one.time === report.time;
   const isEnded = (one: PushNotification) => result === 'failed' || (ended.includes(one.position) && isReported(one));
-  const notifications = subscription.notifications
+  const notifications = method.notifications
     .filter((one) => !isEnded(one))
     .map((one) => (one.position === shown && isReported(one) ? { ...one, isShown: true } : one));
-  return { ...subscription, failures: 0, retryAt: 0, notifications };
+  return { ...method, failures: 0, retryAt: 0, notifications };
 }

@@ -2,10 +2,10 @@
 
 import { mapOfPairs, valueInPairs, withPair } from '../../../lib/compact';
 import { count, flag, flatListOf, optional, record, SchemaError, text } from '../../../lib/schema';
-import { Alarms, acknowledgeAlarms, alarmsOn } from '../../rules/alarms';
 import type { Request } from '../../rules/application';
 import { feature, listed, query, type Result, roomCommand } from '../../rules/feature';
 import { noSuchMessage } from '../../rules/preconditions';
+import { acknowledgeSecurityNotices, SecurityNotices, securityNoticesOn } from '../../rules/security-notices';
 import { mayRead } from '../../rules/visibility';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
@@ -79,7 +79,7 @@ export function markerOf(
  */
 export function markerOn(state: ChatState, actor: Actor, room: string, kind?: MarkerKind): number | undefined {
   const marker = markerOf(state, actor.person, room, kind);
-  return marker && Math.min(marker, ...alarmsOn(state, actor, room).map(({ index }) => index - 1));
+  return marker && Math.min(marker, ...securityNoticesOn(state, actor, room).map(({ index }) => index - 1));
 }
 
 /** The last message of a conversation when the person closed it, or 0. A later message brings the conversation back. */
@@ -115,7 +115,7 @@ function receivedThrough(state: ChatState, actor: Actor, room: string): number {
 /** Moves the sender's marker forward, and marks the security notices up to it as read on their device. */
 function markRead(request: Request, marker: MessageId, kind: MarkerKind = 'read'): void {
   advanceMarker(request.state, request.actor.person, marker, kind);
-  acknowledgeAlarms(request, marker, kind === 'read');
+  acknowledgeSecurityNotices(request, marker, kind === 'read');
 }
 
 /** Checks that a command names a message of the room, applies `change`, and tells the sender's devices. */
@@ -161,7 +161,7 @@ const markers = query('markers', {
 export const readMarkers = feature({
   commands: [read, closeConversation],
   queries: [markers],
-  tables: [ReadMarkers, ConversationMarkers, Alarms],
+  tables: [ReadMarkers, ConversationMarkers, SecurityNotices],
   triggers: {
     roomLeft(state, { key }, room) {
       setMarker(state, key, room, undefined);

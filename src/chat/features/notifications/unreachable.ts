@@ -12,9 +12,9 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
+import { allowsUrgent } from '../../rules/escalations';
 import { type DateOf, feature, listed, type QueryContext, query } from '../../rules/feature';
 import { noSuchRoom, readableRoom } from '../../rules/preconditions';
-import { allowsUrgent } from '../../rules/urgent-calls';
 import { hasAccess, isLockedOut, isReachable, maySee } from '../../rules/visibility';
 import { isBot, type Person } from '../../state/people';
 import { partnersIn } from '../../state/rooms';
@@ -30,9 +30,9 @@ import { nameIn } from '../../values/room-address';
 import { fullNameOf } from '../profiles/profiles';
 import { isPaused } from '../settings/quiet-hours';
 import { Settings } from '../settings/settings';
-import { Mailboxes, mailProblem } from './mailboxes';
+import { MailSettings, mailProblem } from './mail-state';
 import { resolveMentions } from './named-mentions';
-import { isMailbox, Pushes, type Subscription } from './push';
+import { type ContactMethod, isMailMethod, Pushes } from './push';
 
 /**
  * Why a message would not notify somebody. For an urgent message, `paused` and `quiet-hours` apply only if the person
@@ -46,9 +46,9 @@ type Obstacle = Of<typeof Obstacle>;
 const BROKEN_AFTER_FAILURES = 3;
 
 /** Why a contact method counts as broken; '' if it works. */
-export function channelProblem(state: ChatState, person: PersonKey, subscription: Subscription): string {
-  if (isMailbox(subscription)) return mailProblem(state) || state.table(Mailboxes).of(person).refusal;
-  return subscription.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
+export function contactMethodProblem(state: ChatState, person: PersonKey, method: ContactMethod): string {
+  if (isMailMethod(method)) return mailProblem(state) || state.table(MailSettings).of(person).refusal;
+  return method.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
 }
 
 /**
@@ -70,8 +70,8 @@ export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, 
   if (!(isUrgent && allowsUrgent(state, key)) && isPaused(settings, time))
     return time < settings.pausedUntil ? 'paused' : 'quiet-hours';
   const { subscriptions = [] } = state.table(Pushes).get(key) ?? {};
-  const isUsed = (one: Subscription) => isUrgent || !isMailbox(one) || state.table(Mailboxes).of(key).unread;
-  const works = subscriptions.some((one) => isUsed(one) && channelProblem(state, key, one) === '');
+  const isUsed = (one: ContactMethod) => isUrgent || !isMailMethod(one) || state.table(MailSettings).of(key).unread;
+  const works = subscriptions.some((one) => isUsed(one) && contactMethodProblem(state, key, one) === '');
   return works ? undefined : 'no-device';
 }
 

@@ -9,10 +9,10 @@
 
 import { count, countFrom, flag, listOf, oneOf, record, text, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { isExempt, OwnBudgets, payerOf } from '../../rules/budgets';
+import { budgetOwnerOf, isExempt, OwnBudgets } from '../../rules/budgets';
+import { allowsUrgent, type UrgentMessage, UrgentMessages, UrgentOptOuts } from '../../rules/escalations';
 import { command, event, feature, listed, personalScope, query, type Result, roomCommand } from '../../rules/feature';
 import { refuseResponse } from '../../rules/preconditions';
-import { allowsUrgent, type UrgentMessage, UrgentMessages, UrgentOptOuts } from '../../rules/urgent-calls';
 import { isLockedOut, isReachable, mayRead } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';
@@ -23,16 +23,22 @@ import { groupNumbered } from '../../state/user-groups';
 import { VERSION_0_5 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import { PersonKey, withoutCommand } from '../../values/ids';
-import { DAY_MS, HOUR_MS, MAX_CALLED, MINUTE_MS, URGENT_PER_HOUR, URGENT_REPEAT_MS } from '../../values/limits';
+import { DAY_MS, HOUR_MS, MAX_PAGED, MINUTE_MS, URGENT_PER_HOUR, URGENT_REPEAT_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
 import { type StoredDetails, storedDetails } from '../../values/notified';
 import { refuse } from '../../values/refusals';
 import { replyDetailsIn, rootOf } from '../../values/replies';
 import { Texts } from '../../values/text';
-import { type Callees, formatUrgency, URGENCY_DETAILS, type Urgency, type UrgencyDetails } from '../../values/urgency';
+import {
+  formatUrgency,
+  type PageRecipients,
+  URGENCY_DETAILS,
+  type Urgency,
+  type UrgencyDetails,
+} from '../../values/urgency';
 import { ignores } from '../settings/settings';
 import { setRecipients, settle } from './inbox';
-import { pushCall } from './push';
+import { pushUrgent } from './push';
 
 /** How long after it was posted an unanswered message stays in the inboxes, and can be acknowledged. */
 const KEPT_MS = 7 * DAY_MS;
@@ -70,7 +76,7 @@ export function onPosted(application: Application, senderKey: PersonKey, isUrgen
   const details = storedDetails(message);
   const people = peopleNamedBy(state, sender, message.room, details);
   const groups = [...new Set(details.groups?.map(({ group }) => group))];
-  if (beginCalls(application, sender, { ...message, root: threadOf(message) }, { people, groups }))
+  if (beginEscalation(application, sender, { ...message, root: threadOf(message) }, { people, groups }))
     markUrgent(application, at);
 }
 
@@ -91,10 +97,15 @@ type Message = Pick<UrgentMessage, 'room' | 'index' | 'position' | 'root'>;
  * Starts the escalation of an urgent message, or tells the room why nobody is paged.
  * @returns whether it has started
  */
-export function beginCalls(application: Application, sender: Person, message: Message, callees: Callees): boolean {
-  const row = newRow(application, sender, message, callees);
+export function beginEscalation(
+  application: Application,
+  sender: Person,
+  message: Message,
+  recipients: PageRecipients,
+): boolean {
+  const row = newRow(application, sender, message, recipients);
   if (typeof row === 'string') announce(application, message, { state: row });
-  else call(application, row);
+  else page(application, row);
   return typeof row !== 'string';
 }
 
@@ -102,11 +113,12 @@ export function beginCalls(application: Application, sender: Person, message: Me
  * How many urgent messages the sender's budget owner may send in an hour, and the times of those sent in the last hour.
  */
 function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
-  const payer = payerOf(state, sender);
-  const isTrusted = state.isAdmin(payer) || state.table(OwnBudgets).has(payer) || isExempt(state, payer);
-  const { sentAt = [] } = state.table(UrgentAllowances).get(payer) ?? {};
+  const budgetOwner = budgetOwnerOf(state, sender);
+  const isTrusted =
+    state.isAdmin(budgetOwner) || state.table(OwnBudgets).has(budgetOwner) || isExempt(state, budgetOwner);
+  const { sentAt = [] } = state.table(UrgentAllowances).get(budgetOwner) ?? {};
   const allowance = URGENT_PER_HOUR[isTrusted ? 'trusted' : 'member'];
-  return { payer, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
+  return { payer: budgetOwner, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
 }
 
 /**
@@ -119,7 +131,7 @@ export function hasAllowance(state: ChatState, sender: PersonKey, now: number, s
 }
 
 /** Whether the recipients of an urgent message include all of these people and groups. */
-export function callsAll(row: UrgentMessage, { people, groups }: Callees): boolean {
+export function pagesAll(row: UrgentMessage, { people, groups }: PageRecipients): boolean {
   const hasGroup = (group: number) => row.groups.some((one) => one.group === group);
   return people.every((one) => row.people.includes(one)) && groups.every(hasGroup);
 }
@@ -129,22 +141,22 @@ function newRow(
   { state, time, monotonicTime: now }: Application,
   sender: Person,
   { room, index, position, root }: Message,
-  { people, groups: numbers }: Callees,
+  { people, groups: numbers }: PageRecipients,
 ): UrgentMessage | 'no-recipient' | 'over-allowance' {
   if (people.length + numbers.length === 0) return 'no-recipient';
-  const { payer, allowance, sentAt } = allowanceOf(state, sender.key, now);
+  const { payer: budgetOwner, allowance, sentAt } = allowanceOf(state, sender.key, now);
   const allowances = state.table(UrgentAllowances);
   const messages = state.table(UrgentMessages);
   if (sentAt.length >= allowance) return 'over-allowance';
-  allowances.put({ payer, sentAt: [...sentAt, now] });
-  const finished = messages.find('payer', payer).filter((row) => row.state !== 'waiting');
+  allowances.put({ payer: budgetOwner, sentAt: [...sentAt, now] });
+  const finished = messages.find('payer', budgetOwner).filter((row) => row.state !== 'waiting');
   const rank = (row: UrgentMessage) => Number(row.state === 'acknowledged');
   messages.deleteAll(finished.sort((a, b) => rank(a) - rank(b) || b.position - a.position).slice(allowance - 1));
 
   const groups = numbers.map((group) => ({ group, since: time, via: 'mention' }) as const);
   const whom = { people, groups, called: [] };
   const when = { postedAt: time, dueAt: time, keptUntil: now + KEPT_MS };
-  return { room, index, position, root, author: sender.number, payer, ...whom, state: 'waiting', ...when };
+  return { room, index, position, root, author: sender.number, payer: budgetOwner, ...whom, state: 'waiting', ...when };
 }
 
 /**
@@ -162,7 +174,7 @@ function peopleNamedBy(state: ChatState, sender: Person, room: string, details: 
 // ---- Steps --------------------------------------------------------------------------------------------------------
 
 /** Whether an urgent message in a room may page this person. @param author the numeric ID of the message's author */
-function mayBeCalled(state: ChatState, person: Person | undefined, room: string, author: number): boolean {
+function mayBePaged(state: ChatState, person: Person | undefined, room: string, author: number): boolean {
   if (!isReachable(state, person, room) || person.number === author || isLockedOut(state, person.number)) return false;
   return person.state === 'active' && !isBot(person) && !ignores(state, person.key, author);
 }
@@ -171,21 +183,21 @@ function mayBeCalled(state: ChatState, person: Person | undefined, room: string,
  * Takes one step of an escalation: pages the mentioned people, and the current members of the groups and of each
  * fallback group that is due.
  */
-function call(application: Application, row: UrgentMessage): void {
+function page(application: Application, row: UrgentMessage): void {
   const { state, time: now, work } = application;
   const { room, index, position, postedAt } = row;
-  const callable = (people: readonly number[]) =>
-    people.filter((one) => mayBeCalled(state, state.personNumbered(one), room, row.author));
+  const pageable = (people: readonly number[]) =>
+    people.filter((one) => mayBePaged(state, state.personNumbered(one), room, row.author));
   const groups = [...row.groups];
   const fallbacks: string[] = [];
   const emptyGroups: string[] = [];
-  const lists = [callable(row.people)];
+  const lists = [pageable(row.people)];
   let dueAt = now + URGENT_REPEAT_MS - ((now - postedAt) % URGENT_REPEAT_MS);
   // The loop also visits the fallbacks that it appends, so a chain of groups escalates one after the other.
   for (const { group: number, since, via } of groups) {
     const group = groupNumbered(state, number);
     if (!group) continue;
-    const found = callable(group.members);
+    const found = pageable(group.members);
     work.chargeScan(row.payer, group.members.length);
     lists.push(found);
     if (via === 'fallback') fallbacks.push(group.name);
@@ -197,16 +209,16 @@ function call(application: Application, row: UrgentMessage): void {
     else dueAt = Math.min(dueAt, at);
   }
   const all = inTurns(lists.reverse());
-  const called = all.slice(0, MAX_CALLED);
-  save(application, { ...row, groups, called: [...new Set([...called, ...row.called])].slice(0, MAX_CALLED), dueAt });
-  for (const person of called)
-    pushCall(state, (state.personNumbered(person) as Person).key, { room, index, position, time: now });
-  work.chargeRecipients(row.payer, called.length);
+  const paged = all.slice(0, MAX_PAGED);
+  save(application, { ...row, groups, called: [...new Set([...paged, ...row.called])].slice(0, MAX_PAGED), dueAt });
+  for (const person of paged)
+    pushUrgent(state, (state.personNumbered(person) as Person).key, { room, index, position, time: now });
+  work.chargeRecipients(row.payer, paged.length);
   const unlessEmpty = (names: readonly string[]) => (names.length > 0 ? names : undefined);
   announce(application, row, {
     state: 'waiting',
-    called,
-    leftOut: all.length - called.length || undefined,
+    called: paged,
+    leftOut: all.length - paged.length || undefined,
     fallbacks: unlessEmpty(fallbacks),
     emptyGroups: unlessEmpty(emptyGroups),
   });
@@ -216,7 +228,7 @@ function call(application: Application, row: UrgentMessage): void {
  * Moves an escalation to the message that was just added, because its own message has expired. The timing of its steps
  * is unchanged, so nobody is paged now.
  */
-export function moveCall(application: Application, row: UrgentMessage): void {
+export function moveEscalation(application: Application, row: UrgentMessage): void {
   const { runs } = application;
   const { index, position } = runs.at(-1) as EventRun;
   markUrgent(application, runs.length - 1);
@@ -299,7 +311,7 @@ function takeSteps(application: Application): void {
   const { state, time, work } = application;
   for (const [taken, row] of dueMessages(state, time).entries()) {
     if (taken > 0 && work.isSpent) application.cleanUp = 'partial';
-    else if (time < row.postedAt + HOUR_MS) call(application, row);
+    else if (time < row.postedAt + HOUR_MS) page(application, row);
     else giveUp(application, row, UNANSWERED_REPLY, [row.author]);
   }
 }
@@ -314,7 +326,7 @@ function recordAcknowledgement(application: Application, row: UrgentMessage, per
   // the other cards there. That does not apply if a monitor acknowledges.
   const cards = application.state.table(AlertCards);
   for (const card of isBot(person) ? [] : cards.find('author', row.author))
-    if (card.held && card.room === row.room && callsAll(row, card.held)) cards.put({ ...card, held: undefined });
+    if (card.held && card.room === row.room && pagesAll(row, card.held)) cards.put({ ...card, held: undefined });
 }
 
 /** Acknowledges an urgent message on behalf of its author, as a monitor does for its own alert. */
@@ -326,7 +338,7 @@ export function acknowledgeFor(application: Application, message: MessageId, aut
 }
 
 /** Ends the escalation of an alert's message, because the alert is resolved. */
-export function endCalls(application: Application, message: MessageId): void {
+export function endEscalation(application: Application, message: MessageId): void {
   const row = application.state.table(UrgentMessages).get(messageKey(message));
   if (!row || row.state === 'acknowledged') return;
   save(application, { ...row, state: 'acknowledged' });
@@ -403,7 +415,7 @@ const list = query('urgent-messages', {
  * Tells a sender how many people their urgent message has paged. Webhooks need this query, because they cannot read the
  * `urgency` event in their room.
  */
-const calledCount = query('called', {
+const pagedCount = query('called', {
   summary: 'how many people your own urgent message at this position has paged; 0 once it is no longer kept',
   args: { position: count },
   row: { people: count },
@@ -427,7 +439,7 @@ const urgency = event('urgency', {
 export const urgent = feature({
   commands: [acknowledge, allowUrgent],
   events: [urgency],
-  queries: [list, ownSetting, calledCount],
+  queries: [list, ownSetting, pagedCount],
   tables: [UrgentMessages, UrgentAllowances, UrgentOptOuts],
   access: { guests: ['acknowledge', 'allow-urgent', 'urgent-messages', 'urgent-setting'], webhooks: ['called'] },
   timedWork: {

@@ -14,7 +14,7 @@ import {
   type ValuesOf,
 } from '../../../lib/schema';
 import type { Request } from '../../rules/application';
-import { accountsOf, payerOf, totalOf } from '../../rules/budgets';
+import { accountsOf, budgetOwnerOf, totalOf } from '../../rules/budgets';
 import type { Result } from '../../rules/feature';
 import { ConsumerName } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -74,7 +74,7 @@ export function applyOnce<Inner>(
   const until = application.monotonicTime + keepMs;
   const replaced = used ?? usedKeys.first('person', evicted ?? '');
   if (replaced) usedKeys.delete(keyOf(replaced));
-  usedKeys.put({ person: person.key, owner: payerOf(state, person.key), key, request, position, until });
+  usedKeys.put({ person: person.key, owner: budgetOwnerOf(state, person.key), key, request, position, until });
 }
 
 /** If a person and their bots have reached their shared limit of idempotency keys, returns the account with the most keys. */

@@ -21,7 +21,7 @@ import {
   withDefault,
 } from '../../../lib/schema';
 import type { Application, Request } from '../../rules/application';
-import { payerOf } from '../../rules/budgets';
+import { budgetOwnerOf } from '../../rules/budgets';
 import { command, event, feature, listed, query, type Result } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
 import { mayStartMessages, notInRoom, refuseInRoom, requireModerator, roomOf } from '../../rules/preconditions';
@@ -62,7 +62,7 @@ export const ClaimId = textLike(/^[\w-]{0,64}$/, 'up to 64 letters, digits, _ an
 /** A claim on a lock: its person either holds the lock or waits for it. */
 export const Claim = record({
   person: PersonKey,
-  /** The account whose quota the claim counts against (`payerOf`). */
+  /** The account whose quota the claim counts against (`budgetOwnerOf`). */
   owner: PersonKey,
   id: ClaimId,
   /** The key of the room in which the lock was requested; '' after that room was deleted or removed. */
@@ -143,7 +143,7 @@ const lock = command(
       refuseInRoom(state, room, actor);
     if (refusal) return refusal;
     const { time: since, round } = application;
-    const whose = { person: person.key, owner: payerOf(state, person.key), id };
+    const whose = { person: person.key, owner: budgetOwnerOf(state, person.key), id };
     const claim = { ...whose, room: room.key, why, since, fence: 0, leaseMs, round, isRevoked: false };
     const next = { name, claims: [...claims, claim] };
     if (holder)
@@ -333,7 +333,7 @@ function refuseClaim({ state, person, actor }: Request, { name, claims }: Lock):
   if (role === 'anonymous') return refuse('anonymous-lock');
   if (!LOCK_NAME.test(name)) return refuse('bad-lock-name', name);
   if (claims.length >= MAX_QUEUE) return refuse('lock-queue-full', name, MAX_QUEUE - 1);
-  const owner = payerOf(state, key);
+  const owner = budgetOwnerOf(state, key);
   const countIn = (queue: readonly Claim[]) => queue.filter((one) => one.owner === owner).length;
   const budget = [owner === key ? 'with-bots' : 'owner', state.nickOf(owner)] as const;
   if (countIn(claims) >= SHARE_OF_QUEUE) return refuse('too-many-places', name, SHARE_OF_QUEUE, ...budget);

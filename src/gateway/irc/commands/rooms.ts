@@ -186,7 +186,7 @@ async function list(connection: Connection, { params: [wanted = ''], reply }: Ca
   const filters = targetsIn(reply, wanted, MAX_ROOMS).map(maskOf);
   // In the worst case, each character of each filter is compared with each character of each name.
   const steps = filters.join('').length * found.reduce((units, { name }) => units + name.length, 0);
-  await connection.gateway.budgets.wait(connection.session.state.payer, steps);
+  await connection.gateway.budgets.wait(connection.session.state.budgetOwner, steps);
   for (const { name, topic: text, members: count } of found) {
     const folded = fold(`#${name}`);
     const fits = filters.length === 0 || filters.some((filter) => isListed(filter, folded, count));

@@ -17,7 +17,7 @@ import {
   type StoredFile,
 } from '../../../chat/features/files/uploads';
 import { Pins } from '../../../chat/features/messages/pins';
-import { MailService } from '../../../chat/features/notifications/mailboxes';
+import { MailService } from '../../../chat/features/notifications/mail-state';
 import { resolveMentions } from '../../../chat/features/notifications/named-mentions';
 import { setMarker } from '../../../chat/features/notifications/read-markers';
 import { mayBeManager, mayBeMember } from '../../../chat/features/notifications/user-groups';
@@ -27,11 +27,11 @@ import { ChatMachine } from '../../../chat/machine';
 import { groupMentionsIn } from '../../../chat/notify';
 import { type Application, roomOfKey } from '../../../chat/rules/application';
 import { OwnBudgets } from '../../../chat/rules/budgets';
+import { UrgentOptOuts } from '../../../chat/rules/escalations';
 import { addHostAdmin } from '../../../chat/rules/host-admin';
 import { confirmedAt } from '../../../chat/rules/identity-policy';
 import { EmailAddresses, holderOfId, Identities, UNCHECKED } from '../../../chat/rules/identity-state';
 import { refuseNick } from '../../../chat/rules/nicks';
-import { UrgentOptOuts } from '../../../chat/rules/urgent-calls';
 import { Nicks } from '../../../chat/state/nick-index';
 import { type EditablePerson, isBot, MAX_FORMER_NICKS, newPerson, type Person } from '../../../chat/state/people';
 import { Permissions } from '../../../chat/state/permissions';

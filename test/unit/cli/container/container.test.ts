@@ -13,7 +13,7 @@ import { closeToOwnGroup, requireOwnerOnly } from '../../../../src/config/keys/t
 import { checkConfig, loadConfig } from '../../../../src/config/load';
 import { openStorage } from '../../../../src/store/journal/server-storage';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
-import { Points } from '../../../../src/tools/backup/points';
+import { RestorePoints } from '../../../../src/tools/backup/restore-points';
 import { ELSEWHERE } from '../../../../src/tools/monitor/diagnosis';
 
 jest.mock('../../../../src/cli/common/context', () => ({
@@ -137,7 +137,7 @@ test('a container does not bootstrap a new cluster on an empty volume if SYNOD_B
   const backup = fs.mkdtempSync(path.join(root, 'backup-'));
   await prepareVolume(volume, CHAT, backup);
   expect(loadConfig(at('cluster.json')).backup?.to).toBe(backup);
-  const points = await Points.open(new FolderDestination(backup));
+  const points = await RestorePoints.open(new FolderDestination(backup));
   await points.add(1, { format: 1, logId: '', generation: 0, round: 1, index: 'indexes/0', rounds: [] });
   await prepareVolume(volume, CHAT, backup);
   remove(...fs.readdirSync(volume));

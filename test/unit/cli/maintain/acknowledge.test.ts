@@ -1,9 +1,9 @@
 /** What `synod acknowledge` acknowledges, prints and exits with. */
 
 import type { Command } from '../../../../src/chat/api/commands';
-import { openIncidents } from '../../../../src/chat/features/alerts/incidents';
+import { openDiskEvents } from '../../../../src/chat/features/alerts/disk-events';
 import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
-import type { Incident } from '../../../../src/chat/values/incidents';
+import type { DiskEvent } from '../../../../src/chat/values/disk-events';
 import { asAdmin } from '../../../../src/cli/chat/admin-session';
 import { targetOf } from '../../../../src/cli/chat/target';
 import { print } from '../../../../src/cli/common/context';
@@ -23,13 +23,18 @@ jest.mock('../../../../src/cli/common/context', () => ({
   transportOf: () => ({ close: () => {} }),
 }));
 
-const loss = (text: string): Incident => ({ id: text, kind: 'loss', text });
+const loss = (text: string): DiskEvent => ({ id: text, kind: 'loss', text });
 
 /** Creates a chat whose log records the data loss `one`, and mocks the environment of the command on a server's host. */
-function setUp({ version = VERSION_0_6, user = ALICE, afterQuery = [] as Incident[], shown = [] as Incident[] } = {}) {
+function setUp({
+  version = VERSION_0_6,
+  user = ALICE,
+  afterQuery = [] as DiskEvent[],
+  shown = [] as DiskEvent[],
+} = {}) {
   const world = World.withTwo({}, version).governedBy(ALICE);
-  const log = (incident: Incident) => world.apply({ type: 'incident', ...incident });
-  const open = () => openIncidents(world.state, world.timeMs);
+  const log = (diskEvent: DiskEvent) => world.apply({ type: 'incident', ...diskEvent });
+  const open = () => openDiskEvents(world.state, world.timeMs);
   log(loss('one'));
   const sendQuery = async () => {
     const rows = user === ALICE && runQuery(world.state, keyFor(user), 'health', {});

@@ -14,8 +14,8 @@ import {
 import os from 'node:os';
 import path from 'node:path';
 import { ChatMachine } from '../../../../src/chat/machine';
+import { diskEventsIn, isAboutLastCopy } from '../../../../src/chat/values/disk-events';
 import { type ChatEvent, eventsOf } from '../../../../src/chat/values/events';
-import { incidentsIn, isAboutLastCopy } from '../../../../src/chat/values/incidents';
 import { mendFromBackup, type RepairFlags } from '../../../../src/cli/maintain/repair';
 import { verify } from '../../../../src/cli/maintain/verify';
 import { loadConfig } from '../../../../src/config/load';
@@ -252,8 +252,8 @@ function flipText(text: string) {
   };
 }
 
-async function notedIncidents() {
-  return incidentsIn(await readNote(new FolderDisk(folder), 'incidents'));
+async function notedDiskEvents() {
+  return diskEventsIn(await readNote(new FolderDisk(folder), 'incidents'));
 }
 
 test('repair of one damaged journal write on a single server loses only that write', async () => {
@@ -265,11 +265,11 @@ test('repair of one damaged journal write on a single server loses only that wri
     /^WARNING: people, devices and tokens that were removed between 2023-11-14 .* have access again/,
   );
   expect((await messagesOf()).map(({ text }) => text)).toEqual(TEXTS.toSpliced(519, 1));
-  const incidents = await notedIncidents();
-  expect(incidents).toMatchObject([
+  const diskEvents = await notedDiskEvents();
+  expect(diskEvents).toMatchObject([
     { kind: 'loss', text: expect.stringContaining(`${warning}. ${lines[0]}. The last copy`) },
   ]);
-  expect(incidents.every(isAboutLastCopy)).toBe(true);
+  expect(diskEvents.every(isAboutLastCopy)).toBe(true);
 });
 
 test('repair saves messages that it cannot apply in the folder `damaged`, where only the file owner can read them', async () => {

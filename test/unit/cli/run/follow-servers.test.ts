@@ -8,7 +8,7 @@ import { makeKeyFor } from '../../../../src/config/keys/generate';
 import { Keyring } from '../../../../src/config/keys/keyring';
 import { readPublicKeys } from '../../../../src/config/keys/public-keys';
 import { loadConfig } from '../../../../src/config/load';
-import { Alarm } from '../../../../src/lib/machine';
+import { Timer } from '../../../../src/lib/machine';
 import { newKeyPair } from '../../../../src/protocol/transport/security';
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-follow-'));
@@ -33,7 +33,7 @@ async function following() {
   const log = { debug: jest.fn(), info: jest.fn(), warn: jest.fn(), error: jest.fn() };
   const seen: string[] = [];
   const watch = jest.spyOn(fs, 'watchFile').mockImplementation();
-  const later = jest.spyOn(Alarm.prototype, 'within').mockImplementation();
+  const later = jest.spyOn(Timer.prototype, 'within').mockImplementation();
   followServers(config, keyring, log, (next) => seen.push(idsOf(next)));
   const check = watch.mock.lastCall?.at(-1) as () => Promise<void>;
   later.mockClear();

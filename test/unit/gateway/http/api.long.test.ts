@@ -1149,9 +1149,9 @@ describe('with a group that a bot manages,', () => {
 
   test("the response to a webhook's urgent message has a header with the number of people who were paged", () =>
     withGroup(async ({ webhook }, group) => {
-      const calledBy = async (text: string, urgent = true) =>
+      const pagedBy = async (text: string, urgent = true) =>
         (await webhook(JSON.stringify({ text, urgent }))).headers.get('synod-called');
-      expect([await calledBy(`@${group} down`), await calledBy('down'), await calledBy('up', false)]).toEqual([
+      expect([await pagedBy(`@${group} down`), await pagedBy('down'), await pagedBy('up', false)]).toEqual([
         '1',
         '0',
         null,

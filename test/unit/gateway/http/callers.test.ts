@@ -13,11 +13,11 @@ function gatewayOf() {
   const machine = { clock: { monotonicMs: () => 0 }, timers: { after: () => () => {} } };
   const callers = new Callers({ machine } as unknown as ClusterConnection);
   let tokens = 0;
-  const tokenOf = (payer: number) => {
+  const tokenOf = (budgetOwner: number) => {
     let welcome = () => {};
     jest.spyOn(Caller.prototype, 'openSession').mockImplementation(({ onEvent }) => {
       welcome = () => onEvent?.({ type: 'welcome' } as ClientEvent);
-      return { state: { payer }, opened: new Promise(() => {}), ended: new Promise(() => {}) } as never;
+      return { state: { payer: budgetOwner }, opened: new Promise(() => {}), ended: new Promise(() => {}) } as never;
     });
     tokens += 1;
     const secret = String(tokens)
@@ -33,14 +33,14 @@ function gatewayOf() {
     };
     return { caller, hold, welcome };
   };
-  const validTokenOf = (payer: number) => {
-    const token = tokenOf(payer);
+  const validTokenOf = (budgetOwner: number) => {
+    const token = tokenOf(budgetOwner);
     token.welcome();
     return token;
   };
   /** Uses up one member's whole memory budget with requests from 20 tokens. @returns the number of bytes held */
-  const fill = (payer: number) =>
-    Array.from({ length: 20 }, () => validTokenOf(payer)).reduce((sum, { caller, hold }) => {
+  const fill = (budgetOwner: number) =>
+    Array.from({ length: 20 }, () => validTokenOf(budgetOwner)).reduce((sum, { caller, hold }) => {
       while (hold(REQUEST_BYTES));
       return sum + caller.bytes;
     }, 0);
@@ -56,7 +56,7 @@ test.each([
   'after %d members have used up their memory budgets for requests, another member can still send %d MiB',
   (members, mebibytes) => {
     const { validTokenOf, fill } = gatewayOf();
-    for (let payer = 1; payer <= members; payer += 1) fill(payer);
+    for (let budgetOwner = 1; budgetOwner <= members; budgetOwner += 1) fill(budgetOwner);
     expect(validTokenOf(1).hold(REQUEST_BYTES)).toBeUndefined();
     expect(validTokenOf(100).hold(mebibytes * MIB)).toBeDefined();
   },

@@ -62,8 +62,8 @@ test('a page is shown as one notice to its recipient only, and its acknowledgeme
     const message = `[urgent] @${group} down`;
     const quoted = `[re op: @${group} down]`;
     const winner = `acknowledged by bob${runs}`;
-    const call = `bob${runs}: ${quoted} this is urgent; answer with /quote ACKNOWLEDGE ${room} 1`;
-    expect([shown(bob), shown(eve)]).toEqual([[message, call], [message]]);
+    const escalation = `bob${runs}: ${quoted} this is urgent; answer with /quote ACKNOWLEDGE ${room} 1`;
+    expect([shown(bob), shown(eve)]).toEqual([[message, escalation], [message]]);
     await bob.does(`ACKNOWLEDGE ${room} 1`);
     await eve.gets(winner);
     await eve.does(`ACKNOWLEDGE ${room} 1`, `ACKNOWLEDGE ${room} 2`, `ACKNOWLEDGE ${room} x`);

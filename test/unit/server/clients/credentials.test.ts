@@ -8,7 +8,7 @@ import { queryOf } from '../../../../src/chat/api/queries';
 import { MAX_NOTIFICATIONS, MAX_NOTIFICATIONS_OF_ROOM } from '../../../../src/chat/features/notifications/push';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
 import { eventsOf } from '../../../../src/chat/values/events';
-import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../../../src/chat/values/limits';
+import { MAX_CONTACT_METHODS_OF_ONE } from '../../../../src/chat/values/limits';
 import { withCounts } from '../../../../src/chat/values/sidebar-row';
 import { encodeEntry } from '../../../../src/protocol/wire/batch';
 import type { ClientRequest } from '../../../../src/protocol/wire/client';
@@ -187,14 +187,14 @@ describe('the security notice about a new credential', () => {
   });
 
   test('is still pushed if a thief has added the maximum number of push subscriptions', () => {
-    const many = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => subscribing(`thief${at}`));
+    const many = Array.from({ length: MAX_CONTACT_METHODS_OF_ONE }, (_, at) => subscribing(`thief${at}`));
     const ann = new Ann().does(TABLET, subscribing('tablet')).does(PHONE, ...many);
     expect(ann.adds(PHONE, TOKEN, 'token').pushed()).toEqual(['tablet']);
   });
 
   test('is still pushed if a thief creates many tokens, and adds a push subscription with each', () => {
     const ann = new Ann().does(TABLET, subscribing('tablet'));
-    for (let token = 10; token < 10 + MAX_SUBSCRIPTIONS_OF_ONE; token++)
+    for (let token = 10; token < 10 + MAX_CONTACT_METHODS_OF_ONE; token++)
       ann.adds(PHONE, token, 'token').does(token, subscribing(`thief${token}`));
     expect(ann.pushed()).toContain('tablet');
   });

@@ -1,5 +1,5 @@
 /** Tests the disk faults that servers handle without an operator. They are listed in a table in docs/explanation/safety.md. */
-import { encodeIncident, lastCopyIncident } from '../../../../src/chat/values/incidents';
+import { encodeDiskEvent, lastCopyDiskEvent } from '../../../../src/chat/values/disk-events';
 import { PERMIT, readNote, writeNote } from '../../../../src/store/journal/folder';
 import { VirtualCluster } from '../virtual';
 
@@ -27,8 +27,8 @@ async function fileOf(cluster: VirtualCluster, id: number, folder: string, at = 
   return { name, bytes, spoil };
 }
 
-const incidentsOf = (cluster: VirtualCluster, id = 1) => cluster.core(id).figures().incidents;
-const kindsOf = (cluster: VirtualCluster) => [...new Set(incidentsOf(cluster).map(({ kind }) => kind))];
+const diskEventsOf = (cluster: VirtualCluster, id = 1) => cluster.core(id).figures().incidents;
+const kindsOf = (cluster: VirtualCluster) => [...new Set(diskEventsOf(cluster).map(({ kind }) => kind))];
 const votes = (cluster: VirtualCluster, id: number) => ['follower', 'leader'].includes(cluster.core(id).status().state);
 const untilAllVote = (cluster: VirtualCluster) =>
   cluster.until('all vote', () => cluster.ids.every((id) => votes(cluster, id)) && cluster.equal());
@@ -54,7 +54,7 @@ test('a single wiped server catches up from its peers without a bootstrap permit
   await whileStopped(cluster, (id) => id === 2 && cluster.wipe(id));
   await untilAllVote(cluster);
   await cluster.pass(5000);
-  expect(incidentsOf(cluster)).toMatchObject([
+  expect(diskEventsOf(cluster)).toMatchObject([
     { kind: 'repair', text: expect.stringContaining('server 2 has lost its data') },
   ]);
 });
@@ -77,11 +77,11 @@ test.each([1, 3])(
     await cluster.until('a loss', () => kindsOf(cluster).includes('loss'));
     await cluster.pass(30_000);
     const text = expect.stringMatching(/cannot be read: [1-9]\d+ messages, posted .*2023-11-14/);
-    expect(incidentsOf(cluster)).toMatchObject([{ kind: 'loss', text }]);
+    expect(diskEventsOf(cluster)).toMatchObject([{ kind: 'loss', text }]);
     await cluster.do(1, 1, MESSAGES + 2, { type: 'acknowledge-incidents' });
     await whileStopped(cluster, () => {});
     await cluster.pass(30_000);
-    expect(incidentsOf(cluster)).toEqual([]);
+    expect(diskEventsOf(cluster)).toEqual([]);
   },
 );
 
@@ -92,7 +92,7 @@ test('further damage in a file whose loss was acknowledged is reported too', asy
     await cluster.until('a loss', () => kindsOf(cluster).includes('loss'));
     await cluster.pass(3000);
     await cluster.do(1, 1, MESSAGES + 2 + at, { type: 'acknowledge-incidents' });
-    expect(incidentsOf(cluster)).toEqual([]);
+    expect(diskEventsOf(cluster)).toEqual([]);
   }
 });
 
@@ -169,7 +169,7 @@ test('a server whose disk was rolled back to an older state catches up, and the 
   await cluster.startServer(2);
   await untilAllVote(cluster);
   await cluster.pass(5000);
-  expect(incidentsOf(cluster)).toMatchObject([{ kind: 'revert', text: expect.stringContaining('server 2') }]);
+  expect(diskEventsOf(cluster)).toMatchObject([{ kind: 'revert', text: expect.stringContaining('server 2') }]);
 });
 
 test.each([1, 3])(
@@ -180,10 +180,10 @@ test.each([1, 3])(
     await untilAllVote(cluster);
     const position = cluster.core(1).status().position + 40;
     await cluster.enter(1, 9, { position });
-    expect(incidentsOf(cluster)).toEqual([]);
+    expect(diskEventsOf(cluster)).toEqual([]);
     for (let time = 0; time < 2; time += 1) await cluster.enter(1, 1, { position: position + time });
     const text = expect.stringMatching(/rolled back.*nick1 has seen 40 later.* between 2023.* Removals .* undone/);
-    expect(incidentsOf(cluster)).toMatchObject([{ kind: 'revert', text }]);
+    expect(diskEventsOf(cluster)).toMatchObject([{ kind: 'revert', text }]);
   },
 );
 
@@ -209,7 +209,7 @@ test('data that was set aside as a possible last copy survives erasures and rest
   };
   await restart(async () => {
     await disk.open('damaged/last-copy', true);
-    await writeNote(disk, 'incidents', encodeIncident(lastCopyIncident('1', 'revert', 'a fork', 'damaged')));
+    await writeNote(disk, 'incidents', encodeDiskEvent(lastCopyDiskEvent('1', 'revert', 'a fork', 'damaged')));
   });
   await cluster.enter(1, 1);
   await cluster.do(1, 1, 12, { type: 'delete', room: 'lobby', index: 1 });

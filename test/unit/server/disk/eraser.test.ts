@@ -1,8 +1,8 @@
 /** Tests the marker file that records a finished erasure. A starting server uses it to decide whether it must erase again. */
 
 import type { Checkpoints } from '../../../../src/server/disk/checkpoints';
+import type { DiskEventReports } from '../../../../src/server/disk/disk-event-reports';
 import { Eraser } from '../../../../src/server/disk/eraser';
-import type { IncidentReports } from '../../../../src/server/disk/incident-reports';
 import type { Indexer } from '../../../../src/server/search/indexer';
 import type { ServerContext, ServerEffect } from '../../../../src/server/state/context';
 import { FileWork } from '../../../../src/server/state/file-work';
@@ -26,7 +26,7 @@ test.each([
   const checkpoints = { hasUnerased, cleanUp: () => {} } as unknown as Checkpoints;
   const snapshot = { chat: { lastErasure: { round: 7, position: 3, monotonicTime: 1000 } }, owed: [] };
   const stored = { snapshot, erased } as unknown as StoredServer;
-  const eraser = new Eraser(context, checkpoints, {} as Indexer, {} as IncidentReports, stored);
+  const eraser = new Eraser(context, checkpoints, {} as Indexer, {} as DiskEventReports, stored);
 
   for (let nowMs = 0; nowMs < 3; nowMs += 1) {
     eraser.tick(nowMs);

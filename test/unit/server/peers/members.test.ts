@@ -88,9 +88,9 @@ test("the data folder's format is raised with the round that switches the versio
 test('a new log starts at the newest protocol version that all connected servers support', () => {
   const { members } = leader(0);
   members.onPeerVersion(2, NEXT_VERSION);
-  expect(members.foundingVersion).toBe(NEXT_VERSION);
+  expect(members.bootstrapVersion).toBe(NEXT_VERSION);
   members.onPeerVersion(3, OLDEST_VERSION);
-  expect(members.foundingVersion).toBe(OLDEST_VERSION);
+  expect(members.bootstrapVersion).toBe(OLDEST_VERSION);
 });
 
 test('a command of a newer protocol version is not proposed while the log is at an older one', () => {

@@ -41,7 +41,7 @@ test('a restart does not change which segments are written, and all retained eve
     fc.property(plan, ({ happenings: all, every, kept, restart }) => {
       const events = eventsFrom(all);
       const store = new Store();
-      let one = new History([], 0);
+      const one = new History([], 0);
       let other = new History([], 0);
       let floors: Floors = new Map();
       for (let after = 0, boundary = 0; after < events.length; after += every, boundary += 1) {

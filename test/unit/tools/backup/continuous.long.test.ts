@@ -12,11 +12,11 @@ import type { Requester } from '../../../../src/protocol/transport/transport';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
 import { FORMAT, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
-import { addPoint, type PointOptions } from '../../../../src/tools/backup/continuous';
+import { addRestorePoint, type RestorePointOptions } from '../../../../src/tools/backup/continuous';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { withBackup } from '../../../../src/tools/backup/folder';
-import { type Manifest, type Point, Points } from '../../../../src/tools/backup/points';
 import type { ReadOptions } from '../../../../src/tools/backup/reading';
+import { type Manifest, type RestorePoint, RestorePoints } from '../../../../src/tools/backup/restore-points';
 import { say, World } from '../../chat/world';
 import { createTestTransport } from '../../protocol/transport/limits';
 import { LocalCluster } from '../../server/local-cluster';
@@ -48,7 +48,7 @@ async function post(count: number, bytes = 3000): Promise<void> {
   await cluster.until('all is acknowledged', () => client.state.unconfirmed === 0);
 }
 
-interface Run extends Partial<PointOptions> {
+interface Run extends Partial<RestorePointOptions> {
   /** Changes a server's answers. */
   readonly change?: (answer: PeerEnvelope, server: number) => PeerEnvelope;
   /** Simulates a crash: the backup run is aborted once it has written this many objects. */
@@ -79,9 +79,12 @@ async function backUp(folder: string, { change = (answer) => answer, writes = In
     timers: { ...systemTimers, after: (ms: number, act: () => void) => systemTimers.after(ms / 50, act) },
   };
   const defaults = { owner: 'ours', setup: undefined, checkedShare: 0, progress: () => {}, withoutMajority: false };
-  const points = await Points.open(destination);
+  const points = await RestorePoints.open(destination);
   try {
-    return { ...(await addPoint(points, { cluster: 'test', servers, machine, ...defaults, ...options })), written };
+    return {
+      ...(await addRestorePoint(points, { cluster: 'test', servers, machine, ...defaults, ...options })),
+      written,
+    };
   } finally {
     for (const requester of requesters) requester.close();
   }
@@ -94,13 +97,13 @@ async function settled(folder: string): Promise<void> {
 
 const textsIn = async (folder: string, options?: Partial<ReadOptions>) =>
   (await messagesIn(folder, options)).map(({ text }) => text);
-const pointsIn = (folder: string) => Points.open(new FolderDestination(folder));
+const restorePointsIn = (folder: string) => RestorePoints.open(new FolderDestination(folder));
 const firstSegmentIn = (folder: string) => `history/${readdirSync(path.join(folder, 'history')).sort()[0]}`;
 
 /** Adds a modified copy of the newest restore point, as a backup of a different log would have written it. */
 async function addLike(folder: string, change: (newest: Manifest) => Partial<Manifest>): Promise<void> {
-  const points = await pointsIn(folder);
-  const newest = (await points.manifestOf(points.all.at(-1) as Point)) as Manifest;
+  const points = await restorePointsIn(folder);
+  const newest = (await points.manifestOf(points.all.at(-1) as RestorePoint)) as Manifest;
   await points.add(Date.now(), { ...newest, ...change(newest) });
 }
 
@@ -126,7 +129,7 @@ test.each([
       message: message.type === 'MembersReply' ? { ...message, report: { ...message.report, version } } : message,
     });
     const { point } = await backUp(folder, { change });
-    expect(await (await pointsIn(folder)).manifestOf(point as Point)).toMatchObject({ format });
+    expect(await (await restorePointsIn(folder)).manifestOf(point as RestorePoint)).toMatchObject({ format });
   },
 );
 
@@ -134,7 +137,7 @@ test('a backup run writes only new data, nothing for an idle chat, and every res
   const folder = newFolder();
   await settled(folder);
   const earlier = [...posted];
-  const atMs = (await pointsIn(folder)).all.at(-1)?.timeMs;
+  const atMs = (await restorePointsIn(folder)).all.at(-1)?.timeMs;
   expect((await backUp(folder)).written).toEqual([]);
   const first = firstSegmentIn(folder);
   await post(1);
@@ -170,7 +173,7 @@ test('a backup run fetches the log only from the last piece of the newest restor
 test("a backup run reuses no log piece of a restore point whose last rounds differ from the cluster's log", async () => {
   const folder = newFolder();
   await settled(folder);
-  await (await pointsIn(folder)).write('rounds/other', Buffer.of(1));
+  await (await restorePointsIn(folder)).write('rounds/other', Buffer.of(1));
   await addLike(folder, ({ rounds }) => ({ rounds: rounds.map(() => 'rounds/other') }));
   await backUp(folder);
   expect(await textsIn(folder)).toEqual(posted);
@@ -200,7 +203,7 @@ test('a copy of a backup is readable even if a backup run happened while its fol
 test('two concurrent backup runs leave readable restore points', async () => {
   const folder = newFolder();
   await Promise.all([backUp(folder, { local: [1] }), post(30), backUp(folder, { local: [2] })]);
-  for (const { timeMs: atMs } of (await pointsIn(folder)).all) {
+  for (const { timeMs: atMs } of (await restorePointsIn(folder)).all) {
     const texts = await textsIn(folder, { atMs });
     expect(texts).toEqual(posted.slice(0, texts.length));
   }
@@ -211,10 +214,10 @@ test('pruning deletes the objects that only expired restore points need, and spa
   await backUp(folder);
   await post(30);
   await settled(folder);
-  await (await pointsIn(folder)).write('rounds/young', Buffer.of(1));
-  await (await pointsIn(folder)).prune(Date.now(), 1);
+  await (await restorePointsIn(folder)).write('rounds/young', Buffer.of(1));
+  await (await restorePointsIn(folder)).prune(Date.now(), 1);
   expect(readdirSync(path.join(folder, 'rounds'))).toContain('young');
-  await (await pointsIn(folder)).prune(Date.now() + 3 * DAY_MS, 1);
+  await (await restorePointsIn(folder)).prune(Date.now() + 3 * DAY_MS, 1);
   expect(readdirSync(path.join(folder, 'rounds'))).not.toContain('young');
   for (const kind of ['points', 'indexes', 'snapshots']) expect(readdirSync(path.join(folder, kind))).toHaveLength(1);
   expect(await textsIn(folder)).toEqual(posted);
@@ -225,7 +228,7 @@ test('pruning deletes no object while the index of any restore point is unreadab
   await backUp(folder);
   const segments = readdirSync(path.join(folder, 'history'));
   damage(folder, `indexes/${readdirSync(path.join(folder, 'indexes'))[0]}`);
-  await (await pointsIn(folder)).prune(Date.now() + 3 * DAY_MS, 1);
+  await (await restorePointsIn(folder)).prune(Date.now() + 3 * DAY_MS, 1);
   expect(readdirSync(path.join(folder, 'history'))).toEqual(segments);
 });
 
@@ -254,8 +257,8 @@ test('a damaged log piece that the new restore point does not need is not report
   await settled(folder);
   await post(1, 1);
   await backUp(folder);
-  const points = await pointsIn(folder);
-  const { rounds } = (await points.manifestOf(points.all.at(-1) as Point)) as Manifest;
+  const points = await restorePointsIn(folder);
+  const { rounds } = (await points.manifestOf(points.all.at(-1) as RestorePoint)) as Manifest;
   const last = rounds.at(-1) as string;
   damage(folder, last);
   // The last piece is the shortest, so the next run merges it with the new rounds.
@@ -341,12 +344,12 @@ test('a restored chat keeps writing to the backup that it came from, but pauses 
 test('if the original chat writes to a backup after it was restored, reading the backup requires choosing one of the two chats', async () => {
   const folder = newFolder();
   await backUp(folder);
-  const restored = (await backUp(folder, { change: asRestored })).point as Point;
+  const restored = (await backUp(folder, { change: asRestored })).point as RestorePoint;
   const earlier = [...posted];
   expect(await textsIn(folder)).toEqual(earlier);
   await post(1);
   const { point: stale, tail } = await backUp(folder);
-  const [one, other] = [restored, stale as Point].map(({ timeMs }) => new Date(timeMs).toISOString());
+  const [one, other] = [restored, stale as RestorePoint].map(({ timeMs }) => new Date(timeMs).toISOString());
   for (const atMs of [undefined, Date.now() + DAY_MS])
     await expect(textsIn(folder, { atMs })).rejects.toThrow(`--at ${one} for the restored one, or --at ${other}`);
   expect(await textsIn(folder, { atMs: restored.timeMs })).toEqual(earlier);
@@ -357,7 +360,7 @@ test('if the original chat writes to a backup after it was restored, reading the
 test('the error that asks to choose between the original and the restored chat suggests a readable restore point', async () => {
   const folder = newFolder();
   await backUp(folder);
-  const restored = (await backUp(folder, { change: asRestored })).point as Point;
+  const restored = (await backUp(folder, { change: asRestored })).point as RestorePoint;
   await addLike(folder, ({ index }) => ({ index: index.replace(/.$/, (last) => (last === '0' ? '1' : '0')) }));
   await post(1);
   await backUp(folder);
@@ -368,7 +371,7 @@ test('a second restore from a backup gets a later generation than the first, eve
   const folder = newFolder();
   for (const change of [undefined, asRestored, undefined]) await backUp(folder, change && { change });
   await backUp(folder, { change: (answer) => withOrigin(answer, '1'.repeat(16)) });
-  const all = await (await pointsIn(folder)).withManifests();
+  const all = await (await restorePointsIn(folder)).withManifests();
   expect(all.map(({ manifest }) => manifest.generation)).toEqual([0, 1, 0, 2]);
 });
 

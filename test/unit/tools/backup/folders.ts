@@ -6,7 +6,7 @@ import path from 'node:path';
 import { History } from '../../../../src/store/history/history';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { withBackup } from '../../../../src/tools/backup/folder';
-import { type ReadOptions, withPoint } from '../../../../src/tools/backup/reading';
+import { type ReadOptions, withRestorePoint } from '../../../../src/tools/backup/reading';
 import { exportBackup } from '../../../../src/tools/export/export';
 import type { WrittenRecord } from '../../../../src/tools/export/records';
 import type { World } from '../../chat/world';
@@ -47,7 +47,7 @@ export function* mixturesOf(before: string, after: string): Iterable<string> {
 }
 
 export function exported(folder: string, options?: Partial<ReadOptions>): Promise<readonly WrittenRecord[]> {
-  return withPoint(
+  return withRestorePoint(
     new FolderDestination(folder),
     { progress: () => {}, warn: () => {}, ...options },
     async (backup) => {

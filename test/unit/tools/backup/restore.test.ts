@@ -15,8 +15,8 @@ import { FORMAT, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
 import { createStorage, openStorage } from '../../../../src/store/journal/server-storage';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { LABEL, withBackup } from '../../../../src/tools/backup/folder';
-import { Points } from '../../../../src/tools/backup/points';
 import { restoreBackup } from '../../../../src/tools/backup/restore';
+import { RestorePoints } from '../../../../src/tools/backup/restore-points';
 import { addPasskey } from '../../../support/passkey';
 import { keyFor } from '../../../support/people';
 import { RULES } from '../../chat/vouching';
@@ -97,7 +97,7 @@ test('a backup has the previous format until the log has enabled this version, s
   const world = new World({}, OLDEST_VERSION);
   const formatsOfBackup = async () => {
     const folder = await backupOf(world);
-    const [point] = await (await Points.open(new FolderDestination(folder))).withManifests();
+    const [point] = await (await RestorePoints.open(new FolderDestination(folder))).withManifests();
     return [JSON.parse(readFileSync(path.join(folder, LABEL), 'utf8')).format, point?.manifest.format];
   };
   expect(await formatsOfBackup()).toEqual([OLDEST_FORMAT, OLDEST_FORMAT]);

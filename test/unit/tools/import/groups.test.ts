@@ -1,9 +1,9 @@
 /** Tests groups, urgent messages and the mail setting in backups, exports and imports. */
 
 import { readFileSync } from 'node:fs';
-import { MailService } from '../../../../src/chat/features/notifications/mailboxes';
+import { MailService } from '../../../../src/chat/features/notifications/mail-state';
 import type { ChatMachine } from '../../../../src/chat/machine';
-import { allowsUrgent, UrgentMessages } from '../../../../src/chat/rules/urgent-calls';
+import { allowsUrgent, UrgentMessages } from '../../../../src/chat/rules/escalations';
 import { asPerson } from '../../../../src/chat/values/actor';
 import { HOUR_MS } from '../../../../src/chat/values/limits';
 import { resolveTexts } from '../../../../src/server/clients/resolve';
@@ -36,7 +36,7 @@ const storedIn = (folder: string, room: string) =>
   });
 
 /** Creates a chat with three urgent messages to Bob's group: one is acknowledged, one is unanswered, and one is still paging. */
-function worldWithCalls(): World {
+function worldWithEscalations(): World {
   const world = World.withTwo({ sessionTtlMs: 2 * HOUR_MS }).governedBy(ALICE);
   world.does(
     ALICE,
@@ -67,7 +67,7 @@ function worldWithCalls(): World {
 const listed = (chat: ChatMachine) => runQuery(chat, keyFor(ALICE), 'groups');
 
 test("a backup keeps groups, a person's opt-out from urgent messages, and urgent messages that are still paging", async () => {
-  const world = worldWithCalls();
+  const world = worldWithEscalations();
   const { chat } = await load(await backupOf(world));
   expect(listed(chat)).toEqual(listed(world.state));
   expect(chat.table(UrgentMessages).find('state', 'waiting')).toHaveLength(1);
@@ -75,7 +75,9 @@ test("a backup keeps groups, a person's opt-out from urgent messages, and urgent
 });
 
 test('an export keeps groups, group mentions, opt-outs and the final states of urgent messages, and importing it pages nobody', async () => {
-  const { chat, folder, told } = await imported({ all: jsonl(...(await exported(await backupOf(worldWithCalls())))) });
+  const { chat, folder, told } = await imported({
+    all: jsonl(...(await exported(await backupOf(worldWithEscalations())))),
+  });
   expect(await groupsIn(folder)).toEqual([
     {
       type: 'group',

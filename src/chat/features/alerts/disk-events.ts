@@ -10,25 +10,25 @@ import { tellAdmins } from '../../rules/notices';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
-import { adviceOn, formatIncident, INCIDENT_FIELDS, type Incident } from '../../values/incidents';
+import { adviceOn, DISK_EVENT_FIELDS, type DiskEvent, formatDiskEvent } from '../../values/disk-events';
 import { shorten } from '../../values/text';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { alertAdmins } from './admin-alerts';
 
 /** How long a repair is shown as a warning, unless an admin acknowledges it sooner. */
 export const REPAIR_SHOWN_MS = 24 * 3_600_000;
-const MAX_INCIDENTS = 64;
+const MAX_DISK_EVENTS = 64;
 
-export const ReportIncident = typed('incident', INCIDENT_FIELDS);
+export const ReportDiskEvent = typed('incident', DISK_EVENT_FIELDS);
 
 /**
  * The reported disk events. `at` is the time of the report, on the log's monotonic clock. Members cannot add rows,
  * except for one unacknowledged revert.
  */
-export const Incidents = table('incidents', {
-  row: record({ ...INCIDENT_FIELDS, at: count, isAcknowledged: flag }),
+export const DiskEvents = table('incidents', {
+  row: record({ ...DISK_EVENT_FIELDS, at: count, isAcknowledged: flag }),
   key: ({ id }) => id,
-  bounds: (limits) => ({ rows: MAX_INCIDENTS, text: limits.textBytes }),
+  bounds: (limits) => ({ rows: MAX_DISK_EVENTS, text: limits.textBytes }),
   since: VERSION_0_5,
 });
 
@@ -36,16 +36,16 @@ export const Incidents = table('incidents', {
  * Records a disk event, and notifies every admin. It is skipped if the round's work budget is spent; its server
  * proposes it again until the table has it.
  */
-export function applyIncident(application: Application, { id, kind, text }: Incident): void {
+export function applyDiskEvent(application: Application, { id, kind, text }: DiskEvent): void {
   const { state, work, monotonicTime: at } = application;
-  const incidents = state.table(Incidents);
-  if (incidents.has(id) || work.isSpent) return;
-  const all = incidents.rows();
+  const diskEvents = state.table(DiskEvents);
+  if (diskEvents.has(id) || work.isSpent) return;
+  const all = diskEvents.rows();
   // If the table is full, drop a repair first. An acknowledged loss is kept longer, because its server would report it
   // again.
   const oldest = all.find((one) => one.kind === 'repair') ?? all.find((one) => one.isAcknowledged) ?? all[0];
-  if (oldest && all.length >= MAX_INCIDENTS) incidents.delete(oldest.id);
-  incidents.put({ id, kind, text: shorten(text, state.limits.textBytes), at, isAcknowledged: false });
+  if (oldest && all.length >= MAX_DISK_EVENTS) diskEvents.delete(oldest.id);
+  diskEvents.put({ id, kind, text: shorten(text, state.limits.textBytes), at, isAcknowledged: false });
   tellOf(application, { id, kind, text }, 'firing');
 }
 
@@ -53,7 +53,7 @@ export function applyIncident(application: Application, { id, kind, text }: Inci
  * Notifies the admins of a disk event. A loss or revert is an alert until it is acknowledged. A repair is already over,
  * so it is only a message.
  */
-function tellOf(application: Application, { id, kind, text }: Incident, state: 'firing' | 'resolved'): void {
+function tellOf(application: Application, { id, kind, text }: DiskEvent, state: 'firing' | 'resolved'): void {
   const card = {
     title: kind === 'loss' ? 'Data were lost' : 'A disk was reverted',
     text: `${text}. What to do: ${adviceOn(kind)}.`,
@@ -65,24 +65,24 @@ function tellOf(application: Application, { id, kind, text }: Incident, state: '
 }
 
 /** The unacknowledged disk events, without repairs that are too old to show. @param now the log's monotonic clock */
-export function openIncidents(state: ChatState, now: number): readonly Incident[] {
+export function openDiskEvents(state: ChatState, now: number): readonly DiskEvent[] {
   return state
-    .table(Incidents)
+    .table(DiskEvents)
     .rows()
     .filter(({ kind, at, isAcknowledged }) => !isAcknowledged && (kind !== 'repair' || now < at + REPAIR_SHOWN_MS))
     .map(({ id, kind, text }) => ({ id, kind, text }));
 }
 
-function acknowledgeIncidents(application: Application, isMeant: (incident: Incident) => boolean): void {
-  const incidents = application.state.table(Incidents);
-  for (const row of incidents.rows().filter((one) => !one.isAcknowledged && isMeant(one))) {
-    incidents.put({ ...row, isAcknowledged: true });
+function acknowledgeDiskEvents(application: Application, isMeant: (diskEvent: DiskEvent) => boolean): void {
+  const diskEvents = application.state.table(DiskEvents);
+  for (const row of diskEvents.rows().filter((one) => !one.isAcknowledged && isMeant(one))) {
+    diskEvents.put({ ...row, isAcknowledged: true });
     tellOf(application, row, 'resolved');
   }
 }
 
 const acknowledge = adminCommand('acknowledge-incidents', {}, ({ application }): AdminResult => {
-  acknowledgeIncidents(application, () => true);
+  acknowledgeDiskEvents(application, () => true);
   return 'acknowledged the incidents of the disks';
 }).publish('take the losses, reverts and repairs of disks off the health notices; for admins');
 
@@ -92,14 +92,14 @@ const acknowledge = adminCommand('acknowledge-incidents', {}, ({ application }):
  */
 const acknowledgeOne = {
   ...adminCommand('acknowledge-incident', { shown: text }, ({ application }, { shown }): AdminResult => {
-    acknowledgeIncidents(application, (incident) => formatIncident(incident) === shown);
+    acknowledgeDiskEvents(application, (diskEvent) => formatDiskEvent(diskEvent) === shown);
     return 'acknowledged an incident of the disks';
   }),
   since: VERSION_0_6,
 };
 
-export const incidents = feature({
+export const diskEvents = feature({
   commands: [acknowledge, acknowledgeOne],
-  tables: [Incidents],
+  tables: [DiskEvents],
   access: { accounts: ['acknowledge-incidents', 'acknowledge-incident'] },
 });

@@ -5,11 +5,17 @@
  */
 
 import type { Entry, Open } from '../../chat/api/commands';
-import { Incidents, openIncidents, REPAIR_SHOWN_MS } from '../../chat/features/alerts/incidents';
+import { DiskEvents, openDiskEvents, REPAIR_SHOWN_MS } from '../../chat/features/alerts/disk-events';
 import type { Applied } from '../../chat/state/applied';
 import { Digest } from '../../chat/values/digest';
+import {
+  type DiskEvent,
+  diskEventsIn,
+  encodeDiskEvent,
+  formatSpan,
+  isAboutLastCopy,
+} from '../../chat/values/disk-events';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
-import { encodeIncident, formatSpan, type Incident, incidentsIn, isAboutLastCopy } from '../../chat/values/incidents';
 import type { HardState } from '../../paxos/effects';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
@@ -30,13 +36,13 @@ const GAP_MS = 10_000;
  */
 const REVERT_OF_ALL = 'revert of all ';
 
-export class IncidentReports {
+export class DiskEventReports {
   /**
    * The disk events that are not in the log yet. An event about the last copy of some data stays here until an admin
    * acknowledges it. That protects the copy after a restart, when an erasure may resume before the event has been
    * replayed from the log.
    */
-  private pending: readonly Incident[];
+  private pending: readonly DiskEvent[];
   /** The current content of the file `incidents`, which preserves `pending` across a restart. */
   private note: string;
   private dueMs = 0;
@@ -62,7 +68,7 @@ export class IncidentReports {
     private readonly checkpoints: Checkpoints,
     { incidents, gap, log }: StoredServer,
   ) {
-    this.pending = incidentsIn(incidents);
+    this.pending = diskEventsIn(incidents);
     this.note = incidents ?? '';
     this.incarnation = log?.state.incarnation ?? 0;
     if (gap) this.gap = { text: gap, warnAtMs: context.nowMs() + GAP_MS };
@@ -76,9 +82,9 @@ export class IncidentReports {
   }
 
   /** The disk events that no admin has acknowledged, including those that are not in the log yet. */
-  get open(): readonly Incident[] {
+  get open(): readonly DiskEvent[] {
     const { chat, logClock } = this.context;
-    return [...openIncidents(chat, logClock.now.monotonicTime), ...this.unlogged()];
+    return [...openDiskEvents(chat, logClock.now.monotonicTime), ...this.unlogged()];
   }
 
   /**
@@ -139,7 +145,7 @@ export class IncidentReports {
     // acknowledged revert is followed by a new report only if the client's position conflicts with an epoch that began
     // since this process started.
     const isSinceStart = epoch.from > this.start.position;
-    const known = isSinceStart ? this.open : [...chat.table(Incidents).rows(), ...this.pending];
+    const known = isSinceStart ? this.open : [...chat.table(DiskEvents).rows(), ...this.pending];
     if (known.some(({ id }) => id.startsWith(REVERT_OF_ALL))) return;
     const seen = `a device of ${chat.nickOf(device.owner)} has seen ${position - epoch.from + 1} later messages and other events`;
     const span = isSinceStart ? formatSpan(this.start.time, this.start.wallMs) : 'after that copy was made';
@@ -154,14 +160,14 @@ export class IncidentReports {
     this.dueMs = nowMs + options.limits.server.retryMs;
     this.watchGap(nowMs);
     if (this.survey === 'due') this.surveyLoss();
-    const logged = chat.table(Incidents);
+    const logged = chat.table(DiskEvents);
     this.pending = this.pending.filter((one) =>
       isAboutLastCopy(one) ? !logged.get(one.id)?.isAcknowledged : !logged.has(one.id),
     );
-    const note = this.pending.map(encodeIncident).join('');
+    const note = this.pending.map(encodeDiskEvent).join('');
     if (note !== this.note) files.runOnce(call('writeNote', 'incidents', note || undefined), () => {});
     this.note = note;
-    const entries: Entry[] = this.unlogged().map((incident) => ({ type: 'incident', ...incident }));
+    const entries: Entry[] = this.unlogged().map((diskEvent) => ({ type: 'incident', ...diskEvent }));
     // The checkpoint is proposed only once. If the proposal is lost, the scrubber finds the damaged snapshot again.
     if (this.wantsCheckpoint) entries.push({ type: 'checkpoint' });
     this.wantsCheckpoint = false;
@@ -223,22 +229,22 @@ export class IncidentReports {
     });
   }
 
-  private report(incident: Incident): void {
-    if (this.add(incident)) this.context.log('error', incident.text);
+  private report(diskEvent: DiskEvent): void {
+    if (this.add(diskEvent)) this.context.log('error', diskEvent.text);
   }
 
   /** Queues a disk event for the log, unless it is queued or logged already. @returns whether it was new */
-  private add(incident: Incident): boolean {
+  private add(diskEvent: DiskEvent): boolean {
     const isKnown =
-      this.pending.some(({ id }) => id === incident.id) || this.context.chat.table(Incidents).has(incident.id);
+      this.pending.some(({ id }) => id === diskEvent.id) || this.context.chat.table(DiskEvents).has(diskEvent.id);
     if (!isKnown) {
-      this.pending = [...this.pending, incident];
+      this.pending = [...this.pending, diskEvent];
       this.dueMs = 0;
     }
     return !isKnown;
   }
 
-  private unlogged(): readonly Incident[] {
-    return this.pending.filter(({ id }) => !this.context.chat.table(Incidents).has(id));
+  private unlogged(): readonly DiskEvent[] {
+    return this.pending.filter(({ id }) => !this.context.chat.table(DiskEvents).has(id));
   }
 }

@@ -10,7 +10,7 @@ import type { Client } from '../../client/session/client';
 import type { ClientEvent } from '../../client/session/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 
-type Call = RowOf<'urgent-messages'>;
+type Escalation = RowOf<'urgent-messages'>;
 
 interface Reader {
   write(text: string): void;
@@ -19,8 +19,8 @@ interface Reader {
   ring(): void;
 }
 
-export class Calls {
-  private waiting: readonly Call[] = [];
+export class Escalations {
+  private waiting: readonly Escalation[] = [];
   private allowsUrgent = true;
   private repeat: NodeJS.Timeout | undefined;
 
@@ -39,7 +39,7 @@ export class Calls {
     if (event.what !== 'urgent-messages') return event.what === 'urgent-setting';
     const before = this.waiting;
     this.waiting = event.rows.filter(({ state }) => state === 'waiting');
-    for (const call of without(before, this.waiting)) this.tell(call, 'no longer pages you');
+    for (const escalation of without(before, this.waiting)) this.tell(escalation, 'no longer pages you');
     if (without(this.waiting, before).length > 0) this.announce();
     return true;
   }
@@ -47,16 +47,16 @@ export class Calls {
   private announce(): void {
     clearTimeout(this.repeat);
     if (this.waiting.length === 0) return;
-    for (const call of this.waiting) this.tell(call, 'pages you: /inbox shows it, /ack acknowledges it');
+    for (const escalation of this.waiting) this.tell(escalation, 'pages you: /inbox shows it, /ack acknowledges it');
     if (this.allowsUrgent || this.waiting.some(({ room }) => !this.reader.isSilenced(room))) this.reader.ring();
     this.repeat = setTimeout(() => this.announce(), URGENT_REPEAT_MS).unref();
   }
 
-  private tell({ room, index }: Call, what: string): void {
+  private tell({ room, index }: Escalation, what: string): void {
     this.reader.write(`-- urgent message ${index} in ${sanitizeLine(roomLabel(room))} ${what}\n`);
   }
 }
 
-function without(calls: readonly Call[], others: readonly Call[]): readonly Call[] {
-  return calls.filter(({ room, index }) => !others.some((one) => one.room === room && one.index === index));
+function without(escalations: readonly Escalation[], others: readonly Escalation[]): readonly Escalation[] {
+  return escalations.filter(({ room, index }) => !others.some((one) => one.room === room && one.index === index));
 }

@@ -9,7 +9,7 @@ import type { ChatState } from '../state/state';
 import { type MessageId, messageKey, table } from '../state/table';
 import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
-import { DAY_MS, MAX_CALLED, MAX_MENTIONS, MAX_USER_GROUPS, URGENT_PER_HOUR } from '../values/limits';
+import { DAY_MS, MAX_MENTIONS, MAX_PAGED, MAX_USER_GROUPS, URGENT_PER_HOUR } from '../values/limits';
 
 /**
  * The escalation of one urgent message. People are given by their numeric IDs. Steps are timed by the log's wall clock,
@@ -32,7 +32,7 @@ const UrgentMessage = record({
    */
   groups: listOf(record({ group: count, since: count, via: oneOf(['mention', 'fallback']) }), MAX_USER_GROUPS),
   /** Everybody who has been paged, with the recipients of the latest step first. */
-  called: listOf(count, MAX_CALLED),
+  called: listOf(count, MAX_PAGED),
   /** The message of an alert also becomes `acknowledged` when the alert is resolved. */
   state: oneOf(['waiting', 'acknowledged', 'unanswered']),
   postedAt: count,
@@ -80,7 +80,7 @@ export function allowsUrgent(state: ChatState, person: PersonKey): boolean {
 }
 
 /** Returns the escalation of an urgent message if it has paged this person, even if it was acknowledged since. */
-export function callOf(state: ChatState, person: PersonKey, message: MessageId): UrgentMessage | undefined {
+export function escalationOf(state: ChatState, person: PersonKey, message: MessageId): UrgentMessage | undefined {
   const messages = state.table(UrgentMessages);
   const row = messages.size > 0 ? messages.get(messageKey(message)) : undefined;
   return row?.called.includes(state.people.get(person)?.number ?? 0) ? row : undefined;

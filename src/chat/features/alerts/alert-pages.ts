@@ -5,8 +5,8 @@
  */
 
 import type { Application } from '../../rules/application';
+import { UrgentMessages } from '../../rules/escalations';
 import type { Now } from '../../rules/feature';
-import { UrgentMessages } from '../../rules/urgent-calls';
 import { isLockedOut } from '../../rules/visibility';
 import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
 import type { Person } from '../../state/people';
@@ -15,49 +15,54 @@ import { messageKey } from '../../state/table';
 import { groupNumbered, type UserGroup } from '../../state/user-groups';
 import { isAtLeast, type Severity } from '../../values/alerts';
 import { HOUR_MS } from '../../values/limits';
-import type { Callees } from '../../values/urgency';
-import { announce, beginCalls, callsAll, endCalls, hasAllowance } from '../notifications/urgent';
+import type { PageRecipients } from '../../values/urgency';
+import { announce, beginEscalation, endEscalation, hasAllowance, pagesAll } from '../notifications/urgent';
 
 /** How many urgent messages of one sender may be paging the same people at a time. */
-const MAX_CALLING = 3;
+const MAX_PAGING = 3;
 
 /** Returns the group that an alert of this author and severity pages, if any. */
-export function groupToCall(state: ChatState, author: number, severity: Severity): UserGroup | undefined {
+export function groupToPage(state: ChatState, author: number, severity: Severity): UserGroup | undefined {
   const rule = state.table(AlertGroups).get(String(author));
   return rule && isAtLeast(severity, rule.severity) ? groupNumbered(state, rule.group) : undefined;
 }
 
-export function isCalling(state: ChatState, card: AlertCard): boolean {
+export function isPaging(state: ChatState, card: AlertCard): boolean {
   return state.table(UrgentMessages).get(messageKey(card))?.state === 'waiting';
 }
 
-export function hasJustCalled({ calledAt }: AlertCard, monotonicTime: number): boolean {
+export function hasJustPaged({ calledAt }: AlertCard, monotonicTime: number): boolean {
   return calledAt !== undefined && monotonicTime < calledAt + HOUR_MS;
 }
 
 /** Returns why a card's page must be held back; undefined if it may page now. @param now the log's monotonic clock */
-export function whyHeld(state: ChatState, card: AlertCard, callees: Callees, now: number) {
+export function whyHeld(state: ChatState, card: AlertCard, recipients: PageRecipients, now: number) {
   const { author } = card;
-  if (callees.people.length + callees.groups.length === 0) return undefined;
+  if (recipients.people.length + recipients.groups.length === 0) return undefined;
   const own = state.table(UrgentMessages).find('author', author);
-  if (own.filter((row) => row.state === 'waiting' && callsAll(row, callees)).length >= MAX_CALLING) return 'held';
+  if (own.filter((row) => row.state === 'waiting' && pagesAll(row, recipients)).length >= MAX_PAGING) return 'held';
   // A card that has paged within the last hour may use only half of the hourly limit, so that a flapping alert cannot
   // starve the others.
-  const share = hasJustCalled(card, now) ? 0.5 : 1;
+  const share = hasJustPaged(card, now) ? 0.5 : 1;
   return hasAllowance(state, (state.personNumbered(author) as Person).key, now, share) ? undefined : 'over-allowance';
 }
 
 /** Pages a card's recipients, or holds the page back for later. @returns whether an escalation has begun */
-export function callOrHold(application: Application, card: AlertCard, callees: Callees): boolean {
+export function pageOrHold(application: Application, card: AlertCard, recipients: PageRecipients): boolean {
   const { state, monotonicTime } = application;
-  const why = whyHeld(state, card, callees, monotonicTime);
+  const why = whyHeld(state, card, recipients, monotonicTime);
   if (why) {
     if (!card.held) announce(application, card, { state: why });
-    state.table(AlertCards).put({ ...card, held: callees });
+    state.table(AlertCards).put({ ...card, held: recipients });
     return false;
   }
   state.table(AlertCards).put({ ...card, held: undefined, calledAt: monotonicTime });
-  return beginCalls(application, state.personNumbered(card.author) as Person, { ...card, root: card.index }, callees);
+  return beginEscalation(
+    application,
+    state.personNumbered(card.author) as Person,
+    { ...card, root: card.index },
+    recipients,
+  );
 }
 
 export function onCardResolved(application: Application, card: AlertCard): void {
@@ -65,14 +70,14 @@ export function onCardResolved(application: Application, card: AlertCard): void 
     application.state.table(AlertCards).put({ ...card, held: undefined });
     announce(application, card, { state: 'resolved' });
   }
-  endCalls(application, card);
+  endEscalation(application, card);
 }
 
 /**
  * The cards whose held pages may now be sent, oldest first: other alerts have stopped paging, or the sender is under
  * the hourly limit again.
  */
-export function dueCalls(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
+export function dueEscalations(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
   const cards = state.table(AlertCards).find('held', 1);
   const due = cards.filter(
     (card) => card.held && !isLockedOut(state, card.author) && !whyHeld(state, card, card.held, monotonicTime),

@@ -16,7 +16,7 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { hashOfContent, isContentOf } from '../../store/journal/files';
 import { FORMAT, OLDEST_FORMAT } from '../../store/journal/folder';
-import { type Destination, INDEXES, type Listed, POINTS } from './destination';
+import { type Destination, INDEXES, type Listed, RESTORE_POINTS } from './destination';
 
 const HOUR_MS = 3_600_000;
 /**
@@ -24,7 +24,7 @@ const HOUR_MS = 3_600_000;
  * backup elsewhere has this long to finish.
  */
 const GRACE_MS = DAY_MS;
-const POINT_NAME = /^points\/(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
+const RESTORE_POINT_NAME = /^points\/(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
 
 /** The suffix of a segment's name if no server had an intact copy of it. */
 export const DAMAGED = '.damaged';
@@ -56,7 +56,7 @@ const Manifest = z.object({
 });
 export type Manifest = z.infer<typeof Manifest>;
 
-export interface Point {
+export interface RestorePoint {
   readonly name: string;
   readonly timeMs: number;
 }
@@ -66,7 +66,7 @@ export interface Point {
  * (UTC) in the last `keepDays`. The result changes only once an hour, because pruning has to read all remaining manifests.
  * @param points oldest first
  */
-export function expiredOf(points: readonly Point[], nowMs: number, keepDays: number): readonly Point[] {
+export function expiredOf(points: readonly RestorePoint[], nowMs: number, keepDays: number): readonly RestorePoint[] {
   const hourMs = Math.floor(nowMs / HOUR_MS) * HOUR_MS;
   return points.filter(({ timeMs }, at) => {
     const replacedMs = points[at + 1]?.timeMs ?? Number.POSITIVE_INFINITY;
@@ -95,7 +95,7 @@ export function backupFormatOf(version: number): number {
 }
 
 /** Reads and writes the restore points and objects of one backup. Errors of the destination are passed on. */
-export class Points {
+export class RestorePoints {
   /** The size of all objects that were written through this instance. */
   writtenBytes = 0;
   private readonly indexes = new Map<string, Index | undefined>();
@@ -106,14 +106,14 @@ export class Points {
     private readonly stored: Map<string, Listed>,
   ) {}
 
-  static async open(destination: Destination): Promise<Points> {
-    return new Points(destination, await destination.list());
+  static async open(destination: Destination): Promise<RestorePoints> {
+    return new RestorePoints(destination, await destination.list());
   }
 
   /** All restore points, oldest first. */
-  get all(): readonly Point[] {
-    const names = [...this.stored.keys()].filter((key) => POINT_NAME.test(key)).sort();
-    return names.map((name) => ({ name, timeMs: Date.parse(name.replace(POINT_NAME, '$1:$2:$3')) }));
+  get all(): readonly RestorePoint[] {
+    const names = [...this.stored.keys()].filter((key) => RESTORE_POINT_NAME.test(key)).sort();
+    return names.map((name) => ({ name, timeMs: Date.parse(name.replace(RESTORE_POINT_NAME, '$1:$2:$3')) }));
   }
 
   /** Treats a damaged object as missing, so that it is written again. */
@@ -147,7 +147,7 @@ export class Points {
    * @returns undefined if it is damaged, or encrypted with another key
    * @throws ExitError if a later version of Synod wrote it
    */
-  async manifestOf({ name }: Point): Promise<Manifest | undefined> {
+  async manifestOf({ name }: RestorePoint): Promise<Manifest | undefined> {
     if (!this.manifests.has(name)) this.manifests.set(name, await this.readManifest(name));
     return this.manifests.get(name);
   }
@@ -163,7 +163,7 @@ export class Points {
   }
 
   /** The readable restore points with their manifests, oldest first. */
-  async withManifests(): Promise<readonly { readonly point: Point; readonly manifest: Manifest }[]> {
+  async withManifests(): Promise<readonly { readonly point: RestorePoint; readonly manifest: Manifest }[]> {
     const found = [];
     for (const point of this.all) {
       const manifest = await this.manifestOf(point);
@@ -193,9 +193,9 @@ export class Points {
    * Adds a restore point, whose objects must already be written. It sorts as the newest even if the clock has gone
    * back.
    */
-  async add(nowMs: number, manifest: Manifest): Promise<Point> {
+  async add(nowMs: number, manifest: Manifest): Promise<RestorePoint> {
     const timeMs = Math.max(Math.floor(nowMs), (this.all.at(-1)?.timeMs ?? 0) + 1);
-    const name = `${POINTS}/${new Date(timeMs).toISOString().replaceAll(':', '-')}`;
+    const name = `${RESTORE_POINTS}/${new Date(timeMs).toISOString().replaceAll(':', '-')}`;
     const text = JSON.stringify(manifest);
     await this.write(name, Buffer.from(`${text}\n${hashOfContent(Buffer.from(name + text))}\n`));
     return { name, timeMs };

@@ -1,20 +1,20 @@
 import fc from 'fast-check';
 import { piecesOf } from '../../../../src/tools/backup/continuous';
-import { expiredOf, type Point } from '../../../../src/tools/backup/points';
+import { expiredOf, type RestorePoint } from '../../../../src/tools/backup/restore-points';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 
-const newestAt = (points: readonly Point[], ms: number) => points.findLast(({ timeMs }) => timeMs <= ms);
+const newestAt = (points: readonly RestorePoint[], ms: number) => points.findLast(({ timeMs }) => timeMs <= ms);
 
 test('pruning, however often it runs, keeps the restore points of the last day and one for each retained midnight, and deletes the others', () => {
   const gaps = fc.array(fc.oneof(fc.integer({ min: 1, max: 180 }), fc.integer({ min: 1, max: 5000 })), {
     size: 'medium',
   });
   const property = fc.property(gaps, fc.integer({ min: 1, max: 7 }), (minutes, keepDays) => {
-    const all: Point[] = [];
-    let kept: readonly Point[] = [];
+    const all: RestorePoint[] = [];
+    let kept: readonly RestorePoint[] = [];
     let nowMs = 100 * DAY_MS;
     for (const gap of minutes) {
       nowMs += gap * MINUTE_MS;

@@ -12,35 +12,35 @@ import type { ClientEvent, MessageEvent, RoomEvent } from '../client/session/eve
 import { messageQuery } from '../client/session/queries';
 import { nameOf, withMentionNames } from '../client/text/names';
 import { type Note, noteOf } from '../client/text/notifications';
-import { isCalledBy } from '../client/text/relevance';
+import { isPagedBy } from '../client/text/relevance';
 import { sanitizeLine } from '../client/text/sanitize';
 import { type Effect, noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import { messageAt, messagesIn } from './messages';
-import type { Call, ChatModel } from './model';
+import type { ChatModel, Escalation } from './model';
 import { findRoom } from './rooms';
 
-export const CALL_QUERIES = [queryOf('urgent-messages'), queryOf('urgent-setting')];
+export const ESCALATION_QUERIES = [queryOf('urgent-messages'), queryOf('urgent-setting')];
 
 /** Max urgent messages that are being fetched at once. */
 const MAX_REQUESTED = 8;
 
-type Which = Pick<Call, 'room' | 'index'>;
+type Which = Pick<Escalation, 'room' | 'index'>;
 const isSame = (a: Which, b: Which) => a.room === b.room && a.index === b.index;
 
 /** The page to display. The oldest is chosen, so that a new page cannot replace it just as the user acknowledges it. */
-export function currentCall({ calls }: ChatModel): Call | undefined {
-  return calls.find(({ state }) => state === 'waiting');
+export function currentEscalation({ escalations }: ChatModel): Escalation | undefined {
+  return escalations.find(({ state }) => state === 'waiting');
 }
 
 /** Describes a page in one line: its sender, room and text. The result is untrusted text. */
-export function formatCall(model: ChatModel, { room, message }: Call): string {
+export function formatEscalation(model: ChatModel, { room, message }: Escalation): string {
   if (!message) return roomLabel(room);
-  const { title, body } = noteOfCall(model, { ...message, urgent: false });
+  const { title, body } = noteOfEscalation(model, { ...message, urgent: false });
   // An alert's text begins with its state, which would leave no room for its name in a narrow view.
   return `${title}: ${(message.alert && message.cards?.[0]?.title) || body}`;
 }
 
-function noteOfCall({ profiles, nick }: ChatModel, message: MessageEvent) {
+function noteOfEscalation({ profiles, nick }: ChatModel, message: MessageEvent) {
   const named = { ...withMentionNames(profiles, message), fullName: nameOf(profiles, message), ambiguous: false };
   return noteOf(named, nick);
 }
@@ -50,13 +50,13 @@ function noteOfCall({ profiles, nick }: ChatModel, message: MessageEvent) {
  * this room or elsewhere, else this room's last unacknowledged urgent message.
  */
 export function messageToAcknowledge(model: ChatModel): Which | undefined {
-  const { current, calls } = model;
+  const { current, escalations } = model;
   const isOpenOne = (message?: MessageEvent) => !message?.deleted && isOpen(message?.urgency);
   const picked = messageAt(current, current.highlighted);
   if (picked && isOpenOne(picked)) return picked;
-  const here = calls.filter(({ room }) => findRoom(model, room)?.key === current.key);
-  const call = currentCall({ ...model, calls: here }) ?? currentCall(model) ?? here[0];
-  return call ?? messagesIn(current.entries).findLast(isOpenOne) ?? calls[0];
+  const here = escalations.filter(({ room }) => findRoom(model, room)?.key === current.key);
+  const escalation = currentEscalation({ ...model, escalations: here }) ?? currentEscalation(model) ?? here[0];
+  return escalation ?? messagesIn(current.entries).findLast(isOpenOne) ?? escalations[0];
 }
 
 /**
@@ -64,14 +64,15 @@ export function messageToAcknowledge(model: ChatModel): Which | undefined {
  * undefined for a page in the current room.
  */
 export function acknowledgedText(model: ChatModel, which: Which): string | undefined {
-  const call = model.calls.find((one) => isSame(one, which));
-  if (!call || findRoom(model, call.room)?.key === model.current.key) return undefined;
-  return `acknowledged: ${formatCall(model, call)}`;
+  const escalation = model.escalations.find((one) => isSame(one, which));
+  if (!escalation || findRoom(model, escalation.room)?.key === model.current.key) return undefined;
+  return `acknowledged: ${formatEscalation(model, escalation)}`;
 }
 
-export function onCalls(model: ChatModel, rows: RowsOf<'urgent-messages'>): ChatModel {
-  const known = (row: Which) => model.calls.find((call) => isSame(call, row)) ?? { fetch: 'wanted' as const };
-  return { ...model, calls: rows.map((row) => ({ ...known(row), ...row })) };
+export function onEscalations(model: ChatModel, rows: RowsOf<'urgent-messages'>): ChatModel {
+  const known = (row: Which) =>
+    model.escalations.find((escalation) => isSame(escalation, row)) ?? { fetch: 'wanted' as const };
+  return { ...model, escalations: rows.map((row) => ({ ...known(row), ...row })) };
 }
 
 /**
@@ -79,43 +80,48 @@ export function onCalls(model: ChatModel, rows: RowsOf<'urgent-messages'>): Chat
  * because that row may arrive after the event.
  */
 export function onStep(model: ChatModel, { room, target = 0 }: RoomEvent): ChatModel {
-  return changeCall(model, { room, index: target }, { fetch: 'wanted' });
+  return changeEscalation(model, { room, index: target }, { fetch: 'wanted' });
 }
 
-function changeCall(model: ChatModel, which: Which, change: Partial<Call>): ChatModel {
-  return { ...model, calls: model.calls.map((call) => (isSame(call, which) ? { ...call, ...change } : call)) };
-}
-
-export function fetchCalls(model: ChatModel): Updated {
-  const isWanted = ({ state, fetch }: Call) => state === 'waiting' && fetch === 'wanted';
-  if (!model.calls.some(isWanted)) return noEffects(model);
-  const free = MAX_REQUESTED - model.calls.filter(({ fetch }) => fetch === 'requested').length;
-  const wanted = model.calls.filter(isWanted).slice(0, Math.max(0, free));
+function changeEscalation(model: ChatModel, which: Which, change: Partial<Escalation>): ChatModel {
   return {
-    model: wanted.reduce((next, call) => changeCall(next, call, { fetch: 'requested' }), model),
-    effects: wanted.map(({ room, index }) => queryFor({ type: 'call', room, index }, messageQuery(room, index))),
+    ...model,
+    escalations: model.escalations.map((escalation) =>
+      isSame(escalation, which) ? { ...escalation, ...change } : escalation,
+    ),
+  };
+}
+
+export function fetchEscalations(model: ChatModel): Updated {
+  const isWanted = ({ state, fetch }: Escalation) => state === 'waiting' && fetch === 'wanted';
+  if (!model.escalations.some(isWanted)) return noEffects(model);
+  const free = MAX_REQUESTED - model.escalations.filter(({ fetch }) => fetch === 'requested').length;
+  const wanted = model.escalations.filter(isWanted).slice(0, Math.max(0, free));
+  return {
+    model: wanted.reduce((next, escalation) => changeEscalation(next, escalation, { fetch: 'requested' }), model),
+    effects: wanted.map(({ room, index }) => queryFor({ type: 'escalation', room, index }, messageQuery(room, index))),
   };
 }
 
 /** Stores a fetched urgent message, and rings once for each step of its escalation. */
-export function onCallMessage(before: ChatModel, which: PurposeOf<'call'>, event: ClientEvent): Updated {
-  const call = before.calls.find((one) => isSame(one, which));
+export function onEscalationMessage(before: ChatModel, which: PurposeOf<'escalation'>, event: ClientEvent): Updated {
+  const escalation = before.escalations.find((one) => isSame(one, which));
   const page = event.type === 'history' ? event.messages : [];
   const message = page.find((one): one is MessageEvent => one.type === 'message' && one.index === which.index);
-  const model = changeCall(before, which, { fetch: undefined, ...(message && { message }) });
+  const model = changeEscalation(before, which, { fetch: undefined, ...(message && { message }) });
   const isSilenced = findRoom(model, which.room)?.level === 'muted' || isPaused(model.settings, model.time);
-  if (call?.state !== 'waiting' || (isSilenced && !model.allowsUrgent)) return noEffects(model);
-  if (event.type === 'error') return { model, effects: [ring(model, noteWithoutText(call, model.time))] };
-  if (!message?.urgency || message.deleted || message.urgency.time === call.rungAt) return noEffects(model);
-  if (!isCalledBy(message.urgency, model.person)) return noEffects(model);
+  if (escalation?.state !== 'waiting' || (isSilenced && !model.allowsUrgent)) return noEffects(model);
+  if (event.type === 'error') return { model, effects: [ring(model, noteWithoutText(escalation, model.time))] };
+  if (!message?.urgency || message.deleted || message.urgency.time === escalation.rungAt) return noEffects(model);
+  if (!isPagedBy(message.urgency, model.person)) return noEffects(model);
   // Using the step's time gives the notification the same tag as its push notification. `urgent` is set because an
   // alert that starts paging later was not posted as urgent.
-  const note = noteOfCall(model, { ...message, urgent: true, time: message.urgency.time });
-  return { model: changeCall(model, which, { rungAt: message.urgency.time }), effects: [ring(model, note)] };
+  const note = noteOfEscalation(model, { ...message, urgent: true, time: message.urgency.time });
+  return { model: changeEscalation(model, which, { rungAt: message.urgency.time }), effects: [ring(model, note)] };
 }
 
 /** The notification for a page whose message cannot be fetched. It rings anyway, because a retry may fail too. */
-function noteWithoutText({ room, index }: Call, time: number): Note {
+function noteWithoutText({ room, index }: Escalation, time: number): Note {
   const title = `Urgent: ${roomLabel(room)}`;
   return {
     tag: `${index} ${room}-${time}`,
@@ -135,5 +141,5 @@ function noteWithoutText({ room, index }: Call, time: number): Note {
  */
 function ring({ preferences: { notify } }: ChatModel, note: Note): Effect {
   const how = notify === 'off' ? 'bell' : notify;
-  return { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note, isCall: true };
+  return { type: 'notify', how, title: sanitizeLine(note.title), text: note.body, note, isUrgentPage: true };
 }

@@ -8,21 +8,21 @@ import { toDate } from '../../lib/format';
 import { fromRow, type Of, oneOf, record, text, textTo, toRow } from '../../lib/schema';
 
 /** The prefix that marks a disk event in the result of the query `health`. Clients offer to acknowledge such lines. */
-export const INCIDENT_PREFIX = 'Incident: ';
+export const DISK_EVENT_PREFIX = 'Incident: ';
 
-export const INCIDENT_KINDS = ['loss', 'revert', 'repair'] as const;
+export const DISK_EVENT_KINDS = ['loss', 'revert', 'repair'] as const;
 
 /**
  * `id` is the same whichever server reports the disk event, and however often. `text` is one or more sentences, without
  * the final full stop.
  */
-export const INCIDENT_FIELDS = { id: textTo(128), kind: oneOf(INCIDENT_KINDS), text };
-export const Incident = record(INCIDENT_FIELDS);
-export type Incident = Of<typeof Incident>;
+export const DISK_EVENT_FIELDS = { id: textTo(128), kind: oneOf(DISK_EVENT_KINDS), text };
+export const DiskEvent = record(DISK_EVENT_FIELDS);
+export type DiskEvent = Of<typeof DiskEvent>;
 
 /** Formats a disk event for the result of the query `health`. */
-export function formatIncident(incident: Incident): string {
-  return `${INCIDENT_PREFIX}${incident.text}.`;
+export function formatDiskEvent(diskEvent: DiskEvent): string {
+  return `${DISK_EVENT_PREFIX}${diskEvent.text}.`;
 }
 
 /**
@@ -34,16 +34,16 @@ const LAST_COPY = 'last copy ';
  * Creates a disk event about files that were moved aside to `folder` and may be the only copy of some data. Erasures
  * normally delete such files, but spare them until an admin has acknowledged the event (ADR 37).
  */
-export function lastCopyIncident(id: string, kind: Incident['kind'], text: string, folder: string): Incident {
+export function lastCopyDiskEvent(id: string, kind: DiskEvent['kind'], text: string, folder: string): DiskEvent {
   const kept = `The last copy may be in ${folder}, which may also have deleted messages`;
   return { id: LAST_COPY + id, kind, text: `${text}. ${kept}. Once this is acknowledged, an erasure deletes it` };
 }
 
-export function isAboutLastCopy({ id }: Incident): boolean {
+export function isAboutLastCopy({ id }: DiskEvent): boolean {
   return id.startsWith(LAST_COPY);
 }
 
-export function adviceOn(kind: Incident['kind']): string {
+export function adviceOn(kind: DiskEvent['kind']): string {
   return kind === 'repair'
     ? 'check that disk, and replace it if this happens again'
     : 'see docs/how-to/recover.md, and then acknowledge it, with synod acknowledge or /cluster acknowledge';
@@ -59,11 +59,11 @@ export function formatSpan(sinceMs: number, untilMs: number): string {
  * Encodes one line of the file `incidents`, in which an offline command leaves disk events for the server to report at
  * its next start.
  */
-export function encodeIncident(incident: Incident): string {
-  return `${JSON.stringify(toRow(Incident, incident))}\n`;
+export function encodeDiskEvent(diskEvent: DiskEvent): string {
+  return `${JSON.stringify(toRow(DiskEvent, diskEvent))}\n`;
 }
 
 /** Decodes the disk events in the file `incidents`. Damaged lines are skipped. */
-export function incidentsIn(note = ''): readonly Incident[] {
-  return note.split('\n').flatMap((line) => attempt(() => fromRow(Incident, JSON.parse(line), 'incident')) ?? []);
+export function diskEventsIn(note = ''): readonly DiskEvent[] {
+  return note.split('\n').flatMap((line) => attempt(() => fromRow(DiskEvent, JSON.parse(line), 'incident')) ?? []);
 }

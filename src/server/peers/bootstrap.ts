@@ -26,7 +26,7 @@ import type { PeerLogs } from './peer-logs';
 /** If the server still has no log to join this many milliseconds after its start, it logs a warning with the reason. */
 const WAITING_MS = 10_000;
 
-export class Founding {
+export class Bootstrap {
   /** Peers restored from the same backup that have joined no log yet: each one's folder name, and when it was last announced. */
   private readonly offers = new Map<number, { readonly disk: string; readonly atMs: number }>();
   /** The IDs of the restored data folders that are ready to start the new log, and since when that set has been unchanged. */
@@ -81,7 +81,7 @@ export class Founding {
     const disk = this.context.view().hasGaps ? '' : this.offer;
     this.context.send({ type: 'broadcast', message: { type: 'NoLogId', disk } });
     this.maybeWarn();
-    if (disk !== '') this.maybeFound();
+    if (disk !== '') this.maybeBootstrap();
   }
 
   /** The data folder ID that this server announces to help start a new log; '' unless `synod restore` created the folder. */
@@ -104,7 +104,7 @@ export class Founding {
     }
   }
 
-  private maybeFound(): void {
+  private maybeBootstrap(): void {
     const { options, chat, view, log } = this.context;
     const { requestTimeoutMs } = options.limits.paxos;
     const { servers } = view();

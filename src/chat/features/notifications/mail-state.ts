@@ -12,11 +12,11 @@ import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
 import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
-import { DAY_MS, HOUR_MS, LETTERS_OF_ALL } from '../../values/limits';
+import { DAY_MS, HOUR_MS, MAILS_OF_ALL } from '../../values/limits';
 import { DELIVERY, MAIL_ADDRESS, Problem } from '../../values/mail';
-import { isMailbox, Pushes, presentSender, type Subscription, setMailAddress } from './push';
+import { type ContactMethod, isMailMethod, Pushes, presentSender, setMailAddress } from './push';
 
-export const Mailboxes = table('mailboxes', {
+export const MailSettings = table('mailboxes', {
   row: record({
     person: PersonKey,
     /** The address that the identity provider has verified; '' for none. */
@@ -38,7 +38,7 @@ export const Mailboxes = table('mailboxes', {
 });
 
 /** A transactional mail, which carries a secret code: either an invitation, or the confirmation of an address. */
-const Letter = record({
+const TransactionalMail = record({
   /** Never equal to the number of a contact method, so that the `id` in a gateway's report can refer to either. */
   id: count,
   by: PersonKey,
@@ -51,13 +51,13 @@ const Letter = record({
   /** The hash of a confirmation's code, until that is used or replaced. */
   hash: textTo(32),
 });
-export type Letter = Of<typeof Letter>;
+export type TransactionalMail = Of<typeof TransactionalMail>;
 
-export const Letters = table('letters', {
-  row: Letter,
+export const TransactionalMails = table('letters', {
+  row: TransactionalMail,
   key: ({ id }) => String(id),
   indexes: { by: ({ by }) => by, status: ({ status }) => status },
-  bounds: (limits) => ({ rows: LETTERS_OF_ALL, room: 2 * limits.nameChars }),
+  bounds: (limits) => ({ rows: MAILS_OF_ALL, room: 2 * limits.nameChars }),
   expiresAt: ({ at }) => at + DAY_MS,
   deleteOn: { personErased: ['by'], personForgotten: ['by'] },
   since: VERSION_0_5,
@@ -100,8 +100,8 @@ export function mailProblem(state: ChatState): string {
   return presentMailer(state) === '' ? NO_MAILER : state.table(MailService).of().problem;
 }
 
-export function mailboxOf(state: ChatState, person: PersonKey): Subscription | undefined {
-  return state.table(Pushes).get(person)?.subscriptions.find(isMailbox);
+export function mailMethodOf(state: ChatState, person: PersonKey): ContactMethod | undefined {
+  return state.table(Pushes).get(person)?.subscriptions.find(isMailMethod);
 }
 
 /**
@@ -109,17 +109,17 @@ export function mailboxOf(state: ChatState, person: PersonKey): Subscription | u
  * @param address '' removes it
  * @param setBy the ID of the credential that makes the change
  */
-export function setMailbox(state: ChatState, person: PersonKey, address: string, setBy: number): void {
+export function setMailMethod(state: ChatState, person: PersonKey, address: string, setBy: number): void {
   setMailAddress(state, person, address);
-  state.table(Mailboxes).merge({ person, setBy, setAt: state.time, refusal: '' });
+  state.table(MailSettings).merge({ person, setBy, setAt: state.time, refusal: '' });
 }
 
 /** Deletes a person's e-mail address and mail settings, because a thief may have chosen them. */
-export function forgetMailbox(state: ChatState, person: PersonKey): void {
+export function forgetMailSettings(state: ChatState, person: PersonKey): void {
   endConfirmation(state, person);
-  if (!state.table(Mailboxes).has(person)) return;
+  if (!state.table(MailSettings).has(person)) return;
   setMailAddress(state, person, '');
-  state.table(Mailboxes).delete(person);
+  state.table(MailSettings).delete(person);
 }
 
 /**
@@ -130,18 +130,18 @@ export function forgetMailbox(state: ChatState, person: PersonKey): void {
  */
 export function onVerified(state: ChatState, person: PersonKey, verified: string, isOriginal: boolean): void {
   if (!state.isEnabled(VERSION_0_5) || !MAIL_ADDRESS.test(verified)) return;
-  const mailboxes = state.table(Mailboxes);
-  mailboxes.merge({ person, verified });
-  const hasChosen = mailboxes.of(person).setBy > 0;
-  const isNew = mailboxOf(state, person)?.endpoint !== verified;
+  const settings = state.table(MailSettings);
+  settings.merge({ person, verified });
+  const hasChosen = settings.of(person).setBy > 0;
+  const isNew = mailMethodOf(state, person)?.endpoint !== verified;
   if (isOriginal && isNew && !hasChosen && state.table(MailService).of().session !== '')
-    setMailbox(state, person, verified, 0);
+    setMailMethod(state, person, verified, 0);
 }
 
 /** The confirmation mail for an address that the person has not confirmed yet. */
-export function confirmationOf(state: ChatState, person: PersonKey): Letter | undefined {
-  const letters = state.table(Letters).find('by', person);
-  return letters.find(({ invitation, to }) => invitation === 0 && to !== '');
+export function confirmationOf(state: ChatState, person: PersonKey): TransactionalMail | undefined {
+  const mails = state.table(TransactionalMails).find('by', person);
+  return mails.find(({ invitation, to }) => invitation === 0 && to !== '');
 }
 
 /**
@@ -149,8 +149,8 @@ export function confirmationOf(state: ChatState, person: PersonKey): Letter | un
  * limits.
  */
 export function endConfirmation(state: ChatState, person: PersonKey): void {
-  const letter = confirmationOf(state, person);
-  if (letter) state.table(Letters).put({ ...letter, to: '', hash: '', status: 'failed' });
+  const mail = confirmationOf(state, person);
+  if (mail) state.table(TransactionalMails).put({ ...mail, to: '', hash: '', status: 'failed' });
 }
 
 /**
@@ -160,10 +160,10 @@ export function endConfirmation(state: ChatState, person: PersonKey): void {
  */
 export function eraseInviteeAddresses(state: ChatState): void {
   if (!state.isEnabled(VERSION_0_6)) return;
-  const letters = state.table(Letters);
-  const hasEnded = ({ invitation }: Letter) => invitation > 0 && !state.table(Credentials).has(String(invitation));
-  for (const letter of letters.rows().filter((one) => one.to !== '' && hasEnded(one)))
-    letters.put({ ...letter, to: '' });
+  const mails = state.table(TransactionalMails);
+  const hasEnded = ({ invitation }: TransactionalMail) =>
+    invitation > 0 && !state.table(Credentials).has(String(invitation));
+  for (const mail of mails.rows().filter((one) => one.to !== '' && hasEnded(one))) mails.put({ ...mail, to: '' });
   // Always schedule an erasure: a mail's row expires long before its invitation, so the disks may have addresses that
   // the state no longer has.
   state.unerased.hasCopies = true;
@@ -174,7 +174,7 @@ export function eraseInviteeAddresses(state: ChatState): void {
  * confirms an address.
  * @param now the log's monotonic clock
  */
-export function isCurrent(state: ChatState, { by, at, invitation }: Letter, now: number): boolean {
+export function isCurrent(state: ChatState, { by, at, invitation }: TransactionalMail, now: number): boolean {
   if (!hasAccess(state, by)) return false;
   return invitation > 0 ? state.table(Credentials).has(String(invitation)) : now < at + HOUR_MS;
 }

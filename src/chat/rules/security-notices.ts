@@ -22,7 +22,7 @@ import type { Request } from './application';
 const Action = record({ kind: oneOf(['mail', 'export', 'sign-out']), credential: count });
 export type Action = Of<typeof Action>;
 
-const Alarm = record({
+const SecurityNotice = record({
   /** The ID of the new credential. A notice about an action takes an unused ID from the same sequence. */
   id: count,
   owner: PersonKey,
@@ -32,11 +32,11 @@ const Alarm = record({
   seenBy: listOf(count, MAX_DEVICES),
   action: optional(Action),
 });
-type Alarm = Of<typeof Alarm>;
+type SecurityNotice = Of<typeof SecurityNotice>;
 
 /** The security notices that nobody has dismissed. */
-export const Alarms = table('alarms', {
-  row: Alarm,
+export const SecurityNotices = table('alarms', {
+  row: SecurityNotice,
   key: ({ id }) => String(id),
   indexes: { owner: ({ owner }) => owner },
   bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 3) }),
@@ -48,19 +48,23 @@ export const Alarms = table('alarms', {
  * Whether a security notice is unread on a credential. That applies only to credentials that are older than the notice,
  * and did not cause it.
  */
-export function isUnreadOn(state: ChatState, { id }: Credential, alarm: Alarm): boolean {
-  return id < alarm.id && !alarm.seenBy.includes(id) && id !== makerOf(state, alarm).id;
+export function isUnreadOn(state: ChatState, { id }: Credential, notice: SecurityNotice): boolean {
+  return id < notice.id && !notice.seenBy.includes(id) && id !== makerOf(state, notice).id;
 }
 
 /** The security notices in this room that are unread on the actor's credential. */
-export function alarmsOn(state: ChatState, { person, device }: Actor, room: string): readonly Alarm[] {
+export function securityNoticesOn(
+  state: ChatState,
+  { person, device }: Actor,
+  room: string,
+): readonly SecurityNotice[] {
   const own = room === conversationKey(person, person) && state.credentialWithKey(device);
-  const all = own ? state.table(Alarms).find('owner', person) : [];
-  return all.filter((alarm) => own && isUnreadOn(state, own, alarm));
+  const all = own ? state.table(SecurityNotices).find('owner', person) : [];
+  return all.filter((notice) => own && isUnreadOn(state, own, notice));
 }
 
-export function isAlarmOn(state: ChatState, actor: Actor, { room, index }: MessageId): boolean {
-  return alarmsOn(state, actor, room).some((alarm) => alarm.index === index);
+export function isSecurityNoticeOn(state: ChatState, actor: Actor, { room, index }: MessageId): boolean {
+  return securityNoticesOn(state, actor, room).some((notice) => notice.index === index);
 }
 
 /**
@@ -69,19 +73,23 @@ export function isAlarmOn(state: ChatState, actor: Actor, { room, index }: Messa
  * hold any token, password, passkey or code.
  * @param isRead false if the message has only been delivered
  */
-export function acknowledgeAlarms({ state, actor, application }: Request, marker: MessageId, isRead: boolean): void {
-  const alarms = state.table(Alarms);
+export function acknowledgeSecurityNotices(
+  { state, actor, application }: Request,
+  marker: MessageId,
+  isRead: boolean,
+): void {
+  const notices = state.table(SecurityNotices);
   const own = state.credentialWithKey(actor.device);
   if (!own || marker.room !== conversationKey(actor.person, actor.person)) return;
-  application.work.chargeScan(actor.person, alarms.count('owner', actor.person));
+  application.work.chargeScan(actor.person, notices.count('owner', actor.person));
   const mayDismiss = isRead && own.kind === 'device' && own.scope === 'full';
-  for (const alarm of alarmsOn(state, actor, marker.room).filter(({ index }) => index <= marker.index)) {
-    if (mayDismiss && makerOf(state, alarm).kind === 'device') alarms.delete(String(alarm.id));
-    else alarms.put({ ...alarm, seenBy: [...alarm.seenBy, own.id].slice(-MAX_DEVICES) });
+  for (const notice of securityNoticesOn(state, actor, marker.room).filter(({ index }) => index <= marker.index)) {
+    if (mayDismiss && makerOf(state, notice).kind === 'device') notices.delete(String(notice.id));
+    else notices.put({ ...notice, seenBy: [...notice.seenBy, own.id].slice(-MAX_DEVICES) });
   }
 }
 
-function makerOf(state: ChatState, { id, action }: Alarm): Credential {
+function makerOf(state: ChatState, { id, action }: SecurityNotice): Credential {
   const credentials = state.table(Credentials);
   return credentials.of(String(action?.credential ?? credentials.of(String(id)).parent));
 }
