@@ -228,8 +228,8 @@ export interface Reach {
 }
 
 export interface Notice {
-  /** `alarm`: messages were lost or doubled. `secret`: a link, token or code that cannot be shown again. */
-  readonly kind: 'info' | 'error' | 'alarm' | 'secret';
+  /** `warning`: messages were lost or doubled. `secret`: a link, token or code that cannot be shown again. */
+  readonly kind: 'info' | 'error' | 'warning' | 'secret';
   readonly text: string;
   readonly time: number;
 }

@@ -102,7 +102,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'discontinuity':
       return noEffects(errorNotice({ ...model, discontinuity: event }, missingText(event)));
     case 'outage':
-      return noEffects(addNotice(model, event.lost + event.doubled > 0 ? 'alarm' : 'info', outageText(event)));
+      return noEffects(addNotice(model, event.lost + event.doubled > 0 ? 'warning' : 'info', outageText(event)));
     case 'upload':
       return noEffects(onUpload(model, event));
     case 'inbox':

@@ -141,7 +141,7 @@ testPage('when the focused element is removed, the focus moves to a neighbour, i
   const phone = await enter(await invite('dan'), PHONE);
   ann.write(JSON.stringify({ type: 'post', id: 'call', room: 'lobby', text: '@dan help', urgent: true }));
   await phone
-    .locator('.call')
+    .locator('.escalation')
     .getByRole('button', { name: /^Acknowledge/ })
     .press('Enter');
   await hasFocus(phone, '.room .messages');

@@ -39,11 +39,11 @@ testPage(
     await say(ann, '@oncall the disk is full');
     await sees(ann, /waiting for bob/);
     await ann.getByRole('button', { name: 'Urgent', pressed: false }).waitFor();
-    await sees(bob, 'the disk is full', '.call [role=alert]');
+    await sees(bob, 'the disk is full', '.escalation [role=alert]');
     await until('the tab rings', async () => (await bob.evaluate('self.beeps')) === 3);
     const edgeOf = (what: string, edge: string) =>
       bob.evaluate<number>(`document.querySelector('${what}').getBoundingClientRect().${edge}`);
-    expect(await edgeOf('.toasts', 'top')).toBeGreaterThan(await edgeOf('.call', 'bottom'));
+    expect(await edgeOf('.toasts', 'top')).toBeGreaterThan(await edgeOf('.escalation', 'bottom'));
     await inspect(bob, 'urgent-call');
     await bob.keyboard.press('F2');
     await sees(ann, /acknowledged by bob/);
@@ -63,7 +63,7 @@ testPage(
     await bob.close();
     bob = await context.newPage();
     await bob.goto(url);
-    await sees(bob, 'the database is down', '.call');
+    await sees(bob, 'the database is down', '.escalation');
     await say(bob, 'only looking');
     await sees(ann, 'only looking');
     expect(await ann.locator('[data-state=waiting]').count()).toBe(1);

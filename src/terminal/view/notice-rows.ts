@@ -7,11 +7,11 @@ import type { WindowState } from '../state/state';
 import { textRows } from './room-view';
 import { ASCII_GLYPHS, type Glyphs, SGR } from './style';
 
-const STYLES = { info: '', secret: '', error: SGR.red, alarm: SGR.loud };
+const STYLES = { info: '', secret: '', error: SGR.red, warning: SGR.loud };
 /** Caches the wrapped rows of each notice, because the layout is recomputed for every incoming message. */
 const cache = new WeakMap<Notice, Map<string, readonly string[]>>();
 
-export const isProblem = ({ kind }: Notice) => kind === 'error' || kind === 'alarm';
+export const isProblem = ({ kind }: Notice) => kind === 'error' || kind === 'warning';
 
 /** Whether a notice disappears automatically after a while, which only single-line informational notices do. */
 export const isBrief = ({ kind, text }: Notice) => kind === 'info' && !text.includes('\n');

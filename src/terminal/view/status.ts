@@ -24,13 +24,13 @@ export const BANNER_FROM_ROWS = 8;
 /**
  * Whether there is a problem to show: the client is not online, or a warning about missing messages is not dismissed.
  */
-export function hasConnectionProblem({ connection, discontinuity: alarm }: ChatModel): boolean {
-  return connection.state !== 'online' || alarm !== undefined;
+export function hasConnectionProblem({ connection, discontinuity }: ChatModel): boolean {
+  return connection.state !== 'online' || discontinuity !== undefined;
 }
 
 /** Whether the banner shows the warning about missing messages. A connection problem takes precedence over it. */
-export function isDiscontinuityShown({ connection, discontinuity: alarm }: ChatModel): boolean {
-  return connection.state === 'online' && alarm !== undefined;
+export function isDiscontinuityShown({ connection, discontinuity }: ChatModel): boolean {
+  return connection.state === 'online' && discontinuity !== undefined;
 }
 
 /** Whether the first connection attempt is still within its grace period, during which it is not styled as a problem. */
@@ -50,11 +50,11 @@ export function bannerRow(state: WindowState): string {
 
 /** Describes the problem, most important part first, as it may be truncated. @param posts e.g. "2 not confirmed", or '' */
 function troubleText({ chat, cluster }: WindowState, posts: string): string {
-  const { connection, discontinuity: alarm, connecting } = chat;
+  const { connection, discontinuity, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;
   if (connecting && isConnecting(chat)) return `${connecting.what}${waiting}`;
-  if (connection.state === 'online' && alarm) {
-    return `MESSAGES MISSING${waiting} (Esc hides this): ${printableLine(missingText(alarm))}`;
+  if (connection.state === 'online' && discontinuity) {
+    return `MESSAGES MISSING${waiting} (Esc hides this): ${printableLine(missingText(discontinuity))}`;
   }
   if (connection.state === 'slowed') return `Sending too fast${waiting}. Your messages will be sent.`;
   // If the client has never been online, the cause may be a wrong address or key, which waiting does not fix.

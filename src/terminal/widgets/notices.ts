@@ -18,7 +18,7 @@ const UNREAD_MS = 2000;
  */
 export function dropOldNotices(before: ChatModel, chat: ChatModel): ChatModel {
   const stays = (one: Notice) =>
-    one.kind === 'secret' || one.kind === 'alarm' || (one.kind === 'error' && chat.time - one.time < UNREAD_MS);
+    one.kind === 'secret' || one.kind === 'warning' || (one.kind === 'error' && chat.time - one.time < UNREAD_MS);
   return { ...chat, notices: chat.notices.filter((one) => stays(one) || !before.notices.includes(one)) };
 }
 

@@ -215,7 +215,7 @@ export class Chat {
     const lines = notices.flatMap((one) => one.text.split('\n'));
     const isError = notices.some((one) => one.kind === 'error');
     const isList = lines.length > 1 && !isError && !isAbsence;
-    if (isList || notices.some(({ kind }) => kind === 'secret' || kind === 'alarm'))
+    if (isList || notices.some(({ kind }) => kind === 'secret' || kind === 'warning'))
       this.navigation.open({ type: 'text', text: lines.join('\n') });
     else this.toasts.add(lines.map(sentence).join('\n'), isError);
   }

@@ -63,5 +63,5 @@ export function showIfFailed(chat: Chat, { saved }: TabOutbox, event: ClientEven
   if (!command) return;
   const text = 'text' in command ? `\n\n${command.text}` : '';
   const problem = `A message from a tab that you closed may not have been sent: ${event.message}${text}`;
-  chat.act((model) => addNotice(model, text ? 'alarm' : 'info', problem));
+  chat.act((model) => addNotice(model, text ? 'warning' : 'info', problem));
 }

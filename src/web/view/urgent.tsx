@@ -70,7 +70,7 @@ export function EscalationBanner({ chat }: { chat: Chat }) {
     if (message) chat.act((now) => goToMessage(now, message));
   };
   return (
-    <div class="call">
+    <div class="escalation">
       <button type="button" class="item" onClick={show}>
         <Icon name="alert" />
         <span key={message?.urgency?.time} role="alert">

@@ -210,12 +210,12 @@ describe('when retention deletes a message,', () => {
 
   test('a summary card or unanswered urgent message is dropped with one notice if the retention limit is below an hour', () => {
     const alerting = monitored();
-    const calling = team();
-    for (const world of [alerting, calling]) world.does(ALICE, forChat(10 * MINUTE_MS));
+    const paging = team();
+    for (const world of [alerting, paging]) world.does(ALICE, forChat(10 * MINUTE_MS));
     report(alerting, { key: 'k' }, { card: undefined });
     expect(texts(pass(alerting, HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);
-    post(calling, ALICE, { type: 'say', room: 'lobby', text: '@bob the secret', kind: 'urgent' });
-    expect(texts(pass(calling, 2 * HOUR_MS)).filter((one) => one.startsWith('The retention'))).toEqual([
+    post(paging, ALICE, { type: 'say', room: 'lobby', text: '@bob the secret', kind: 'urgent' });
+    expect(texts(pass(paging, 2 * HOUR_MS)).filter((one) => one.startsWith('The retention'))).toEqual([
       'The retention limit has deleted 1 unanswered urgent message.',
     ]);
   });

@@ -15,7 +15,7 @@ import { keyFor } from '../../support/people';
 import { ALICE, BOB, type Done, id, restored, World } from './world';
 
 const CAROL = id(0xc);
-const ALARM = {
+const NOTICE = {
   type: 'announce',
   key: 'disks',
   after: 0,
@@ -40,7 +40,7 @@ const unreadOf = (world: World, session: string) => listOwnRooms(world.state, as
 
 test('each admin gets a health notice as an unread direct message, once, and a member gets none', () => {
   const world = chat();
-  const { events, audiences } = world.apply(ALARM, ALARM);
+  const { events, audiences } = world.apply(NOTICE, NOTICE);
   expect(events).toMatchObject(new Array(2).fill({ kind: 'message', nick: '_synod', text: 'nearly full' }));
   expect(audiences.flat()).not.toContain(keyFor(CAROL));
   for (const admin of [ALICE, BOB])
@@ -51,7 +51,7 @@ test('each admin gets a health notice as an unread direct message, once, and a m
 
 test('a former admin can no longer read the health notices', () => {
   const world = chat();
-  world.apply(ALARM);
+  world.apply(NOTICE);
   const room = world.state.resolveRoom(keyFor(BOB), '@_synod') as string;
   const readers = () => [ALICE, BOB, CAROL].filter((one) => mayRead(world.state, asPerson(keyFor(one)), room));
   expect(readers()).toEqual([BOB]);
@@ -61,7 +61,7 @@ test('a former admin can no longer read the health notices', () => {
 
 test('a reply to a health notice is refused with the reason', () => {
   const world = chat();
-  world.apply(ALARM);
+  world.apply(NOTICE);
   const { outcomes } = world.does(ALICE, { type: 'say', room: '@_synod', text: 'thanks', kind: 'message' });
   expect(outcomes[0]?.refusal?.message).toBe('_synod only sends health notices to admins, and cannot receive messages');
 });
@@ -69,10 +69,10 @@ test('a reply to a health notice is refused with the reason', () => {
 test('a health notice that was resolved long ago is deleted, and an unresolved one is kept', () => {
   const world = chat();
   const table = world.state.table(HealthNotices);
-  world.apply(ALARM, { ...ALARM, key: 'tls' });
-  world.apply({ ...ALARM, after: table.get('disks')?.changedAt ?? 0, announced: [] });
+  world.apply(NOTICE, { ...NOTICE, key: 'tls' });
+  world.apply({ ...NOTICE, after: table.get('disks')?.changedAt ?? 0, announced: [] });
   world.timeMs += FORGET_MS + 10;
-  world.apply({ ...ALARM, key: 'backup' });
+  world.apply({ ...NOTICE, key: 'backup' });
   expect(table.rows().map(({ key }) => key)).toEqual(['tls', 'backup']);
 });
 

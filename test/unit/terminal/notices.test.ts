@@ -61,7 +61,7 @@ describe('a notice', () => {
 
   test('has no timeout if it is an error, reports lost messages, or has several lines', () => {
     const story = Story.online().hear(ERROR, outage({ lost: 1 }), outage({}));
-    expect(kinds(wait(tell(story, 'a\nb')))).toEqual(['error', 'alarm', 'info']);
+    expect(kinds(wait(tell(story, 'a\nb')))).toEqual(['error', 'warning', 'info']);
   });
 
   test('stays while the window is unfocused, idle or covered by the help', () => {
