@@ -385,7 +385,7 @@ const URGENT = {
   keptUntil: 1,
 } as const;
 
-/** Makes Dora post in both rooms and in each of her conversations. The texts contain `when`. */
+/** Makes the member Dora post in both rooms and in each of her conversations. Each text starts with the label `when`. */
 function speak({ does }: Stage, when: string): void {
   const toPeople = ['owner', 'removed', 'lost'].map((nick) => direct(nick, `${when} in @dora`));
   does('dora', say('public', `${when} in public`), say('private', `${when} in private`), ...toPeople);
@@ -454,7 +454,7 @@ function setScene(stage: Stage): void {
   );
 }
 
-/** Tries to open a session for the kinds of user that have none after the setup, such as `reader` and `stranger`. */
+/** Tries to open a session for a kind of user that has no session after the setup, such as `reader` or `stranger`. */
 function knock({ open }: Stage, who: Kind): void {
   if (who === 'reader') open(who, { visit: 'reading' });
   if (who === 'removed' || who === 'lost') open(who, { resume: true });
@@ -674,7 +674,7 @@ describe('for commands,', () => {
         const group = groupOf(own?.id ?? id(numberOf(who)), (own?.lastSeq ?? 0) + 1, 0, [
           commandsFor(place, who, consumer?.position ?? 0)[name.replace(':other', '')] as Command,
         ]);
-        // Fakes the server's lookup of message 1, written by the sender or, for `:other`, by Dora.
+        // Fakes the server's lookup of message 1. Its author is the sender, or the member Dora if the row's name ends in `:other`.
         const writer = name.endsWith(':other') ? state.nicks.holderOf('dora') : own?.person;
         const room = state.resolveRoom(own?.person ?? '', place) ?? '';
         const author = state.people.get(writer ?? '')?.number ?? 0;
@@ -734,14 +734,14 @@ describe("an admin's credential that is limited to the scope `chat`", () => {
     expect(outcomesAs('admin')).toEqual(outcomesAs('member'));
   });
 
-  test.each([...QUERY_KINDS.keys()])('gets the same answer as a member to the query %s', (what) => {
+  test.each([...QUERY_KINDS.keys()])('gets the same answer to the query %s as an ordinary member does', (what) => {
     const hidden = String(world.state.personNamed('hidden')?.number);
     const answersAs = (role: 'admin' | 'member') => {
       const context = { state: stateAs(role), ...sender(device, device) };
       const answers = [...NAMES, hidden].flatMap((name) =>
         queriesWith(what, name).map((query) => answerQuery(query, context).answer),
       );
-      // Ignores the expected differences: the wording of a refusal, and the role in the sender's own row.
+      // Ignores two expected differences between the answers: the wording of a refusal, and the role in the sender's own row.
       const rows = answers.map((answer) => ('rows' in answer ? answer.rows : answer.code));
       return JSON.stringify(rows).replaceAll(/"(admin|mayInvite)":true/g, '"$1":false');
     };
@@ -1113,7 +1113,7 @@ describe('when a login request also carries a read and posts,', () => {
     expectRow(rowsOf(QUERIES).get('read') as readonly string[], hasRead);
   });
 
-  test('the posts are accepted only where the access table allows them', () => {
+  test('the posts are accepted only in the rooms where the access table allows the user to post', () => {
     const hasPosted = (who: Kind, room: string) =>
       textsIn(serverFor(who).toldTo(numberOf('dora'), 'deliver')).includes(`${who} logs in to ${room}`);
     expectRow(rowsOf(COMMANDS).get('messages') as readonly string[], hasPosted);

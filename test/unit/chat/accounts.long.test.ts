@@ -67,7 +67,7 @@ describe('a removed person', () => {
     expect(runQuery(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', messages: 1 }]);
   });
 
-  test('can post in the same log round before the removal, but not after it', () => {
+  test('has a post accepted if it precedes the removal in the same log round, and refused if it follows the removal', () => {
     const world = team();
     const done = world.apply(
       world.group(BOB, say('lobby', 'before')),
@@ -173,7 +173,7 @@ describe('the last admin', () => {
     ['recover', recover, 'session-gone'],
     ['demote', (who: string) => role(who, 'member'), 'missing-role'],
   ])(
-    'is the one whose command is logged first when two admins try to %s each other at the same time',
+    'is the admin whose command is logged first, when two admins try to %s each other at the same time',
     (_, against, second) => {
       const world = team();
       world.does(ALICE, role('bob', 'admin'));
@@ -215,7 +215,7 @@ describe("admin rescue with a server's key", () => {
     expect(world.knock(id(3), '', LINK)).toBe('bad-code');
   });
 
-  test('can create a first admin only until one has joined, and never turns an existing account into one', () => {
+  test('can bootstrap a first admin only while no admin has joined, and cannot use an existing account for that', () => {
     const first = (world: World, nick: string, link = LINK) =>
       world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedMessages(world.state) });
     const world = new World();
@@ -258,7 +258,7 @@ test('undoing a removal does not restore membership of a room that has become pr
   expect(roomsOfBob(world)).toEqual(['staff']);
 });
 
-test('a recovered account can add devices, even if a thief had used up the device allowance', () => {
+test("a recovered account can add devices, even if a thief had reached the account's device limit by adding and removing devices", () => {
   const world = team();
   for (let number = 0; number < DEVICE_ALLOWANCE; number += 1) {
     const device = id(0x100 + number);
@@ -273,7 +273,7 @@ test('a recovered account can add devices, even if a thief had used up the devic
   expect(world.knock(BOB, '')).toBe('device-removed');
 });
 
-test('a demoted admin cannot renew the link of an imported person whom they had invited', () => {
+test('an admin who has invited an imported person cannot renew that invitation link after being demoted', () => {
   const world = team();
   world.state.addPerson(newPerson(keyFor(NEW), 'boss'));
   const invite: Command = { type: 'invite-person', nick: 'boss', ...LINK };

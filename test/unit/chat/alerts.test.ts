@@ -1,4 +1,7 @@
-/** Tests alerts in the replicated state: their cards, whom they page, alert storms, and heartbeats of webhooks. */
+/**
+ * Tests alerts in the replicated state: their cards (the messages that show them in a room), whom they page, floods of alerts, and the
+ * heartbeats of webhooks.
+ */
 
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
@@ -62,7 +65,7 @@ describe('an alert', () => {
     ]);
   });
 
-  test('is not posted again when its monitor repeats the resolution for days', () => {
+  test('is not posted again when the monitoring system keeps reporting it as resolved for days', () => {
     const world = monitored();
     const event = { key: 'disk', startsAt: START_MS };
     report(world, event);
@@ -73,7 +76,7 @@ describe('an alert', () => {
     }
   });
 
-  test('that was resolved by mistake fires again if its monitor still reports it over ten minutes later', () => {
+  test('that was reported as resolved by mistake fires again if it is still reported as firing more than ten minutes later', () => {
     const world = monitored();
     const event = { key: 'disk', startsAt: START_MS };
     for (const state of ['firing', 'resolved'] as const) report(world, { ...event, state });
@@ -129,7 +132,7 @@ describe('an alert', () => {
     expect(openAlerts(world)).toHaveLength(1);
   });
 
-  test('becomes stale but stays open, until a person resolves it; its monitor can then fire it again', () => {
+  test('is marked stale but stays open when reports stop, can be resolved by a person, and fires again at the next report', () => {
     const world = monitored();
     report(world, { key: 'a', startsAt: START_MS });
     world.sweep(STALE_MS + 1);
@@ -244,7 +247,7 @@ describe('an alert that is severe enough to page a group', () => {
     expect(events.map(escalations)).toEqual(['', '1 waiting', '1 waiting', '', '1 waiting']);
   });
 
-  test('prevents the removal of that group until the webhook no longer pages it', () => {
+  test('prevents the removal of that group until the webhook is configured to stop paging the group', () => {
     const world = monitored();
     const remove = () => verdicts(world.does(ALICE, { type: 'remove-group', group: 'oncall' }));
     expect(remove()).toEqual(['not-allowed']);
@@ -252,7 +255,7 @@ describe('an alert that is severe enough to page a group', () => {
     expect(remove()).toEqual(['ok']);
   });
 
-  test('that is added to an acknowledged card pages only if an hour has passed', () => {
+  test('pages when it is added to an already acknowledged alert card only if an hour has passed since the acknowledgement', () => {
     const world = monitored();
     const join = (key: string) => urgencies(report(world, { key, ...CRITICAL }, { cardKey: 'group' }));
     join('a');
@@ -262,7 +265,7 @@ describe('an alert that is severe enough to page a group', () => {
     expect(join('c')).toEqual(['1 waiting']);
   });
 
-  test('is held back while three other alerts page, and starts paging when one of them is resolved without an acknowledgement', () => {
+  test('is held back while three other alerts are paging, and starts paging when one of those three is resolved unacknowledged', () => {
     const world = monitored();
     const states = numbered(5).flatMap((one) => urgencies(report(world, { ...one, ...CRITICAL })));
     expect(states).toEqual(['1 waiting', '2 waiting', '3 waiting', '4 held', '5 held']);
@@ -273,7 +276,7 @@ describe('an alert that is severe enough to page a group', () => {
     expect(urgencies(pass(world, MINUTE_MS))).toEqual([]);
   });
 
-  test('that is held back does not start paging while a storm of alerts is resolved one by one', () => {
+  test("and is held back in an alert storm does not start paging while the storm's alerts are resolved one by one", () => {
     const world = monitored();
     for (const one of numbered(20)) report(world, { ...one, ...CRITICAL });
     const states = numbered(20).flatMap((one) => urgencies(report(world, { ...one, ...RESOLVED })));
@@ -283,7 +286,7 @@ describe('an alert that is severe enough to page a group', () => {
   const script = (world: World, event: Parameters<typeof alert>[0]) =>
     urgencies(post(world, CAROL, alert(event, { card: { title: '@bob' }, urgent: true })));
 
-  test("pages as soon as its sender's hourly allowance of urgent messages is available again", () => {
+  test("but exceeds its sender's hourly allowance of urgent messages pages as soon as the allowance is available again", () => {
     const world = monitored();
     for (const one of numbered(URGENT_PER_HOUR.member))
       for (const state of ['firing', 'resolved'] as const) script(world, { ...one, state });
@@ -307,7 +310,7 @@ describe('an alert that is severe enough to page a group', () => {
 });
 
 describe('an alert storm', () => {
-  test('of 5,000 requests posts 51 cards, pages for only three of them, and lists every alert as open', () => {
+  test('of 5,000 requests posts only 51 alert cards, pages for only three cards, and still lists every alert as open', () => {
     const world = monitored();
     for (const one of numbered(5000)) {
       report(world, { ...one, ...CRITICAL });
@@ -354,7 +357,7 @@ describe('an alert storm', () => {
   });
 });
 
-test('resolved alerts of a storm do not block new alerts from other senders with the same budget owner', () => {
+test("the resolved alerts of a webhook's alert storm do not block new alerts from other senders that share its quota", () => {
   const world = monitored();
   for (const state of ['firing', 'resolved'] as const)
     for (let from = 0; from < MAX_ALERTS.ofOne; from += 256)
@@ -410,7 +413,7 @@ describe('alert reports that arrive twice, late and in any order', () => {
     fc.assert(property, { numRuns: 60 });
   }
 
-  test('leave an alert firing exactly if its latest outage is unresolved, provided that they have start times', () => {
+  test('leave an alert firing if and only if its latest outage is unresolved, provided that the reports have start times', () => {
     check(fc.record({ key, state, startsAt: fc.integer({ min: 1, max: 3 }) }), 30_000, (events) => {
       const latest = events.filter(({ startsAt = 0 }) => events.every((other) => (other.startsAt ?? 0) <= startsAt));
       return latest.length > 0 && latest.every((one) => one.state === 'firing');
@@ -437,7 +440,7 @@ describe("a webhook's heartbeat", () => {
     return minutes;
   }
 
-  test('posts nothing while requests arrive on time, pages when one is overdue, and is resolved by the next request', () => {
+  test('posts nothing while requests arrive on time, fires a paging alert when a request is overdue, and resolves it at the next request', () => {
     const world = everyHour();
     const cards: Command = { type: 'post-cards', room: '', cards: [{ title: 'alive' }], urgent: false };
     for (const beat of [say('', 'done'), alert({ key: 'Watchdog' }), cards, { type: 'heartbeat' } as const]) {
@@ -489,7 +492,7 @@ describe("a webhook's heartbeat", () => {
     expect(minutesLeft(world)).toBe(11);
   });
 
-  test('cannot be enabled while the webhook has open alerts, and disabling it resolves its own alert', () => {
+  test('cannot be enabled while the webhook has open alerts, and disabling it resolves the missing-heartbeat alert', () => {
     const world = monitored();
     report(world, { key: 'a' });
     expect(verdicts(world.does(ALICE, expecting(60)))).toEqual(['not-allowed']);

@@ -39,7 +39,7 @@ function chunksOf(state: ChatMachine): readonly unknown[] {
 }
 
 test.each([true, false])(
-  "a newcomer with a departed user's key and nick inherits nothing (anonymous: %s)",
+  'a new user with the same key and nick as a departed anonymous user inherits nothing from them (new user is anonymous: %s)',
   (anonymous) => {
     const world = withAnonymousUsers();
     const { state } = world;
@@ -96,7 +96,7 @@ test('an anonymous user cannot add a device or a password', () => {
   ]);
 });
 
-test('anonymous users are refused once half of the limit on people is used', () => {
+test('anonymous users are refused once the cluster has reached half of its maximum number of people', () => {
   const world = withAnonymousUsers({ people: 6 });
   const refusals = [true, true, false].map(
     (anonymous, at) => world.open(id(at + 1), `n${at}`, { anonymous }).opened[0]?.refusal,
@@ -129,7 +129,7 @@ test("a backup with a departed anonymous user's direct messages is readable, and
   expect((await messagesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
 });
 
-test('a periodic cleanup removes at most 200 departed anonymous users, and later ones remove the rest', () => {
+test('one periodic cleanup deletes at most 200 departed anonymous users, and later cleanups delete the rest', () => {
   const world = withAnonymousUsers();
   world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, people: 10_000 } });
   for (let number = 101; number <= 550; number += 1) {

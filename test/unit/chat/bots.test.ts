@@ -59,7 +59,7 @@ function withStaff(limits = {}): World {
 }
 
 describe('creating a bot or webhook', () => {
-  test("joins it to its room, marks its events as a bot's, and records its owner in the audit room", () => {
+  test('adds the bot to the given room, marks its events as coming from a bot, and records its owner in the audit room', () => {
     const world = scene();
     expect(audited(world).slice(-2)).toEqual(['bob added the bot robot', 'bob added the webhook alerts']);
     expect(told({ events: world.history.filter(({ kind }) => kind === 'join') }).at(-1)).toBe('join lobby alerts: bot');
@@ -80,7 +80,7 @@ describe('creating a bot or webhook', () => {
     expect(verdicts(world.does(BOB, add('bot', 'third'), add('bot', 'fourth')))).toEqual(['ok', 'too-many-people']);
   });
 
-  test('needs a free nick, an unused token, and a room that the owner may add it to', () => {
+  test('requires an unused nick, an unused token, and a room to which the owner may add the bot', () => {
     const world = withStaff();
     world.does(CAROL, { type: 'set-moderator', room: 'staff', who: 'bob', on: false });
     const used = { ...add('bot', 'fresh'), code: code('taken') } as Command;
@@ -180,7 +180,7 @@ describe('a bot', () => {
     expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: '' }))).toEqual(['leave lobby bob']);
   });
 
-  test('is kicked from a room together with its owner, and so is a webhook', () => {
+  test('is kicked from a room when its owner is kicked, and the same holds for a webhook', () => {
     const world = withStaff();
     for (const room of ['lobby', 'staff']) world.does(ALICE, { type: 'kick', room, who: 'bob', text: '' });
     expect([namesIn(world, 'lobby'), namesIn(world, 'staff')]).toEqual([['alice', 'carol'], ['carol']]);
@@ -262,7 +262,7 @@ describe('a webhook', () => {
     expect(verdicts(scene().does(WEBHOOK, ...commands))).toEqual(['not-allowed', 'not-allowed', 'ok', 'ok', 'ok']);
   });
 
-  test('has the rights of its owner in an announcements room, unless it is muted itself', () => {
+  test('may post in an announcements room if its owner may, unless the webhook itself is muted there', () => {
     const world = scene();
     const postsAfter = (command: Command) => {
       world.does(ALICE, command);
@@ -276,7 +276,7 @@ describe('a webhook', () => {
     expect(steps.map(postsAfter)).toEqual(['announcements,announcements', 'ok,announcements', 'muted,announcements']);
   });
 
-  test('reads nothing, and nobody can write to it', () => {
+  test('cannot read any messages, and cannot be sent direct messages', () => {
     const world = scene();
     const { key } = named(world, 'alerts');
     expect([mayRead(world.state, asPerson(key), 'lobby'), missedRanges(world.state, key, 0)]).toEqual([false, []]);
@@ -300,7 +300,7 @@ describe('a webhook', () => {
 });
 
 describe('bot ownership', () => {
-  test('another member cannot manage a bot, or take its nick after it was removed', () => {
+  test("a member can neither manage somebody else's bot nor take its nick after the bot was removed", () => {
     const world = scene();
     const tried: Command[] = [
       { type: 'join', room: 'garden' },
@@ -332,7 +332,7 @@ describe('bot ownership', () => {
     ]);
   });
 
-  test('renewing a token revokes the old one and its sessions, and transfers the bot to the renewer', () => {
+  test("renewing a bot's token revokes the old token, ends its sessions, and makes the person who renewed it the bot's owner", () => {
     const world = scene();
     expect(world.does(ALICE, renew('robot', 'second')).closed).toMatchObject([
       { session: BOT, refusal: { code: 'device-removed' } },
@@ -350,7 +350,7 @@ describe('bot ownership', () => {
     { type: 'remove-person', who: 'bob', text: '' },
     { type: 'erase-person', who: 'bob', confirmed: true },
     { type: 'recover', nick: 'bob', code: code('back') },
-  ])('the command $type, applied to an owner, revokes the used and unused tokens of their bots', (command) => {
+  ])("the command $type, when aimed at a bot's owner, revokes the tokens of that owner's bots, whether or not they have been used", (command) => {
     const world = scene();
     world.does(BOB, add('bot', 'unused'));
     expect(
@@ -368,7 +368,7 @@ describe('bot ownership', () => {
     ]);
   });
 
-  test('members list their own bots and admins all, each with up to 8 rooms that the viewer may read', () => {
+  test('the bot list shows members their own bots and admins all bots, each with up to 8 of its rooms that the viewer may read', () => {
     const world = withStaff();
     expect(runQuery(world.state, keyFor(CAROL), 'bots')).toEqual([]);
     expect(formattedQuery(world.state, keyFor(ALICE), 'bots')).toEqual([

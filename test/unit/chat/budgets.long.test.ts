@@ -58,7 +58,7 @@ class Team {
     return this.letIn(owner, { type, nick, room: 'lobby', renew: false, code: code(nick) });
   }
 
-  /** Opens one more session of a bot. @returns `in`, or the code of the refusal */
+  /** Opens one more session for a bot. Returns `in` if the session was accepted, and otherwise the code of the refusal. */
   knock(nick: string): string {
     const { state } = this.world;
     const { key } = this.person(nick);
@@ -96,7 +96,7 @@ class Team {
     return accounts;
   }
 
-  /** Fills the table of idempotency keys directly, as so many commands would take long. */
+  /** Gives an account `count` idempotency keys by writing to the table directly, because sending that many commands would be slow. */
   hasKeys(nick: string, count: number): void {
     const { key: person } = this.person(nick);
     for (let at = 0; at < count; at += 1)
@@ -136,7 +136,7 @@ const remove = (who: string): Command => ({ type: 'remove-person', who, text: ''
 const FILES = { fileQuotaPerPerson: 100 * MIN_FILE_BYTES, fileQuota: 1000 * MIN_FILE_BYTES };
 
 describe('a bot', () => {
-  test("uses its owner's quota of files, also after it is removed, until an admin gives it a budget of its own", () => {
+  test("counts against its owner's file quota, even after the bot is removed, until an admin gives the bot a separate budget", () => {
     const team = new Team(FILES);
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
     team.does('other', upload('a'));
@@ -163,7 +163,7 @@ describe('a bot', () => {
     expect(verdicts(team.does('robot', direct('calm'), direct('alice')))).toEqual(['ok', 'too-many-rooms']);
   });
 
-  test("shares a session quota with its owner's other bots, and cannot lock the owner out", () => {
+  test("shares a session quota with its owner's other bots, and cannot use up the sessions that the owner needs", () => {
     const team = new Team({ sessionsPerPerson: 2 });
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
     expect(['robot', 'mal'].map((nick) => team.knock(nick))).toEqual(['too-many-sessions', 'in']);
@@ -177,7 +177,7 @@ describe('a bot', () => {
     ]);
   });
 
-  test('keeps its read markers, as members do, however many markers the table holds', () => {
+  test('keeps its read markers, as a member does, even when the cluster stores a huge number of read markers', () => {
     const team = new Team();
     const { state } = team.world;
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
@@ -196,7 +196,7 @@ describe('a bot', () => {
     ]);
   });
 
-  test("with its own budget still loses its locks when an admin releases all of its owner's locks", () => {
+  test("with a separate budget still loses its locks when an admin releases all of its owner's locks", () => {
     const team = new Team();
     team.addBot('mal', 'robot');
     team.does('alice', { type: 'set-bot-budget', nick: 'robot', own: true });
@@ -211,7 +211,7 @@ describe('a bot', () => {
     expect(team.tries('alice', { type: 'take-over-bot', nick: 'robot' })).toBe('no-such-device');
   });
 
-  test("that an admin has taken over stops counting toward that admin's room quota once it is removed", () => {
+  test("that an admin has taken over stops counting toward that admin's room quota once the bot is removed", () => {
     const team = new Team({ foundedPerPerson: 2 });
     team.addBot('mal', 'robot');
     team.does('robot', direct('calm'), direct('mal'));
@@ -221,7 +221,7 @@ describe('a bot', () => {
     expect(team.tries('alice', found('second'))).toBe('ok');
   });
 
-  test('with its own budget is not charged to its owner after removal, until it is added again', () => {
+  test("with a separate budget does not count against its owner's room quota after its removal, but does once the owner adds it again", () => {
     const team = new Team({ foundedPerPerson: 2 });
     team.addBot('mal', 'robot');
     team.does('alice', { type: 'set-bot-budget', nick: 'robot', own: true });
@@ -246,7 +246,7 @@ describe('a bot', () => {
 describe('an idempotency key', () => {
   const isRemembered = (team: Team, nick: string, number: number) => team.does(nick, keyed(number)).events.length === 0;
 
-  test('that exceeds the quota evicts the oldest key of whichever account has the most, the owner or their bot', () => {
+  test('that exceeds the quota shared by an owner and their bot evicts the oldest key of whichever of the two has more keys', () => {
     const team = new Team();
     team.addBot('mal', 'robot');
     team.hasKeys('calm', 1);
@@ -275,7 +275,7 @@ describe('an idempotency key', () => {
   });
 });
 
-describe('an invitation allowance', () => {
+describe("a member's invitation allowance (the number of people whom they may invite)", () => {
   const give = (who: string, count: number): Command => ({ type: 'set-invitations', who, count });
   const member = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
   const guest = (nick: string): Command => ({ type: 'invite-guest', nick, room: 'lobby', until: 0, code: code(nick) });
@@ -297,7 +297,7 @@ describe('an invitation allowance', () => {
     expect([isOffered(team, 'mal'), team.tries('alice', give('gus', 1))]).toEqual([true, 'not-allowed']);
   });
 
-  test("is 0 for a member's invitee, even after that member is removed, until an admin gives one", () => {
+  test('is 0 if another member invited them, even after that inviter is removed, until an admin grants an allowance', () => {
     const team = new Team({ invitationsPerMember: 2 });
     team.invite('mal', 'ivy');
     team.does('alice', remove('mal'));
@@ -309,7 +309,7 @@ describe('an invitation allowance', () => {
     expect([team.invite('ivy', 'joe'), team.invite('joe', 'kim')]).toEqual(['ok', 'missing-role']);
   });
 
-  test('is refunded for an unused link, but not for an invitee who joined and was removed', () => {
+  test('is refunded when an unused invitation link is revoked, but not when an invitee who has joined is removed', () => {
     const team = new Team({ invitationsPerMember: 1 });
     team.does('mal', member('ivy'), { type: 'uninvite', nick: 'ivy' });
     expect(team.invite('mal', 'joe')).toBe('ok');
@@ -383,7 +383,7 @@ describe('a member with the largest allowance, their invitees and their bots', (
   });
 });
 
-test('a removal frees the uploads, locks and idempotency keys of the person and of their bots', () => {
+test('removing a person frees the uploads, locks and idempotency keys of that person and of their bots', () => {
   const team = new Team(FILES);
   team.addBot('mal', 'robot');
   for (const nick of ['mal', 'robot', 'calm']) team.does(nick, upload(nick), lock(nick), keyed(1));
@@ -452,7 +452,7 @@ describe('a webhook', () => {
   });
 });
 
-test("making a room announcements-only counts the scan of its members against the sender's work budget", () => {
+test('making a room announcements-only scans its members, and charges that work to the budget of the person who made the change', () => {
   const team = new Team();
   const { work } = team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
   expect([...work.fanOut.keys()]).toEqual([team.person('alice').key]);

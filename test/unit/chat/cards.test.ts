@@ -39,7 +39,7 @@ test('the plain text of a card message contains all words and links of its cards
   ]);
 });
 
-test('a card message can mention people and be urgent, like a text message', () => {
+test('a message made of cards can mention people and be urgent, just as a text message can', () => {
   const done = post(monitored(), HOOK, posting([FULL], true));
   const [message] = done.events;
   expect(message?.text).toBe(textOfCards([FULL]));

@@ -42,8 +42,8 @@ function aboutFirst(world: World, command: Command, who = BOB) {
   return world.apply({ type: 'resolved', group: world.group(who, command), messages, erasedAt: 0, resolved: [] });
 }
 
-describe('the retention of the whole chat', () => {
-  test("ignores the leader's expiry entry if it is outdated, or if its messages are not old enough yet", () => {
+describe('the retention limit for the whole chat', () => {
+  test("deletes nothing if the leader's `expire-messages` log entry is outdated, or names messages that are not old enough yet", () => {
     const world = chat();
     world.does(ALICE, forChat(DAY_MS), say('@bob', 'one'), say('@bob', 'two'));
     const { position, monotonicTime: time } = world.state;
@@ -57,7 +57,7 @@ describe('the retention of the whole chat', () => {
     expect([expire(-1), expire(0), expire(1)]).toEqual([0, 2, 2]);
   });
 
-  test('first reports how many messages it would delete, then deletes them in rooms and direct messages, but not in the audit room', () => {
+  test('is previewed with the number of messages to delete, then deletes them in rooms and direct messages, but not in the audit room', () => {
     const world = chat();
     world.does(ALICE, forChat(100 * DAY_MS), say('lobby', 'old'), say('@bob', 'old'), say('@bob', 'old too'));
     world.timeMs += 2 * DAY_MS;
@@ -74,7 +74,7 @@ describe('the retention of the whole chat', () => {
     expect(audited(world).at(-1)).toContain('set retention of the whole chat: 1 day (before: 100 days)');
   });
 
-  test("cannot be exceeded by a room's own limit, and the room's settings and events show the limit that applies", () => {
+  test("cannot be exceeded by a room's own limit, and the room's settings and events show whichever limit is in effect", () => {
     const world = chat();
     const shown = () => runQuery(world.state, keyFor(BOB), 'settings', { room: 'lobby' })?.[0]?.retentionMs;
     world.does(ALICE, forRoom(9 * DAY_MS), forChat(DAY_MS));
@@ -104,7 +104,7 @@ describe('the retention of the whole chat', () => {
     fc.assert(check, { seed: 90, numRuns: 15 });
   });
 
-  test('processes a bounded number of rooms in one sweep, and the rest in the next', () => {
+  test('is applied to a bounded number of rooms in one periodic cleanup, and to the remaining rooms in the next', () => {
     const world = chat();
     for (let at = 0; at <= MAX_EXPIRING_ROOMS; at += 1) {
       const application = world.state.newApplication(1, 1, 1);
@@ -145,11 +145,11 @@ describe('when retention deletes a message,', () => {
     expect(world.state.table(Reminders).size).toBe(0);
   });
 
-  test('a reminder about it is deleted too under the rules of 0.4.0', () => {
+  test('a reminder about the message is deleted too while the cluster still runs the protocol of 0.4.0', () => {
     expect(withReminder(VERSION_0_5 - 1).state.table(Reminders).size).toBe(0);
   });
 
-  test('an open alert gets a placeholder card, keeps paging, and regains its text when it is reported again', () => {
+  test('an open alert whose card was that message gets a placeholder card, keeps paging, and regains its text at its next report', () => {
     const world = monitored();
     const event = { key: 'k', severity: 'critical', label: 'secret host' } as const;
     const card = { title: 'secret title' };
@@ -208,7 +208,7 @@ describe('when retention deletes a message,', () => {
     expect(texts(pass(world, 4 * HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);
   });
 
-  test('a summary card or unanswered urgent message is dropped with one notice if the retention limit is below an hour', () => {
+  test('and the limit is below an hour, an alert summary card or unanswered urgent message gets no placeholder, only one notice in the room', () => {
     const alerting = monitored();
     const paging = team();
     for (const world of [alerting, paging]) world.does(ALICE, forChat(10 * MINUTE_MS));
@@ -223,7 +223,7 @@ describe('when retention deletes a message,', () => {
   test.each([
     [VERSION_0_5, ['The retention limit has deleted 1 pinned message.']],
     [VERSION_0_5 - 1, []],
-  ])('its pin is removed, and under protocol version %i the room gets the notices %j', (version, expected) => {
+  ])('the message is unpinned, and under protocol version %i the room gets the notices %j', (version, expected) => {
     const world = chat(version);
     world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'the door code'));
     aboutFirst(world, { type: 'pin', room: 'lobby', index: 1 });
@@ -235,7 +235,7 @@ describe('when retention deletes a message,', () => {
     [VERSION_0_5, 'erase', 1],
     [VERSION_0_5 - 1, 'delete', 0],
     [VERSION_0_5 - 1, 'erase', 0],
-  ])('under protocol version %i, a manual %s before the expiry leaves %i reminders about it', (version, how, left) => {
+  ])('or under protocol version %i a user does so earlier (by "%s"), %i reminders about the message remain', (version, how, left) => {
     const world = chat(version);
     world.open(CAROL, 'carol');
     world.join(CAROL, 'lobby');
@@ -257,7 +257,7 @@ describe('when retention deletes a message,', () => {
     expect(openAlerts(world)).toMatchObject([{ key: 'k', index: 2 }]);
   });
 
-  test('members can reply in the existing thread of an expired announcement, but cannot start one, which would show in the room', () => {
+  test('members can still reply in the thread of an expired announcement, but cannot start a new thread on it, which would show in the room', () => {
     const world = chat();
     world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
     const follow = (index: number): Command => ({ type: 'follow', room: 'lobby', index, on: true });

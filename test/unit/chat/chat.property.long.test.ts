@@ -224,7 +224,7 @@ test('each command of a session is applied once, in order, and always has the sa
   );
 });
 
-test('command outcomes are kept exactly until the client confirms them or the session window is full', () => {
+test("the outcome of a command is stored until the client confirms it or it falls out of the session's window of recent commands", () => {
   fc.assert(
     fc.property(steps, (all) => {
       const settled = new Map<SessionId, number>();
@@ -278,7 +278,7 @@ test("an event consumer's position only moves forward, as requested, and fencing
         before = now;
         for (const { kind, details = '' } of events.filter(({ kind }) => kind === 'locked')) {
           const next = (decodeDetails(kind, details) as { readonly fence: number }).fence;
-          // A token can repeat, because the same event goes to each room that has a claim on the lock.
+          // The same fencing token can appear twice, because one lock event is sent to each room from which the lock was requested.
           expect(next).toBeGreaterThanOrEqual(fence);
           fence = next;
         }
@@ -312,7 +312,7 @@ test('a client that resumes its session gets the same events as if it had stayed
       for (const { person, since, read } of state.sessions.values()) {
         history.forEach(({ room: of, kind, position }, at) => {
           if (position <= Math.max(since, read)) return;
-          // A deleted room keeps only its room-deleted event, and a reused key keeps no earlier events.
+          // A deleted room keeps only its room-deleted event, and a new room that reuses a room key has none of the old room's events.
           const now = state.roomsByKey.get(of);
           const isKept = position > (now?.since ?? 0) && (!now?.isDeleted || kind === 'room-deleted');
           const heard = isKept && (audiences[at] ?? []).includes(person);
@@ -324,7 +324,7 @@ test('a client that resumes its session gets the same events as if it had stayed
   );
 });
 
-test('servers have equal digests exactly if they applied the same log', () => {
+test('two servers have equal state digests if and only if they have applied the same log', () => {
   fc.assert(
     fc.property(steps, (all) => {
       const one = play(all, () => {});

@@ -48,7 +48,7 @@ describe('a token without the full scope', () => {
     expect(verdicts(prepared().does(TOKEN, ...sent))).toEqual(['ok', 'not-allowed', 'not-allowed', 'not-allowed']);
   });
 
-  test('may send no command that carries a secret', () => {
+  test('may not send any command that carries a secret code, such as one that adds a device or an invitation', () => {
     const commands = FEATURES.flatMap<{ type: string; fields?: object }>(({ commands }) => commands);
     const withSecret = commands.filter((one) => 'code' in (one.fields ?? {}) && !('applyForGateway' in one));
     expect(withSecret.filter(({ type }) => !ACCOUNT_COMMANDS.has(type) && !CREDENTIAL_COMMANDS.has(type))).toEqual([]);
@@ -76,8 +76,8 @@ test('a person can list everything that was created with their credentials, newe
   ]);
 });
 
-describe('under the rules of 0.4.0,', () => {
-  test('a person is told of each new credential and link, but not of their first device', () => {
+describe('while the cluster still runs the protocol of 0.4.0,', () => {
+  test('a person is notified of each credential and invitation link that their account creates, but not of their first device', () => {
     expect(firstSentences(prepared(VERSION_0_5 - 1))).toEqual([
       'New device code, added with your device `laptop`',
       'New device `phone`, added with your device code',
@@ -96,7 +96,7 @@ describe('under the rules of 0.4.0,', () => {
   });
 });
 
-describe('reporting a device as stolen after the device that added it has signed out', () => {
+describe('when a thief has used a stolen phone to add a second device and has then signed the phone out, reporting the second device as stolen', () => {
   /** Lets Bob's phone add a device with a similar name and then sign out, as a thief would do to hide. */
   function imitated(): World {
     const world = prepared();
@@ -106,7 +106,7 @@ describe('reporting a device as stolen after the device that added it has signed
     return world;
   }
 
-  test('also revokes everything else that the signed-out device created', () => {
+  test('also revokes everything else that the phone created', () => {
     const world = imitated();
     world.does(BOB, remove('phone 2', { stolen: true }));
     expect(tryAll(world)).toEqual(['in', 'device-removed', 'device-removed', 'account-unconfirmed']);
@@ -117,7 +117,7 @@ describe('reporting a device as stolen after the device that added it has signed
     ['more than 30 days ago, but after the theft began', 31 * DAY_MS, { since: DAY_MS }, 'account-unconfirmed'],
     ['before the theft began', DAY_MS, { since: DAY_MS + 1 }, 'in'],
   ])(
-    "%s revokes the signed-out device's invitee only if the sign-out falls within the period of the theft",
+    "with the sign-out %s suspends the phone's invitee only if the sign-out falls within the period of the theft",
     (_, afterMs, more, outcome) => {
       const world = imitated();
       world.timeMs += afterMs;
@@ -126,7 +126,7 @@ describe('reporting a device as stolen after the device that added it has signed
     },
   );
 
-  test('spares the credentials of the signed-out device if that device also added the one that reports the theft', () => {
+  test('is not implied by a theft report sent from that second device: such a report spares the other credentials that the phone created', () => {
     const world = imitated();
     world.does(OTHER, { type: 'add-token', name: 'leaked', code: code('leaked') }, remove('leaked', { stolen: true }));
     expect(world.knock(TOKEN, '')).toBe('in');
@@ -175,7 +175,7 @@ describe('removing a device that has created other credentials', () => {
   test.each([
     [true, 'in'],
     [false, 'device-removed'],
-  ])("cannot overrule an admin's decision about an invitee (confirmed: %s)", (on, outcome) => {
+  ])("as stolen for a second time does not overrule an admin's decision about its suspended invitee (admin confirmed the invitee: %s)", (on, outcome) => {
     const world = prepared();
     world.does(BOB, remove('phone', { stolen: true }));
     expect(waiting(world)).toMatchObject([{ name: 'eve', status: 'suspended' }]);
@@ -227,7 +227,7 @@ describe('when an imported account has not been claimed yet,', () => {
     ['ken-adams', ''],
     ['kenny', 'ken adams'],
   ])(
-    'using a join link with the username %s (full name: %s) requests that account, and an admin can confirm the request',
+    'a newcomer who uses a join link with the matching username %s (full name: %s) requests that account, and an admin can confirm the request',
     (nick, fullName) => {
       const world = imported();
       const join = (device: string) => world.knock(device, nick, { ...asKen, fullName });
@@ -246,7 +246,7 @@ describe('when an imported account has not been claimed yet,', () => {
     },
   );
 
-  test('a matching first name requests the account only if no full name was imported', () => {
+  test('a newcomer whose first name matches the account requests it only if the account has no imported full name', () => {
     const world = imported();
     expect(world.knock(OTHER, 'ken-lee', asKen)).toBe('in');
     updateProfile(world.state, keyFor(id(99)), { name: 'kenny' });
@@ -260,7 +260,7 @@ describe('when an imported account has not been claimed yet,', () => {
     expect(waiting(world)).toEqual([]);
   });
 
-  test('only an admin can preview which role and private rooms an invitation link for it would give', () => {
+  test('only an admin can preview which role and private rooms an invitation link for that account would grant', () => {
     const world = imported();
     const room = 'hr';
     world.does(
@@ -291,7 +291,7 @@ test.each([
   ['laptop keep 1', 'laptop-keep 1'],
   ['laptop\u200b', 'laptop 2'],
   ['2', '2 2'],
-])('a token that asks for the name %j is renamed, because that name would select another credential', (name, given) => {
+])('a new token that requests the name %j gets a different name, because commands would mistake that name for another credential', (name, given) => {
   const world = prepared();
   world.does(PHONE, { type: 'add-token', name, code: code('next') });
   expect(world.state.credentialWithHash(code('next'))?.name).toBe(given);
@@ -307,7 +307,7 @@ test('recovering the account of a removed member suspends their invitees', () =>
   expect(world.knock(EVE, '')).toBe('account-unconfirmed');
 });
 
-test("a former admin's theft report suspends only the five invitees who joined last", () => {
+test('if a demoted admin reports a device as stolen, only the five invitees of that device who joined last are suspended', () => {
   const world = prepared();
   const nicks = ['n2', 'n3', 'n4', 'n5', 'n6', 'n7'];
   world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });

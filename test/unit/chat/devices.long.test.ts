@@ -57,7 +57,7 @@ describe('a new device with a device code', () => {
     expect(refused(world, PHONE, { code: code('next') })).toBeUndefined();
   });
 
-  test('uses the code up, but may retry its own request', () => {
+  test('uses the code up for other devices, but may repeat its own sign-in with that code', () => {
     const world = withPhone();
     expect(refused(world, TABLET, { code: CODE })).toBe('bad-code');
     expect(refused(world, PHONE, { code: CODE })).toBeUndefined();
@@ -99,7 +99,7 @@ describe('a new device with a device code', () => {
     expect(refused(later, TABLET, { code: CODE })).toBe('bad-code');
   });
 
-  test('that is configured as the first admin makes the whole account an admin', () => {
+  test("makes the whole account an admin if the device's key is configured as the first admin", () => {
     const world = withPhone().governedBy(PHONE);
     expect(verdicts(world.does(ALICE, FOR_ADMINS))).toEqual(['ok']);
   });
@@ -132,14 +132,14 @@ describe('a removed device', () => {
     expect(told(world.say(TABLET, 'lobby', 'again'))).toEqual(['message lobby alice: again']);
   });
 
-  test('is refused with `other-person` under a new nick, and with `device-removed` under its old one', () => {
+  test("is refused with `other-person` if it asks for a new nick, and with `device-removed` if it asks for its former owner's nick", () => {
     const world = withPhone();
     world.does(ALICE, remove('phone'));
     expect(refused(world, PHONE, { nick: 'carol', named: true })).toBe('other-person');
     expect(refused(world, PHONE, { nick: 'alice', named: true })).toBe('device-removed');
   });
 
-  test("can be the person's first device, whose key remains the person's ID", () => {
+  test("can be the person's first device, in which case its key still serves as the person's ID", () => {
     const world = withPhone();
     expect(verdicts(world.does(PHONE, remove('laptop'), say('lobby', 'still here')))).toEqual(['ok', 'ok']);
     expect(refused(world, ALICE)).toBe('device-removed');
@@ -188,7 +188,7 @@ describe('a removed device', () => {
     expect(restored(world.state).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
   });
 
-  test("cannot return with another person's code or link, a link that it created, or anonymously", () => {
+  test("cannot sign in again with another person's code or invitation link, with a link that it created itself, or anonymously", () => {
     const world = withPhone();
     const link = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
@@ -277,7 +277,7 @@ describe('a password', () => {
   });
 });
 
-test('when two devices of a person both join or both leave a room, only the first causes an event', () => {
+test('when two devices of one person both join or both leave a room, only the first of the two commands causes an event', () => {
   const world = withPhone();
   const both = (command: Command) => [world.does(ALICE, command), world.does(PHONE, command)];
   const names = () => listMembers(world.state, 'garden').map(({ name }) => name);

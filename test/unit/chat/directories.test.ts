@@ -43,7 +43,7 @@ test.each([
   expect(runQuery(crowd.state, keyFor(ALICE), what)?.length).toBe(CROWD + others);
 });
 
-test('an oversized room list drops its topics, and if still too large is refused with its row count', () => {
+test('a room list that is too large for one response omits the topics, and if it is still too large, is refused with its row count', () => {
   const { state } = World.withTwo();
   const lobby = state.roomsByKey.get('lobby') as Room;
   const listOf = (length: number) => {
@@ -63,7 +63,7 @@ test('an oversized room list drops its topics, and if still too large is refused
   expect(listOf(22_000)).toEqual({ code: 'too-many-rows', message: expect.stringContaining('has 22000 rows') });
 });
 
-test('a list near the size limit has all its rows and fits in one message, whatever its characters', () => {
+test('a room list near the response size limit keeps all its rows and fits in one response, even with multi-byte characters', () => {
   fc.assert(
     fc.property(fc.constantFrom('t', 'é', '語', '😀'), fc.integer({ min: 90, max: 110 }), (letter, percent) => {
       const { state } = World.withTwo();

@@ -3,13 +3,13 @@
 import type { ChatMachine } from '../../../src/chat/machine';
 import { ALICE, BOB, fromChunks, say, World } from './world';
 
-/** What a client remembers after seeing the whole log. */
+/** Returns the log position and epoch that a client remembers after it has seen the whole log. */
 function seenIn({ state }: World) {
   const { position, epochs, sessions } = state;
   return { position, epoch: epochs.at(position), settled: sessions.get(ALICE)?.lastSeq ?? 0 };
 }
 
-/** Restarted servers, with the same state or that of a copy, open a session. */
+/** Simulates a restart of all servers with this state, which may be an older copy, and reopens Bob's session on them. */
 function restarted(world: World, state: ChatMachine): World {
   const next = Object.assign(new World(), { state, round: world.round, timeMs: world.timeMs });
   next.open(BOB, 'bob', { resume: true, assignment: 'process2-1' });
@@ -76,7 +76,7 @@ test('a client can resume its session if the log epoch that it last saw is unkno
   for (const epoch of ['', seen.epoch]) expect(comeBack(world, { ...seen, epoch }).opened[0]?.refusal).toBeUndefined();
 });
 
-test("resuming with a wrong position and another device's key does not end the session", () => {
+test("a resume request with a wrong log position does not end the session if it comes with another device's key", () => {
   const world = World.withTwo();
   const refused = world.open(ALICE, 'alice', { resume: true, key: 'k'.repeat(43), position: 999 });
   expect(refused.opened[0]?.refusal?.code).toBe('log-rolled-back');

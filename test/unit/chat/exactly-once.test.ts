@@ -59,7 +59,7 @@ describe('an idempotency key', () => {
     expect(world.state.roomNamed('garden')?.messages).toBe(1);
   });
 
-  test('deduplicates for the requested time, and is removed by a later sweep', () => {
+  test('suppresses repeats of its command for the requested time, and is removed by a later periodic cleanup', () => {
     const world = scene({ sessionTtlMs: 1e9 });
     const postsAfter = (ms: number) => {
       world.timeMs += ms;
@@ -71,13 +71,13 @@ describe('an idempotency key', () => {
     expect(world.state.table(UsedKeys).size).toBe(0);
   });
 
-  test('is refused for anonymous users, whose keys would outlive them', () => {
+  test('is refused for anonymous users, because the stored key would outlive their account', () => {
     const world = scene({ sessions: 20 }).governedBy(ALICE, { anonymousUsers: true });
     world.open(id(0xc), 'anonymous', { anonymous: true });
     expect(verdicts(world.does(id(0xc), once({ type: 'join', room: 'lobby' })))).toEqual(['not-allowed']);
   });
 
-  test('is removed by a sweep after it expires, and without delay if its person holds many keys', () => {
+  test('is removed by a periodic cleanup some time after it expires, or at once if its owner holds many keys', () => {
     const world = new World();
     const keys = world.state.table(UsedKeys);
     const use = (key: string, until: number) =>
@@ -92,7 +92,7 @@ describe('an idempotency key', () => {
   });
 });
 
-describe('an event consumer', () => {
+describe('an event consumer (a named log position that a program advances together with its replies)', () => {
   /** Bob's consumer is at position 2, and two messages of Alice follow. */
   function consuming(limits = {}): World {
     const world = scene(limits);
@@ -102,7 +102,7 @@ describe('an event consumer', () => {
   }
   const positionIn = ({ state }: World) => runQuery(state, keyFor(BOB), 'consumers', { name: 'main' })?.[0]?.position;
 
-  test('advances atomically with its replies, so only one of two instances replies', () => {
+  test('advances atomically with its replies, so that only one of two competing program instances gets its replies posted', () => {
     const world = consuming();
     const both = world.apply(
       world.group(COPY, advance(2, 3, say('a'), say('b'))),
@@ -116,7 +116,7 @@ describe('an event consumer', () => {
     expect(positionIn(Object.assign(world, { state: restored(world.state) }))).toBe(3);
   });
 
-  test('advances when one reply is refused, posts the others, and reports the refusal', () => {
+  test('still advances if one of its replies is refused, posts the other replies, and reports the refusal', () => {
     const world = consuming();
     const done = world.does(BOB, advance(2, 4, say('a'), say('lost', 'garden'), say('b')));
     expect([verdicts(done), done.events.map(({ text }) => text), positionIn(world)]).toEqual([
@@ -126,7 +126,7 @@ describe('an event consumer', () => {
     ]);
   });
 
-  test('can reply to a direct message by an ID that survives nick changes and that outsiders cannot use', () => {
+  test('can reply to a direct message by conversation ID, which survives nick changes and which outsiders cannot use', () => {
     const world = consuming();
     const key = conversationKey(keyFor(ALICE), keyFor(BOB));
     world.does(ALICE, { type: 'say', room: '@bob', text: 'hi', kind: 'message' }, { type: 'nick', nick: 'ann' });
@@ -155,7 +155,7 @@ describe('an event consumer', () => {
     expect(runQuery(world.state, keyFor(ALICE), 'consumers')).toEqual([]);
   });
 
-  test('counts toward a limit per person, and is deleted when its person is removed', () => {
+  test('counts toward a limit per person, and is deleted when its owner is removed', () => {
     const world = consuming({ sessionWindow: 64 }).governedBy(ALICE);
     const more = Array.from({ length: MAX_CONSUMERS }, (_, at) => ({ type: 'add-consumer', name: `c${at}` }) as const);
     expect(verdicts(world.does(BOB, ...more)).slice(-2)).toEqual(['ok', 'list-full']);
@@ -167,7 +167,7 @@ describe('an event consumer', () => {
     expect(runQuery(world.state, keyFor(BOB), 'consumers')).toEqual([]);
   });
 
-  test('can still read a room that its person has left since', () => {
+  test('can still read the unprocessed events of a room that its owner has left in the meantime', () => {
     const world = consuming();
     world.does(COPY, { type: 'close' });
     world.does(BOB, { type: 'leave', room: 'lobby', text: '' }, { type: 'close' });
@@ -175,12 +175,12 @@ describe('an event consumer', () => {
     expect(missedRanges(world.state, keyFor(BOB), 2)).toEqual([{ room: 'lobby', from: 2, to: 5 }]);
   });
 
-  test('is charged for each reply as for a separate command', () => {
+  test("uses as much of its owner's work budget for each reply as if the reply had been sent as a separate command", () => {
     const { work } = consuming().does(BOB, advance(2, 3, ...new Array(MAX_ANSWERS).fill(say('x', 'garden'))));
     expect(work.fanOut.get(keyFor(BOB))).toBe((MAX_ANSWERS - 1) * COMMAND_BYTES);
   });
 
-  test('has all its replies stored in the history, although they share one sequence number', () => {
+  test('has all replies of one `advance` command stored in the history, although they share one sequence number', () => {
     const world = consuming();
     world.does(BOB, advance(2, 3, say('a'), say('b')), say('c'), say('d'));
     const writer = new BlockWriter();
@@ -194,7 +194,7 @@ describe('an event consumer', () => {
   });
 });
 
-test('the largest log entry that nests idempotent commands and consumer replies can be decoded', () => {
+test('the decoder accepts the largest possible log entry that has commands nested in idempotent commands and in consumer replies', () => {
   const reply = { ...say('x'), tags: 'a=b', target: 1 };
   const share = {
     type: 'share',

@@ -1,4 +1,4 @@
-/** Checks what is derived from each feature's description: names, encodings and JSON. */
+/** Tests what is generated from the declarations of the chat's features: command and event names, binary encodings, and JSON forms. */
 
 import fc from 'fast-check';
 import { GroupCommand, PUBLIC_COMMANDS } from '../../../src/chat/api/commands';

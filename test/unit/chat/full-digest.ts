@@ -12,7 +12,10 @@ export function fullDigest(machine: ChatMachine): string {
 
 const HASHERS = TABLES.map(({ name, row }) => ({ name, hash: hasherOf(row, name) }));
 
-/** Recomputes the sum of row hashes that the state updates with each write. The two differ if a row was changed bypassing its table. */
+/**
+ * Recomputes from scratch the sum of row hashes that the state maintains incrementally. The recomputed sum differs from the maintained one
+ * if code has changed a row without going through its table.
+ */
 export function sumOfRowHashes({ lists }: ChatImage): number {
   return HASHERS.flatMap(({ name, hash }) => lists[name]?.map(hash) ?? []).reduce(addHashes, 0);
 }

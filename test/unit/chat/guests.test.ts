@@ -46,7 +46,7 @@ describe('an unused invitation link that a member created', () => {
     ['a guest', [inviteGuest('dan')]],
     ['an invitee added to the room', [invite, add('dan')]],
     ['an invitee invited to the room', [invite, { type: 'invite-to-room', room: 'project', nick: 'dan' }]],
-  ])('gives %s access to a private room only while the member may read it', (_, commands) => {
+  ])('gives %s access to a private room only while the inviting member may read that room', (_, commands) => {
     const reads = [false, true].map((isKicked) => {
       const { world, state } = withGuest();
       world.does(BOB, close('project'), add('alice'), ...commands);
@@ -58,21 +58,21 @@ describe('an unused invitation link that a member created', () => {
     expect(reads).toEqual([true, false]);
   });
 
-  test('cannot be given a private room that the member is not in', () => {
+  test('cannot be extended by an admin to a private room that the inviting member is not in', () => {
     const { world } = withGuest();
     world.does(BOB, invite);
     const applied = world.does(ALICE, { type: 'join', room: 'pay' }, close('pay'), add('dan', 'pay'));
     expect(verdicts(applied)).toEqual(['ok', 'ok', 'no-such-person']);
   });
 
-  test('cannot be renewed with a later end date than an admin has set', () => {
+  test('cannot be renewed by that member with a later guest end date than an admin has set', () => {
     const { world } = withGuest();
     world.does(BOB, inviteGuest('dan'));
     world.does(ALICE, makeGuest('dan', 2e12));
     expect(verdicts(world.does(BOB, inviteGuest('dan', 3e12)))).toEqual(['missing-role']);
   });
 
-  test("does not use up the member's allowance after a restore has revoked it", () => {
+  test("no longer counts against the member's invitation allowance once a restore from backup has revoked it", () => {
     const { world, state } = withGuest();
     world.does(BOB, invite);
     state.endCode(state.editPerson(state.personNamed('dan')?.key ?? ''));
@@ -81,7 +81,7 @@ describe('an unused invitation link that a member created', () => {
 });
 
 describe('a guest', () => {
-  test('starts in one room, and can see only that room and its members, and only while being in it', () => {
+  test('starts in one room, sees only that room and its members, and loses sight of them on leaving it', () => {
     const { world, state, gus } = withGuest();
     const seen = () =>
       (['rooms', 'directory'] as const).flatMap((what) => runQuery(state, gus, what)?.map(({ name }) => name));
@@ -91,12 +91,12 @@ describe('a guest', () => {
     expect([verdicts(back), seen()]).toEqual([['ok', 'invite-only'], ['gus']]);
   });
 
-  test('is limited by an allowlist whose commands and queries all exist', () => {
+  test('is restricted by an allowlist that names only existing commands and queries', () => {
     expect(GroupCommand.members.map(({ type }) => type)).toEqual(expect.arrayContaining([...GUEST_COMMANDS]));
     expect([...GUEST_QUERIES].filter((what) => !QUERIES.has(what as QueryKind))).toEqual([]);
   });
 
-  test('gets identical responses, at the same charge, from two chats that differ only in rooms and people hidden from them', () => {
+  test('learns nothing about hidden rooms and people: two chats that differ only in those give the same responses and charge the same work', () => {
     const names = [
       '',
       'carol',
@@ -195,7 +195,7 @@ describe('a guest', () => {
     expect(mayRead(state, asPerson(gus), 'board')).toBe(true);
   });
 
-  test('who has not joined yet keeps their role and end date when the link is renewed, and leaves the room when it is revoked', () => {
+  test('who has not used their invitation link yet keeps the guest role and end date if the link is renewed, and leaves the room if it is revoked', () => {
     const { world, state } = withGuest();
     world.timeMs = 10;
     const again: Command = { type: 'invite-person', nick: 'ivy', code: code('again') };
@@ -215,7 +215,7 @@ describe('a guest', () => {
     expect(restored(state).roomNamed('project')?.members).toHaveLength(2);
   });
 
-  test('who was a member may own no bots, and loses invitation links, moderation and other rooms', () => {
+  test('who is demoted from member must first give up all bots, and loses their invitation links, moderator roles and access to other rooms', () => {
     const { world, state } = withGuest();
     world.does(
       CAROL,
@@ -238,10 +238,10 @@ describe('a guest', () => {
   });
 });
 
-describe('adding a person to a room', () => {
+describe('adding another person to a room', () => {
   const kinds = (world: World, by: string, command: Command) => world.does(by, command).events.map(({ kind }) => kind);
 
-  test('joins them without their consent, and tells the room if they are offline', () => {
+  test('makes that person a room member without asking, and tells the room if the person is offline', () => {
     const { world } = withGuest();
     world.unassign(CAROL);
     const done = world.does(
@@ -252,7 +252,7 @@ describe('adding a person to a room', () => {
     expect([told(done)[1], ...done.changed.values()]).toEqual(['join project carol: bob: 2', 'carol']);
   });
 
-  test('sends an invitation instead if they have just left the room, if they ignore the sender, or if the sender is not a full member', () => {
+  test('only invites that person if they have just left the room, if they ignore the sender, or if the sender is not a full member', () => {
     const { world } = withGuest();
     world.does(BOB, { type: 'leave', room: 'board', text: '' });
     expect(kinds(world, CAROL, add('bob', 'board'))).toEqual(['invitation']);
@@ -268,7 +268,7 @@ describe('adding a person to a room', () => {
     ['gus', 16, 8],
     ['carol', 256, 2 + 32],
     ['ivy', 256, 16],
-  ])('stops working once the user %s, whose quota is %i rooms, is in %i rooms', (nick, roomsPerPerson, max) => {
+  ])('is limited, so that others can add the user %s, whose quota is %i rooms, only until that user is in %i rooms', (nick, roomsPerPerson, max) => {
     const { world } = withGuest({}, { roomsPerPerson });
     world.does(BOB, inviteGuest('ivy'));
     for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))

@@ -76,7 +76,7 @@ test('a health notice that was resolved long ago is deleted, and an unresolved o
   expect(table.rows().map(({ key }) => key)).toEqual(['tls', 'backup']);
 });
 
-describe('a health notice as an alert', () => {
+describe('a health notice that is shown as an alert card', () => {
   const announce = (world: World, state: 'firing' | 'resolved', keys = ['disk 1'], key = 'disks') => {
     const entry: AnnounceAlerts = {
       type: 'announce-alerts',
@@ -136,7 +136,7 @@ describe('a health notice as an alert', () => {
     expect(toldTo(announce(world, 'resolved'), ALICE)).toEqual(['plainly resolved']);
   });
 
-  test('is sent as a plain message if the admin has received too many cards', () => {
+  test('is sent as a plain message instead if the admin has already received too many alert cards', () => {
     const world = chat();
     for (let at = 0; at <= 50; at += 1) announce(world, 'firing', [`server ${at}`], `host ${at}`);
     expect(toldTo(announce(world, 'firing'), ALICE)).toEqual(['plainly firing']);
@@ -157,7 +157,7 @@ describe('a health notice as an alert', () => {
   });
 });
 
-test('a disk event is skipped if its log round has no work budget left, and is recorded when its server proposes it again', () => {
+test('a report of data loss is skipped if its log round has no work budget left, and is recorded when its server proposes it again', () => {
   const world = chat();
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 1024 } });
   const incidents = ['1', '2'].map((id) => ({ type: 'incident', id, kind: 'loss', text: `loss ${id}` }) as const);
@@ -177,7 +177,7 @@ test('a snapshot keeps the time of the last backup, and a duplicate backup repor
   expect(restored(world.state).table(LastBackup).of()).toEqual({ round: 7, at: 2000, time: 2000 });
 });
 
-test('a failed backup keeps the time of its last success, and at the limit a new backup subject evicts the one with the oldest report', () => {
+test('a failed backup keeps the time of its last success, and when too many backups are tracked, the least recently reported one is forgotten', () => {
   const world = chat();
   const report = (subject: string, problem = '') => {
     world.timeMs += 1000;

@@ -41,7 +41,7 @@ test('the host admin manages accounts, and the audit room records it', () => {
   expect(world.state.conversations(HOST_ADMIN)).toEqual([]);
 });
 
-test('the host admin appears in no query result, even after a snapshot', () => {
+test("the host admin (an operator who uses a server's key) appears in no query result, even after a snapshot is restored", () => {
   const { state: first } = withHostAdmin();
   for (const state of [first, restored(first)])
     for (const what of QUERIES.keys())
@@ -63,7 +63,7 @@ test('the host admin cannot chat, and cannot be addressed or removed', () => {
   expect(verdicts(world.does(BOB, { type: 'nick', nick: HOST_ADMIN_NICK }))).toEqual(['bad-nick']);
 });
 
-test('the host admin counts neither as the first nor as the last admin', () => {
+test('the host admin does not count as an admin account: the configured first admin can still join, and the last admin cannot be removed', () => {
   const world = withHostAdmin(new World().governedBy(ALICE, { mode: 'closed' }));
   expect(world.knock(ALICE, 'alice')).toBe('in');
   expect([...world.state.admins]).toEqual([keyFor(ALICE)]);

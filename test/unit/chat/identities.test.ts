@@ -93,7 +93,7 @@ test('a refused sign-in creates nothing', () => {
   expect(chat.signIn('eve', OTHER, { issuer: '' })).toMatch(/do not know/);
 });
 
-test('an email address matches a sign-in only to an unused account, and is erased with its person', () => {
+test('a single sign-on is matched by email address only to an account that nobody has used yet, and erasing the person erases the address', () => {
   const chat = new Chat();
   chat.ok(
     ALICE,
@@ -124,7 +124,7 @@ test("an erased guest's email address cannot be used to join through single sign
   expect(chat.signIn('maria', MARIA, { email })).toBe('maria');
 });
 
-test("linking an identity to an account needs the member's consent, and again after a recovery", () => {
+test("linking a single sign-on identity to an existing account needs the member's consent, and needs it again after an account recovery", () => {
   const chat = new Chat();
   const consent = code('consent');
   expect(chat.signIn('robert', BOB)).toMatch(/link that account/);
@@ -139,7 +139,7 @@ test("linking an identity to an account needs the member's consent, and again af
   expect([chat.signIn('robert', PHONE), chat.signIn('robert', OTHER)]).toEqual(['bob', 'bob']);
 });
 
-test('a suspension blocks devices, tokens, codes and bots, but not webhooks, and a new sign-in lifts it only for the device used', () => {
+test('suspending a person blocks their devices, tokens, codes and bots but not their webhooks, and a new sign-in unblocks only the device used', () => {
   const chat = new Chat();
   chat.signIn('maria', MARIA);
   chat.open(MARIA, '');
@@ -196,7 +196,7 @@ test.each(
   expect(chat.signIn('gus', OTHER, { email })).toMatch(/removed gus/);
 });
 
-test('an invited admin must use required single sign-on', () => {
+test('if single sign-on is required, an invited admin cannot join with the invitation link alone', () => {
   const chat = new Chat();
   chat.ok(
     ALICE,
@@ -221,7 +221,7 @@ test('a member who removes their single sign-on credential is still checked with
   expect(chat.knock(MARIA, '')).toBe('suspended');
 });
 
-test("a suspended person stays locked out after an unlinking or a recovery, but not after a rescue with a server's key", () => {
+test("a suspended person stays locked out if an admin unlinks their identity or recovers their account, but not after a rescue with a server's key", () => {
   const chat = new Chat({ isRequired: true });
   chat.signIn('eve', OTHER);
   chat.suspend('eve');
@@ -286,7 +286,7 @@ test('required single sign-on disables member invitations and recovery codes, bu
   expect(chat.knock(PHONE, 'stranger')).toBe('not-allowed');
 });
 
-test("taking over a suspended person's bot does not revive the token that they know", () => {
+test("an admin who takes over a suspended person's bot does not reactivate the bot's old token, which that person knows", () => {
   const chat = new Chat();
   chat.signIn('maria', MARIA);
   chat.open(MARIA, '');
@@ -320,7 +320,7 @@ test('a suspended person stays suspended after a recovery if their identity was 
   expect(chat.knock(PHONE, '', { code: code('next') })).toBe('in');
 });
 
-test('unlinking a suspended person tells the rooms that their webhooks stop', () => {
+test("unlinking the identity of a suspended person notifies the rooms of that person's webhooks that the webhooks have stopped", () => {
   const chat = new Chat();
   chat.signIn('maria', MARIA);
   chat.open(MARIA, '');
@@ -331,7 +331,7 @@ test('unlinking a suspended person tells the rooms that their webhooks stop', ()
   expect(events).toContainEqual(expect.objectContaining({ room: 'lobby', kind: 'notice' }));
 });
 
-test('with required single sign-on, a recovery code does not let a member remove their last device', () => {
+test('if single sign-on is required, a member cannot remove their last device, even if they have a recovery code', () => {
   const chat = new Chat();
   chat.ok(BOB, { type: 'add-recovery-code', code: code('recovery') });
   chat.configure({ isRequired: true });

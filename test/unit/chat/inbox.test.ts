@@ -120,7 +120,7 @@ test('a snapshot can store an edit that notifies thousands of people', () => {
   expect(read).toEqual(edit);
 });
 
-test('splitting a command group into log entries does not repeat a long room name for each message', () => {
+test('when a group of commands is split into log entries, a long room name is not stored again for each message', () => {
   const world = World.withTwo(FIRST_LIMITS);
   const group = world.group(ALICE, ...Array(128).fill(say('x'.repeat(60_000), '@bob '.repeat(40))));
   const entries = entriesOf({
@@ -153,7 +153,7 @@ test('no unread thread replies are tracked for a bot that never reads them', () 
   expect(world.state.table(Threads).rows()).toMatchObject([{ replies: [] }]);
 });
 
-test("the way a batch of messages is split does not reveal another person's notification keyword", () => {
+test("a sender cannot detect another person's notification keyword from how the server splits a batch of messages", () => {
   const world = World.withTwo(FIRST_LIMITS);
   world.does(BOB, { type: 'keyword', text: 'merger', on: true });
   const resolvedOf = (word: string) => {
@@ -180,12 +180,12 @@ test('a message that mentions 70 people counts once for each, even after one of 
   expect(mentions()).toEqual(Array(70).fill(0));
 });
 
-test('a reply marks mentions as handled in log order, even if trimming has reordered the index of recipients', () => {
+test("a reply marks the mentions in its thread as handled in log order, even if the inbox's index lists them in another order", () => {
   const world = World.withTwo(FIRST_LIMITS);
   post(world, ALICE, 'plan');
   for (const text of ['@bob one', '@bob two']) post(world, ALICE, text, 1);
   const inbox = world.state.table(Inbox);
-  // Removing the recipients before and after Bob moves the row to the end of his index, whereas a restart would restore the order.
+  // Adding and removing other recipients moves this row to the end of Bob's index. A restart would put it back in log order.
   for (const row of inbox.rows().slice(0, 1)) {
     inbox.put({ ...row, to: [98, ...row.to, 99] });
     inbox.put(row);

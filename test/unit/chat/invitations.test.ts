@@ -30,7 +30,7 @@ test('an invitation link admits one device, and reserves the nick until then', (
   expect(verdicts(world.does(ALICE, invite('eve', 'again'), uninvite))).toEqual(['nick-in-use', 'bad-code']);
 });
 
-test('of two devices that use a link in one round, the first gets in and the second is told why not', () => {
+test('if two devices use one invitation link in the same log round, the first is admitted and the second is refused with the reason', () => {
   const world = World.withTwo();
   world.does(ALICE, invite());
   const { opened } = world.apply(...[PHONE, LAPTOP].map((one) => world.opening(one, '', { code: code('link') })));
@@ -45,7 +45,7 @@ test('of two devices that use a link in one round, the first gets in and the sec
   expect(audited(world)).toEqual(['alice invited eve', 'eve has joined, invited by alice']);
 });
 
-test('a new link replaces the old one, and inviting a nick again after a revocation creates a new person', () => {
+test('a new invitation link for a nick replaces the old link, and inviting the nick again after a revocation creates a new account', () => {
   const world = World.withTwo();
   world.does(ALICE, invite(), invite('eve', 'second'));
   const first = world.state.nicks.holderOf('eve');
@@ -65,7 +65,7 @@ test("an admin who re-invites a member's invitee takes the invitation over, and 
   expect([visit(world, PHONE), visit(world, PHONE, 'of alice')]).toEqual(['bad-code', 'in']);
 });
 
-test('an invitee cannot be made an admin while a member holds their link', () => {
+test('an invitee cannot be made an admin while their unused invitation link is known to the ordinary member who created it', () => {
   const world = World.withTwo().governedBy(ALICE);
   const promote: Command = { type: 'role', who: 'eve', role: 'admin' };
   world.does(BOB, invite());
@@ -95,7 +95,7 @@ test('an unused link works for a week', () => {
   expect(visit(world, LAPTOP, 'other')).toBe('bad-code');
 });
 
-test('an expired link deletes an invitee who never joined, and not one who did', () => {
+test("when an invitation link expires, the invitee's account is deleted only if the invitee never joined", () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, invite(), invite('tom', 'other'));
   visit(world, PHONE);

@@ -22,7 +22,7 @@ const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 
 const listed = ({ state }: World) =>
   answerQuery(queryOf('join-links'), { state: restored(state), ...sender(keyFor(ALICE)) }).answer;
 
-test('a join link admits only its maximum of people, even concurrently; retries and refusals do not count', () => {
+test('a join link admits no more people than its limit, even if they join concurrently, and retries and refusals do not use it up', () => {
   const world = closed();
   world.does(ALICE, add());
   const tries = ['bob', 'a b', '', 'eve', 'eve'].map((nick) => world.knock(id(1), nick, LINK));
@@ -64,7 +64,7 @@ test.each([
   expect(tries).toEqual(['in', 'in', 'in']);
 });
 
-test("a member cannot register a join link's code as their own credential to capture a newcomer", () => {
+test("a member cannot register a join link's code as their own credential, which would sign newcomers in to that member's account", () => {
   const world = closed();
   world.does(ALICE, add());
   const traps: Command[] = [
@@ -76,7 +76,7 @@ test("a member cannot register a join link's code as their own credential to cap
   expect(verdicts(world.does(BOB, ...traps))).toEqual(traps.map(() => 'bad-code'));
 });
 
-test('a join link cannot take over an invited account, restore a removed one, or give a device a second one', () => {
+test('a join link cannot be used to take over an invited account, to restore a removed account, or to give a known device a second account', () => {
   const world = closed();
   world.does(ALICE, add(), { type: 'invite-person', nick: 'eve', code: code('eve') });
   expect(world.knock(id(1), 'eve', LINK)).toBe('nick-in-use');
@@ -108,7 +108,7 @@ test('people who joined by a link have the default invitation allowance, even af
   expect(invitationsLeft(world.state, world.state.personNamed('eve') as Person)).toBe(1);
 });
 
-test('at the limit on join links, a new link replaces only one that is no longer valid, and gets a new number', () => {
+test('at the limit on join links, a new link is accepted only if it can replace an expired or revoked link, and it gets a new number', () => {
   const world = closed();
   const number = JOIN_LINKS.maxLinks;
   for (let at = 0; at < number; at += 1) world.does(ALICE, add({ code: code(`link ${at}`) }));
@@ -160,7 +160,7 @@ describe('when a member has joined with one of two join links,', () => {
     expect(afterCommand(command)).toEqual(outcomes);
   });
 
-  test('removing that member leaves both links valid under the rules of 0.4.0', () => {
+  test('removing that member leaves both links valid while the cluster still runs the protocol of 0.4.0', () => {
     expect(afterCommand(remove('eve'), VERSION_0_5 - 1)).toEqual([OPEN, OPEN]);
   });
 });

@@ -17,7 +17,7 @@ function afterErasure() {
   return { world, checked };
 }
 
-test('an edit that races with the erasure of its message is checked again, and its text is queued for erasure', () => {
+test("an edit that races with the erasure of its message is validated again, and the edit's text is queued for erasure from disk", () => {
   const { world, checked } = afterErasure();
   const { events, outcomes, stale } = world.apply(checked(edit, false, 0));
   expect([events, outcomes, stale.size, world.state.unerased.isEmpty]).toEqual([[], [], 1, false]);

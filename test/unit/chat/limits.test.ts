@@ -14,7 +14,7 @@ function restored(state: ChatMachine): ChatMachine {
   return fromChunks(chunks);
 }
 
-test('a new log has default limits until an entry sets others, which apply from the next entry on', () => {
+test('a new log has the default limits until a log entry sets other limits, which apply from the following entry on', () => {
   expect(new ChatMachine().limits).toEqual(FIRST_LIMITS);
   const world = World.withTwo();
   const long = say('lobby', 'x'.repeat(LIMITS.textBytes));

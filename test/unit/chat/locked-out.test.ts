@@ -147,14 +147,14 @@ describe.each(SCENARIOS)("a member's %s", (name, start) => {
     },
   );
 
-  test('will keep paging after the identity provider has suspended the member only if a webhook is the sender', () => {
+  test('will keep paging after the identity provider has suspended the member only if it was sent by a webhook', () => {
     const world = withMax();
     start(world);
     suspendAtProvider(world);
     expect(pagesIn(pass(world, 2 * HOUR_MS)).length > 0).toBe(name.startsWith('webhook'));
   });
 
-  test("will keep paging after the member's removal under the rules of 0.5.0, and stop when the cluster is upgraded", () => {
+  test("will keep paging after the member's removal while the cluster runs the protocol of 0.5.0, and stop when the cluster is upgraded", () => {
     const world = withMax(VERSION_0_5);
     start(world);
     must(world, ALICE, REMOVAL);
@@ -189,7 +189,7 @@ test('a group whose only member is suspended escalates to its fallback at once',
   expect(listedFor(world, CAROL)).toHaveLength(1);
 });
 
-test('a held alert that is due to start paging does not page if its sender is suspended before the next sweep', () => {
+test('a held-back alert that is due to start paging does not page if its sender is suspended before the next periodic sweep', () => {
   const world = withMax();
   storm(HOOK)(world);
   post(world, HOOK, alert({ key: 'a', state: 'resolved' }));
@@ -197,7 +197,7 @@ test('a held alert that is due to start paging does not page if its sender is su
   expect(pagesIn(world.sweep(0))).toEqual([]);
 });
 
-test("if a removal's log round has no budget to cancel all of the person's pages, the next sweeps cancel the rest at once", () => {
+test('if removing a person leaves too little work budget in the log round to cancel all their pages, the next sweeps cancel the rest without delay', () => {
   const world = withMax();
   for (const session of [MAX, BOT, HOOK]) urgent(session)(world);
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 1024 } });
@@ -215,7 +215,7 @@ test("cancelling a removed person's urgent message does not notify its recipient
 });
 
 describe('alerts that stop paging because their sender has lost access', () => {
-  test('get a reply that notifies those who were paged, and the admins get one notice', () => {
+  test('get a thread reply that notifies the people who were paged, and cause one notice to the admins', () => {
     const world = withMax();
     storm(HOOK)(world);
     expect(urgencies(must(world, ALICE, REMOVAL))).toEqual(['1 unanswered', '2 unanswered', '3 unanswered']);
@@ -238,7 +238,7 @@ describe('alerts that stop paging because their sender has lost access', () => {
     expect([noticesTo(world, MAX).length, noticesTo(world, ALICE).length]).toEqual([1, 0]);
   });
 
-  test('page again when the renewed webhook adds a new alert to their card', () => {
+  test("page again if the webhook's token is renewed and the webhook then adds a new alert to their card", () => {
     const world = withMax();
     post(world, HOOK, alert({ key: 'a' }));
     must(world, ALICE, REMOVAL, RENEWAL);
@@ -246,7 +246,7 @@ describe('alerts that stop paging because their sender has lost access', () => {
     expect(pagesIn(post(world, id(0x400d), alert([{ key: 'a' }, { key: 'b' }])))).toEqual(['1 waiting']);
   });
 
-  test('are not posted again when retention deletes them', () => {
+  test('get no placeholder card when retention deletes their card', () => {
     const world = withMax();
     must(world, ALICE, { type: 'retain', room: 'lobby', ageMs: DAY_MS, confirmed: true });
     post(world, HOOK, alert({ key: 'a' }));
@@ -267,10 +267,10 @@ test.each<[string, readonly Command[]]>([
   expect(pagesIn(pass(world, 6 * MINUTE_MS))).toEqual(['1 waiting']);
 });
 
-test("a suspension pauses a webhook's heartbeat with one notice, and lifting it starts a whole new interval", () => {
+test("suspending a webhook's owner pauses its heartbeat check with one notice, and lifting the suspension starts a full new interval", () => {
   const world = withMax();
   heartbeat(world);
-  // Only the first outage of the cluster restarts the interval. A suspension must restart it even after such an outage.
+  // A heartbeat's interval restarts after the first cluster outage only. Use that up, to check that a suspension still restarts it.
   world.sweep(10 * MINUTE_MS);
   pass(world, 50 * MINUTE_MS);
   reportTheft(world);
@@ -282,7 +282,7 @@ test("a suspension pauses a webhook's heartbeat with one notice, and lifting it 
   expect(pagesIn(pass(world, 2 * MINUTE_MS))).toHaveLength(1);
 });
 
-test('when an account with many held alerts is removed, the replies that say so are spread over several log rounds', () => {
+test('when an account with many held-back alerts is removed, the replies saying that paging has stopped are spread over several log rounds', () => {
   const world = withMax();
   for (let key = 0; key < 40; key += 1) post(world, HOOK, alert({ key: `${key}` }));
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 4096 } });

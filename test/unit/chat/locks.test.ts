@@ -74,7 +74,7 @@ describe('acquiring and releasing a lock', () => {
     expect(fences).toEqual([...new Set(fences)].sort((a, b) => a - b));
   });
 
-  test('a repeated request changes nothing, and a request without waiting is refused if another holds it', () => {
+  test('repeating a lock request changes nothing, and a request that does not want to wait is refused if somebody else holds the lock', () => {
     const world = scene();
     world.does(BOB, lock());
     world.does(CAROL, lock());
@@ -98,7 +98,7 @@ describe('acquiring and releasing a lock', () => {
     expect(runQuery(restored(world.state), keyFor(ALICE), 'locks')).toMatchObject([{ nick: 'bob', holds: true }]);
   });
 
-  test('an anonymous user, a bad name, a long reason, an unjoined room and a bad lease are refused', () => {
+  test('a lock request is refused for an anonymous user, an invalid name, an overlong reason, a room that the user is not in, or an invalid lease', () => {
     const world = scene({ sessions: 20 });
     world.open(BOT, 'anonymous', { anonymous: true });
     expect(verdicts(world.does(BOT, { type: 'join', room: 'lobby' }, lock()))).toEqual(['ok', 'not-allowed']);
@@ -119,7 +119,7 @@ describe('acquiring and releasing a lock', () => {
     expect(world.state.table(Locks).byKey.size).toBe(0);
   });
 
-  test('a person and their bots share one quota per queue, and one across all locks', () => {
+  test("a person and their bots share one quota of places in each lock's queue, and one quota of requests across all locks", () => {
     const world = withBot({ sessionWindow: 256 });
     world.does(BOT, ...many(SHARE_OF_QUEUE, (at) => lock({ claim: `job${at}` })));
     const tries = (name: string) => [BOB, BOT, CAROL].flatMap((who) => verdicts(world.does(who, lock({ name }))));
@@ -155,7 +155,7 @@ describe('acquiring and releasing a lock', () => {
   });
 });
 
-describe('a lease', () => {
+describe('the lease of a lock', () => {
   test("ends with the leader's expiry entry, and the next waiter gets the lock", () => {
     const world = scene();
     world.does(BOB, lock(LEASE));
@@ -188,7 +188,7 @@ describe('a lease', () => {
     ['its own person', BOB, unlockOf('bob')],
     ['an admin', ALICE, unlockOf('bob')],
     ['the removal of its person', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
-  ])('that is revoked by %s blocks the lock until it expires, as its program may still run', (_, who, command) => {
+  ])("that is revoked by %s keeps the lock blocked until the lease expires, because the holder's program may still be running", (_, who, command) => {
     const world = scene();
     world.does(BOB, lock(LEASE));
     world.does(CAROL, lock());
@@ -233,7 +233,7 @@ describe("releasing another person's lock", () => {
     ]);
   });
 
-  test('a second time is refused, and the next holder keeps the lock', () => {
+  test("is refused if that person's lock was already released, so that the next holder keeps the lock", () => {
     const world = scene();
     world.does(BOB, lock());
     world.does(CAROL, lock());
@@ -242,7 +242,7 @@ describe("releasing another person's lock", () => {
     expect(verdicts(world.does(BOB, unlockOf('carol')))).toEqual(['missing-role']);
   });
 
-  test('with `*` releases all locks of a person and their bots for an admin, and none for a member', () => {
+  test('with the lock name `*` releases all locks of that person and their bots if an admin asks, and no lock if a member asks', () => {
     const world = withBot();
     world.does(BOB, lock(), lock({ name: 'other' }));
     world.does(BOT, lock(LEASE), lock({ name: 'third' }));
@@ -254,7 +254,7 @@ describe("releasing another person's lock", () => {
     expect([[...world.state.table(Locks).byKey.keys()], queue(world)]).toEqual([['staging'], ['carol']]);
   });
 
-  test("by removing its holder passes the lock to the next person in the queue, not to the holder's own second claim", () => {
+  test('by removing that person from the chat passes the lock to the next person in the queue, not to a second request of the removed person', () => {
     const world = scene();
     world.does(BOB, lock(), lock({ claim: 'second' }));
     world.does(CAROL, lock());
@@ -297,7 +297,7 @@ describe('lock visibility', () => {
     ['is muted there', { type: 'silence', room: 'lobby', who: 'carol', on: true }],
     ['may not start messages', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true }],
     ['cannot post as it is archived', { type: 'set-room-option', room: 'lobby', option: 'archived', on: true }],
-  ])("the holder's room is notified of a waiting user only if they may post there: the user %s", (_, barrier) => {
+  ])("the lock holder's room is told that a user waits for the lock only if that user may post in the room (case: the user %s)", (_, barrier) => {
     const world = scene();
     world.does(BOB, lock());
     world.join(CAROL, 'garden');

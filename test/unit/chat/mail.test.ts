@@ -31,7 +31,7 @@ test.each([
   ['a failing one', 'a failing one', 'down', 'down', FIRST],
   ['a working one', 'a working one', '', '', FIRST],
 ])(
-  "if the current sender's mail server is %s and another gateway has %s, the other takes over only if its mail server is better",
+  'if the mail server of the sending gateway is %s and a second gateway has %s, the second takes over only if its mail server works better',
   (_, __, first, second, sender) => {
     const world = withGateways();
     if (first !== undefined) world.does(FIRST, offer(first));
@@ -59,7 +59,7 @@ describe('an email address that single sign-on has verified', () => {
     expect(addressOf(world, EVE)).toBeUndefined();
   });
 
-  test('needs no confirmation code, but is not added automatically, if the identity was linked to an existing account', () => {
+  test('is not added automatically if the identity was linked to an existing account, but the person can add it without a confirmation code', () => {
     const world = withGateways();
     world.does(BOB, { type: 'invite', code: code('consent') });
     expect(verdicts(world.does(FIRST, offer(), vouching('bob', BOB, { email, consent: code('consent') })))).toEqual([
@@ -71,7 +71,7 @@ describe('an email address that single sign-on has verified', () => {
     expect(addressOf(world, BOB)).toBe(email);
   });
 
-  test('does not include an address that an admin has set, which still needs a confirmation', () => {
+  test('is distinguished from an address that an admin has set, which the person must still confirm', () => {
     const world = withGateways();
     world.does(FIRST, offer());
     world.does(ALICE, { type: 'set-email', who: 'bob', email });

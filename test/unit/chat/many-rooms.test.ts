@@ -9,7 +9,7 @@ function addRooms(world: World): void {
   for (let at = 0; at < MAX_UNPACKED_ROOMS; at += 1) world.join(at % 2 ? ALICE : BOB, `r${at}`);
 }
 
-test("an idle room's retention checkpoints are packed into a string, and unpack to the same values", () => {
+test('the retention checkpoints of an idle room are packed into a string to save memory, and unpack to the same values', () => {
   const world = World.withTwo(FIRST_LIMITS);
   const marks = () => world.state.roomsByKey.get('lobby')?.marks ?? [];
   world.timeMs += 1;
@@ -22,7 +22,7 @@ test("an idle room's retention checkpoints are packed into a string, and unpack 
   expect(unpackMarks(marks()).slice(0, -1)).toEqual(before);
 });
 
-test('following new events does not scan idle rooms', () => {
+test('the work of processing new events does not include a scan of idle rooms', () => {
   const world = World.withTwo(FIRST_LIMITS);
   addRooms(world);
   const { position, roomsByKey } = world.state;

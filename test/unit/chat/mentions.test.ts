@@ -81,7 +81,7 @@ test.each([
   '@allowed',
 ])('the message %j mentions nobody', (text) => expect(find(text)).toEqual({ mentions: [] }));
 
-test('@channel has several spellings, and outranks @here', () => {
+test('@channel has several spellings, and takes precedence over @here in the same message', () => {
   const texts = ['@All', '@everyone!', '@channel @here', '@here'];
   expect(texts.map((text) => find(text).everyone)).toEqual(['channel', 'channel', 'channel', 'here']);
 });

@@ -78,7 +78,7 @@ test('messages batched into one command have the same effect as messages sent on
   );
 });
 
-test('consecutive accepted messages share one result record, and each refused message has its own', () => {
+test('consecutive accepted messages share one stored result record, whereas each refused message gets a separate record', () => {
   const world = World.withTwo();
   const { outcomes, events } = bobs(world, ['a', 'b', '', 'c'], 'lobby', 2);
   expect(outcomes).toMatchObject([

@@ -210,7 +210,7 @@ describe('lookalike detection', () => {
     expect(new Set(names.flatMap(skeletonsOf)).size).toBe(names.length);
   });
 
-  test('confuses only 1, i, l and 0, o among ASCII letters and digits', () => {
+  test('treats only 1, i and l as alike, and 0 and o, among the ASCII letters and digits', () => {
     const letters = [...'abcdefghijklmnopqrstuvwxyz23456789', '0', '1'];
     expect(new Set(letters.map(skeletonOf)).size).toBe(letters.length - 3);
   });
@@ -242,7 +242,7 @@ describe('for any text', () => {
     check((text) => expect(fold(fold(text))).toBe(fold(text)));
   });
 
-  test('computing the lookalike skeleton is idempotent and ignores case', () => {
+  test('reducing a name to its skeleton, the form in which lookalikes are equal, is idempotent and ignores case', () => {
     check((text) => {
       const skeleton = skeletonOf(text);
       assert.deepEqual([skeletonOf(skeleton), skeletonOf(fold(text))], [skeleton, skeleton]);

@@ -75,7 +75,7 @@ test("a room's notification level is per person, is sent to their devices, and s
   expect(world.state.people.get(keyFor(ALICE))?.levels).toEqual([]);
 });
 
-test('the `absent` query tells a writer which mentioned people are away or not in the room', () => {
+test('the `absent` query tells the author of a message which mentioned people are away or not in the room', () => {
   const world = withThree();
   world.does(BOB, { type: 'away', text: 'lunch' });
   const args = { room: 'lobby', nicks: ['alice', 'bob', 'carol', 'nobody'] };

@@ -13,7 +13,7 @@ function seqsOf(list: Iterable<Outcome>): readonly number[] {
   return [...list].flatMap(({ firstSeq, count }) => Array.from({ length: count }, (_, at) => firstSeq + at));
 }
 
-test('results of consecutive accepted commands are stored as one range, and a refusal is stored separately', () => {
+test('the results of consecutive accepted commands are stored as one range, whereas a refusal is stored separately', () => {
   const list = new OutcomeList();
   const refusal = refuse('not-in-room', 'lobby');
   for (const seq of [1, 2, 3, 4]) {
@@ -81,6 +81,6 @@ test('OutcomeList frees the memory of dropped outcomes', () => {
     list.drop(seq - 4096);
   }
   expect(list.size).toBe(4096);
-  // Dropped outcomes are removed from memory too.
+  // Dropped outcomes must be removed from the internal array, and not only hidden.
   expect((list as unknown as { runs: unknown[] }).runs.length).toBeLessThan(1.5 * 4096);
 });

@@ -21,7 +21,7 @@ function refused(world: World, ...open: Parameters<World['open']>): string {
   return world.open(...open).opened[0]?.refusal?.code ?? '';
 }
 
-/** Alice, who is an admin, and Bob are in the lobby. */
+/** Creates a chat in which the admin Alice and the member Bob are in the lobby. */
 function governed(limits = {}): World {
   return World.withTwo(limits).governedBy(ALICE);
 }
@@ -124,7 +124,7 @@ describe('an invitation-only cluster', () => {
     expect([world.state.isAdmin(keyFor(ALICE)), audited(world)]).toEqual([true, ['alice is the first admin']]);
   });
 
-  test('is not made public by a second initial log entry, and refuses a key that is merely exempt from limits', () => {
+  test('is not opened to everybody by a duplicate log initialization entry, and refuses an uninvited key even if that key is exempt from limits', () => {
     const world = new World().governedBy(ALICE, { mode: 'closed', unlimited: [keyFor(BOB)] });
     world.apply({ type: 'log-id', id: id(1), version: PROTOCOL_VERSION, access: OPEN_TO_ALL });
     expect(refused(world, BOB, 'bob')).toBe('not-invited');
@@ -147,7 +147,7 @@ describe('an invitation-only cluster', () => {
 
 describe('a visit (a short-lived session)', () => {
   test.each(['reading', 'command'] as const)(
-    'of the kind "%s" creates no account, and its device can be linked to one later',
+    'of the kind "%s" creates no account, so that its device can later be added to an existing account',
     (visit) => {
       const world = governed({ sessions: 100 });
       expect(world.open(CAROL, 'root', { visit })).toMatchObject({ events: [], opened: [{ session: CAROL }] });
@@ -159,7 +159,7 @@ describe('a visit (a short-lived session)', () => {
     },
   );
 
-  test("from a known device belongs to that device's person", () => {
+  test('from a known device acts as the person who owns that device', () => {
     const world = governed();
     world.open(id(1), 'root', { key: keyFor(BOB), visit: 'reading' });
     expect(world.state.sessions.get(id(1))?.person).toBe(keyFor(BOB));
@@ -173,7 +173,7 @@ describe('a visit (a short-lived session)', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test("that runs a command with the first admin's key creates that account, whose nick can be chosen later", () => {
+  test("that runs a command with the key configured as first admin creates the admin's account, whose nick can be chosen later", () => {
     const world = new World({ sessions: 100 }).governedBy(ALICE, { mode: 'closed' });
     const own = { key: keyFor(ALICE), named: true };
     world.open(id(1), 'root', { key: keyFor(ALICE), visit: 'reading' });
@@ -230,7 +230,7 @@ describe('admins', () => {
     expect(JSON.stringify(facts())).toBe(before);
   });
 
-  test('cannot be muted, and a muted member is unmuted on promotion', () => {
+  test('cannot be muted, and a muted member who is promoted to admin is unmuted', () => {
     const world = governed();
     const done = world.does(ALICE, mute('bob'), { type: 'role', who: 'bob', role: 'admin' }, mute('bob'));
     expect(verdicts(done)).toEqual(['ok', 'ok', 'is-admin']);
@@ -296,14 +296,14 @@ describe('admins', () => {
   });
 });
 
-test('a nick finds only the person who has exactly it, not one with a similar nick', () => {
+test('looking up a nick finds only the person with exactly that nick, and not a person with a similar nick', () => {
   const world = governed();
   expect(verdicts(world.does(ALICE, mute('b0b')))).toEqual(['no-such-person']);
   world.does(BOB, { type: 'close' });
   expect(verdicts(world.does(ALICE, mute('Bob')))).toEqual(['ok']);
 });
 
-test('ending thousands of sessions in one room does not create an event for each', () => {
+test('ending thousands of anonymous sessions in one room at once does not create a room event for each session', () => {
   const many = { sessions: 10_000, people: 10_000, roomsPerPerson: 3 };
   const world = new World(many).governedBy(ALICE, { anonymousUsers: true });
   world.open(ALICE, 'alice');
@@ -340,7 +340,7 @@ test("`whois`, `accounts` and `account` report a person's key, status, invitees 
 describe("an event's author ID", () => {
   const authorsIn = (world: World) => world.history.filter(({ room }) => room !== AUDIT).map(({ author }) => author);
 
-  test('survives a nick change, and for a kick is that of the person who kicks', () => {
+  test('stays the same after a nick change, and in a kick event identifies the person who kicks', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'nick', nick: 'alicia' }, say('lobby', 'hi'));
     world.does(ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' });

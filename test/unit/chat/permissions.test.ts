@@ -20,7 +20,7 @@ const refusalOf = (world: World, by: string, command: Command) => world.does(by,
 test.each<Command>([
   { type: 'retain', room: 'dev', ageMs: 1, confirmed: true },
   { type: 'delete-room', room: 'dev', confirmed: true },
-])("a moderator's $type is refused until an admin lets moderators delete history", (command) => {
+])("a moderator's $type command is refused until an admin allows moderators to delete history", (command) => {
   const world = chat();
   const isOffered = () =>
     runQuery(restored(world.state), keyFor(BOB), 'settings', { room: 'dev' })?.[0]?.mayDeleteHistory;
@@ -36,7 +36,7 @@ test('a moderator can delete a room that has no messages', () => {
   expect(verdicts(world.does(BOB, { type: 'delete-room', room: 'typo', confirmed: false }))).toEqual(['ok']);
 });
 
-test('a member can invite if the permission is `members`, but not if it is `admins`, even with invitations left', () => {
+test('a member can invite people if the invite permission is `members`, but not if it is `admins`, even if they have invitations left', () => {
   const world = chat();
   const give: Command = { type: 'set-invitations', who: 'bob', count: 5 };
   expect(refusalOf(world, BOB, invite('cat'))).toMatch(/no invitations/);

@@ -51,7 +51,7 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
   return fc.tuple(fields, other).map(([open, key]) => ({ ...open, key: key ?? keyFor(open.session) }));
 }
 
-/** Generates commands about devices. @param key generates the keys of people's first devices */
+/** Generates commands about devices. The parameter `key` generates the keys of people's first devices. */
 export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Command> {
   const nick = fc.constantFrom('eve', 'bob');
   const device = fc.oneof(fc.constantFrom(...NAMES, ...SPARE_KEYS), key);
@@ -114,7 +114,7 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
   );
 }
 
-/** Generates commands about people. @param who generates the nicks and keys by which the commands refer to a person */
+/** Generates commands about people. The parameter `who` generates the nicks and keys by which the commands refer to a person. */
 export function personCommands(
   nick: fc.Arbitrary<string>,
   who: fc.Arbitrary<string>,
@@ -293,7 +293,10 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   return { ...command, from: position + command.from, to: position + command.to };
 }
 
-/** Generates entries that servers propose. Their `audited` and `round` say how outdated the entry is, until `timed` resolves them. */
+/**
+ * Generates the log entries that servers propose. Their fields `audited` and `round` are relative: they say how outdated the entry is. The
+ * function `timed` converts them to absolute values.
+ */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({

@@ -64,7 +64,7 @@ test('a person who may not post in a room cannot pin or unpin there', () => {
   expect(verdicts(does(world, ALICE, pin(1), unpin(1)))).toEqual(['archived', 'archived']);
 });
 
-test('a message that is missing, deleted or erased cannot be pinned, even if it was looked up before', () => {
+test('a message that is missing, deleted or erased cannot be pinned, even if it still existed when the server looked it up', () => {
   const world = withMessages();
   does(
     world,
@@ -133,7 +133,7 @@ test('pins are limited per room, and per person together with their bots', () =>
   expect(verdicts(does(world, ALICE, pin(2)))).toEqual(['ok']);
 });
 
-test('the placeholder for a command of a newer protocol version is refused, and later commands are applied', () => {
+test('the no-op that a server logs in place of a command from a newer protocol version is refused, and the commands after it are applied', () => {
   const world = World.withTwo();
   const group = world.group(BOB, PLACEHOLDER, { type: 'join', room: 'garden' });
   expect(versionNeededBy(group)).toBe(0);

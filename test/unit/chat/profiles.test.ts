@@ -38,7 +38,7 @@ test.each([
   expect([world.state, restored(world.state)].map((state) => rowOf(state, 'bob').displayName)).toEqual([shown, shown]);
 });
 
-test('a profile is reported as changed when another name or username starts or stops looking like it', () => {
+test("a display name gets the username appended while another person's name or username looks like it, and loses it again afterwards", () => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
   const steps: Command[] = [
@@ -65,7 +65,7 @@ test.each([
   expect(world.state.table(Profiles).rows()).toEqual([]);
 });
 
-test("an admin's profile edit is audited without its content, and quiet hours keep the profile's time zone", () => {
+test("an admin's edit of a profile is audited without the new values, and changing quiet hours keeps the profile's time zone", () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, set({ who: 'bob', name: 'Bob Okafor', timeZone: 'Africa/Lagos' }));
   expect(audited(world).at(-1)).toMatch(/changed the profile of bob$/);
@@ -74,7 +74,7 @@ test("an admin's profile edit is audited without its content, and quiet hours ke
   expect(rowOf(world.state, 'bob')).toMatchObject({ name: 'Bob Okafor', timeZone: 'Africa/Lagos' });
 });
 
-test('an inviter can name an invitee only until they have joined', () => {
+test("an inviter can set an invitee's name only until the invitee has joined", () => {
   const world = World.withTwo();
   const name = set({ who: 'maria', name: 'Maria Lopez' });
   world.does(BOB, { type: 'invite-person', nick: 'maria', code: code('x') }, name);
@@ -122,7 +122,7 @@ test('a display name is sent with messages, is searchable, and its changes reach
     expect(eventsOf(server.toldTo(1, type).at(-1)?.runs ?? []).map(eventOf)).toMatchObject([bob]);
 });
 
-test('a display name padded with blanks to hide its end is shown with the username', () => {
+test('a display name that imitates another one by hiding its end behind blanks is shown with the username appended', () => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
   world.does(BOB, set({ name: `Ann Lee${' \u200c'.repeat(30)}x` }));
@@ -218,7 +218,7 @@ test('a recovered person is shown as offline in their rooms until they connect',
 });
 
 test.each(['Room Service', 'channel please', ' He\u200bre', 'All, Bob'])(
-  'the name %j would mention the whole room, so it is refused, and shown with the username if it was imported',
+  'the display name %j is refused because mentioning it would notify the whole room, and is shown with the username if it came from an import',
   (name) => {
     const world = World.withTwo();
     world.does(BOB, set({ name: 'Allé' }), set({ name }), set({ realName: name }));

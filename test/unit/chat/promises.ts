@@ -1,4 +1,7 @@
-/** Invariants of any log that began with an admin, computed from people and rooms and not from the indexes. */
+/**
+ * Checks the invariants that hold for any log that began with an admin. The checks read the people and rooms directly instead of the state's
+ * indexes, so that they do not depend on those indexes being right.
+ */
 
 import { isMailMethod, Pushes } from '../../../src/chat/features/notifications/push';
 import { Locks } from '../../../src/chat/features/programs/locks';
@@ -7,7 +10,7 @@ import type { ChatState } from '../../../src/chat/state/state';
 import { isReader } from '../../../src/chat/values/ids';
 import { AUDIT_ROOM, fold, isConversation, skeletonsOf } from '../../../src/chat/values/names';
 
-/** One line for each violated invariant. */
+/** Returns one line of text for each invariant that the state violates. */
 export function brokenPromises(state: ChatState): readonly string[] {
   const broken: string[] = [];
   const promise = (holds: unknown, what: string) => holds || broken.push(what);

@@ -22,7 +22,7 @@ const PHONE = id(0xf0);
 const AS_GATEWAY = { key: keyFor(GATEWAY), visit: 'reading' } as const;
 const SEND: Command = { type: 'send-pushes', vapid: VAPID, position: 0 };
 
-/** A closed cluster, of which Alice is the admin. */
+/** Creates an invitation-only cluster with the admin Alice and a gateway that sends push notifications. */
 function withSender(): World {
   const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
   world.open(GATEWAY, '', AS_GATEWAY);
@@ -42,7 +42,7 @@ describe('the gateway that sends push notifications', () => {
     expect(verdicts(world.does(GATEWAY, { type: 'join', room: 'lobby' }))).toEqual(['not-invited']);
   });
 
-  test('is the only sender, until it disconnects and another gateway takes over', () => {
+  test('is the only gateway that sends them, until it disconnects and another gateway takes over', () => {
     const world = withSender();
     world.open(OTHER_GATEWAY, '', AS_GATEWAY);
     expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['not-allowed']);
@@ -52,7 +52,7 @@ describe('the gateway that sends push notifications', () => {
     expect(verdicts(world.does(GATEWAY, SEND, late))).toEqual(['not-allowed', 'not-allowed']);
   });
 
-  test('drops all subscriptions when its secret changes, and the old key is refused', () => {
+  test('causes all push subscriptions to be dropped when its secret changes, after which its old key is refused', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
     world.governedBy(ALICE, { gatewayKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
@@ -71,7 +71,7 @@ describe('a push subscription', () => {
     (wrong) => expect(verdicts(withSender().does(BOB, subscribing('one', wrong)))).toEqual(['bad-text']),
   );
 
-  test("replaces the person's subscription for the same endpoint or web app, or their oldest one if they are at the limit", () => {
+  test("replaces the person's earlier subscription for the same endpoint or web app, or their oldest subscription if they have the maximum number", () => {
     const world = withSender();
     world.does(ALICE, subscribing('irc'));
     const web = (name: string) => subscribing(name, { form: 'web' });
@@ -86,7 +86,7 @@ describe('a push subscription', () => {
     [BOB, { type: 'remove-device', device: 'phone' }, ['laptop']],
     [ALICE, { type: 'remove-person', who: 'bob', text: '' }, []],
     [ALICE, { type: 'recover', nick: 'bob', code: code('new') }, []],
-  ])('is deleted when its device is revoked (by session %s, with the command %j)', (by, command, left) => {
+  ])('is deleted when its device is revoked (case: session %s sends the command %j)', (by, command, left) => {
     const world = withSender();
     world.does(BOB, { type: 'invite', code: code('phone') }, subscribing('laptop'));
     world.open(PHONE, '', { code: code('phone'), device: 'phone' });

@@ -39,7 +39,7 @@ export function formattedQuery<What extends QueryKind>(
   return lines.slice(1).map((line) => line.trim());
 }
 
-/** Builds one request for each subset of a query's optional fields. `name` is put into these fields, and into all required ones. */
+/** Builds one request for each subset of a query's optional fields. The chosen fields and all required ones get the value `name`. */
 export function queriesWith(what: QueryKind, name: string) {
   let all: readonly object[] = [{}];
   for (const [field, schema] of Object.entries(QUERIES.get(what)?.args ?? {})) {
@@ -64,7 +64,7 @@ export const listRooms = (state: ChatState, person: PersonKey, name = '') =>
   runQuery(state, person, 'rooms', { room: name }) ?? [];
 export const listDevices = (state: ChatState, person: PersonKey) => runQuery(state, person, 'devices') ?? [];
 
-/** Whether the person was in the room at this position, and the room still keeps the event there. */
+/** Returns whether the person was in the room at this log position, and the room still retains the event at that position. */
 export function wasIn(state: ChatState, key: PersonKey, room: string, position: number): boolean {
   if (position <= state.floorOf(room)) return false;
   if (isConversation(room)) return conversationOf(room).includes(key);

@@ -41,14 +41,14 @@ test("a person's reaction counts once per emoji, even after a nick change, and o
   expect(titles(world)).toEqual(['❤️ alice']);
 });
 
-test("a person's ninth reaction to a message replaces one of their own, and leaves other people's reactions alone", () => {
+test("a person's ninth reaction to a message replaces their own oldest reaction, and leaves other people's reactions alone", () => {
   const world = withMessage();
   world.does(ALICE, react('a'));
   world.does(BOB, ...[...'abcdefghi'].map((emoji) => react(emoji)));
   expect(titles(world)).toEqual(['a alice', ...[...'bcdefghi'].map((emoji) => `${emoji} bob`)]);
 });
 
-test('a reaction uses up no message number, and the target 0 means the latest message', () => {
+test("a reaction does not get a message number of its own, and a reaction to message number 0 goes to the room's latest message", () => {
   const world = withMessage();
   world.say(BOB, 'lobby', 'two');
   world.does(BOB, { type: 'say', room: '@alice', text: 'psst', kind: 'message' });

@@ -213,7 +213,7 @@ describe("after a thief has recovered a second admin's account and used its reco
     ['alice', RECOVER],
     ['bob', REPORT],
   ])(
-    'the response of %s to the theft signs the second account out, so that confirming it cannot return it to the thief',
+    'when %s responds to the theft, the second account is signed out, so that lifting its suspension cannot give it back to the thief',
     (who, command) => {
       const team = takenOver();
       team.as('taken', {
@@ -278,7 +278,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
     expect(team.suspended).toEqual(['max', 'eve', 'toy']);
   });
 
-  test('tells the victim and the admins what it does not undo, even if it has found nothing', () => {
+  test('tells the victim and the admins which kinds of changes a recovery does not undo, even if no suspicious account was found', () => {
     const team = new Team();
     team.as('alice', RECOVER);
     expect(team.history.map(({ text }) => text)).toEqual(
@@ -289,7 +289,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
     );
   });
 
-  test('lists the affected accounts before and afterwards, and names the command that lifts their suspension', () => {
+  test('lists the affected accounts both in the preview and afterwards, and names the command that lifts their suspension', () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.as('max', JOIN_LINK);
@@ -319,7 +319,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
     },
   );
 
-  test('with a theft time in the future is refused, because such a typing error would spare the thief', () => {
+  test("is refused if the given theft time is in the future, because such a typing error would leave the thief's accounts active", () => {
     const team = new Team();
     team.knock(ALICE, '');
     const command = { ...RECOVER, type: 'recover-since', since: team.timeMs + DAY_MS } as Command;
@@ -358,7 +358,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
   test.each([
     ['the thief', 'max', 'device-removed'],
     ['an honest admin', 'alice', 'in'],
-  ])("after %s has taken over the victim's bot revokes the bot only if the thief controls it", (_, owner, outcome) => {
+  ])("after %s has taken over the victim's bot, revokes the bot's token only if the thief controls the bot", (_, owner, outcome) => {
     const team = new Team();
     team.as('phone', role('max', 'admin'), bot('robot'));
     team.open(id(2), '', { code: code('robot') });
@@ -393,7 +393,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
     expect(team.state.personNamed('ken')?.role).toBe('member');
   });
 
-  test('for a second time does not suspend an account that an honest admin has confirmed meanwhile', () => {
+  test('for a second time does not suspend an account again if an honest admin has lifted its suspension meanwhile', () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));
     team.as('alice', RECOVER);
@@ -420,7 +420,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
     expect(team.suspended).toEqual(['max']);
   });
 
-  test('reports only the number of suspended accounts if there are too many, instead of a truncated command', () => {
+  test('reports only the number of suspended accounts if they are too many to list in the suggested command', () => {
     const team = new Team();
     for (let number = 0; number < 21; number += 1) team.invites('phone', `newcomer${number}`);
     team.as('alice', RECOVER);
@@ -436,7 +436,7 @@ test("recovering a member's account suspends their invitees, however long ago th
   expect(team.suspended).toEqual(['eve']);
 });
 
-describe('after a theft that happened under the rules of 0.5.0,', () => {
+describe('after a theft that happened while the cluster still ran the protocol of 0.5.0,', () => {
   function robbed(): Team {
     const team = new Team(VERSION_0_5);
     team.invites('phone', 'eve');
@@ -482,13 +482,13 @@ describe('a device that signs out', () => {
     ['invitation for eve', { type: 'invite-person', nick: 'eve', code: code('eve') }],
     ['token of the bot robot', bot('robot')],
     ['account of max', role('max', 'admin')],
-  ])("after it has granted access (%s) causes a security notice on the person's other devices", (label, command) => {
+  ])("after it has granted somebody access (%s) causes a security notice on the owner's other devices", (label, command) => {
     const team = new Team();
     team.as('phone', command, { ...SIGN_OUT, since: team.timeMs + DAY_MS });
     expect([team.noticeOfBob, hasUnreadNotice(team)]).toEqual([expect.stringContaining(label), true]);
   });
 
-  test('does not dismiss the security notice about an export that it has made', () => {
+  test('cannot thereby dismiss the security notice about a data export that the device has made', () => {
     const team = new Team();
     team.as('phone', { type: 'export-person', who: 'bob' }, JOIN_LINK, SIGN_OUT);
     const kinds = team.state
@@ -504,7 +504,7 @@ describe('a device that signs out', () => {
     expect(hasUnreadNotice(team)).toBe(false);
   });
 
-  test('stays in the list of removed devices even if all that it did was to promote somebody', () => {
+  test('stays in the list of removed devices even if its only action was to promote somebody', () => {
     const team = new Team();
     team.as('bob', { type: 'invite', code: code('tablet') });
     team.enters('tablet');
@@ -517,7 +517,7 @@ test.each([
   [VERSION_0_6, true],
   [VERSION_0_5, false],
 ])(
-  'under protocol version %i, whether a recovery resets the settings that suppress pages and reports that is: %s',
+  'an account recovery resets, and reports, the settings that suppress pages only from 0.6.0 on (protocol version %i, reset: %s)',
   (version, isReset) => {
     const team = new Team(version);
     team.as(

@@ -1,4 +1,4 @@
-/** The replicated state holds reasons and arguments of refusals, but not their wording (ADR 26). */
+/** The replicated state stores the reason and the arguments of a refusal, but not its wording, so that the wording may change (ADR 26). */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -33,7 +33,7 @@ function replay(batches: readonly Batch[]) {
 
 afterEach(() => jest.restoreAllMocks());
 
-test('rewording every refusal changes the messages, but no digest, snapshot or amount of work', () => {
+test('changing the wording of every refusal changes the error messages, but not the state digest, the snapshot or the work charged', () => {
   const samples = fc.sample(logs, { seed: 1, numRuns: 12 }).map(batchesOf);
   const before = samples.flatMap(replay);
   for (const texts of GROUPS)
@@ -55,7 +55,7 @@ test('every defined refusal reason is used in the source code', () => {
   expect(GROUPS.flatMap(Object.keys).filter((reason) => !code.includes(`'${reason}'`))).toEqual([]);
 });
 
-test('a refusal mentions slash commands and CLI commands only in its hint', () => {
+test('the slash commands and CLI commands that a refusal suggests appear only in its hint, never in its main message', () => {
   const namesCommand = (text: unknown) => /[ (]\/[a-z]|synod [a-z]/.test(` ${text}`);
   const anyArguments = new Array(8).fill(['own']);
   const all = GROUPS.flatMap(Object.values).map((text) => [text(...anyArguments)].flat());
@@ -68,7 +68,7 @@ test('each refusal reason belongs to only one error code', () => {
   expect(reasons).toEqual([...new Set(reasons)]);
 });
 
-test('a refusal with long names and lists is cut, and is read back as it was stored', () => {
+test('long names and lists in a refusal are truncated, and the refusal is unchanged after being stored and read back', () => {
   const refusal = refuse('only-moderators', 'set-topic', '\u{1f600}'.repeat(5000), [...'abcdefgh']);
   expect(explain(refusal).message).toBe(
     `only moderators of #${'\u{1f600}'.repeat(64)} (a, b, c, d, …) may set the topic`,

@@ -3,7 +3,7 @@ import { ALICE, BOB, World } from './world';
 
 const VISITS: readonly Open['visit'][] = [undefined, 'reading', 'command', 'passer-by'];
 
-test.each(VISITS)('through a gateway, an open cluster admits only known devices (session kind: %s)', (visit) => {
+test.each(VISITS)('even an open cluster admits only known devices if they connect through a gateway (session kind: %s)', (visit) => {
   const world = new World();
   world.open(ALICE, 'alice');
   const relayed = { isRelayed: true, visit };

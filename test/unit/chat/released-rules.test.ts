@@ -20,7 +20,7 @@ import { checking, RULES, vouching } from './vouching';
 import { ALICE, BOB, code, id, World } from './world';
 
 const FOLDER = path.join(__dirname, 'released-rules');
-/** The values of a log's rounds in base64, and a hash of the state and the events after each. */
+/** A recorded log. `values` has each round's value in base64, and `results` has a hash of the state and the events after each round. */
 type Recorded = { readonly values: readonly string[]; readonly results: readonly string[] };
 
 function resultsOf(values: readonly string[]): readonly string[] {
@@ -97,7 +97,7 @@ test('the logs of the latest release are recorded', () => {
   expect(existsSync(file)).toBe(true);
 });
 
-test.each(readdirSync(FOLDER))('each round of the logs in %s has the result that it had in that release', (name) => {
+test.each(readdirSync(FOLDER))('replaying the recorded logs in %s gives, in each round, the same result as the release that recorded them', (name) => {
   const recorded: readonly Recorded[] = JSON.parse(String(brotliDecompressSync(readFileSync(path.join(FOLDER, name)))));
   for (const { values, results } of recorded) expect(resultsOf(values)).toEqual(results);
 });

@@ -15,7 +15,7 @@ function retain(room: string, ageMs: number): Command {
   return { type: 'retain', room, ageMs, confirmed: true };
 }
 
-/** Alice, who is an admin, and Bob, who is not, both in the lobby. */
+/** Creates a chat in which the admin Alice and the member Bob are in the lobby. */
 function governed(limits = {}): World {
   return World.withTwo(limits).governedBy(ALICE);
 }
@@ -107,7 +107,7 @@ describe("setting a room's retention", () => {
     expect(sendRequest(40 * 60_000)).toBeUndefined();
   });
 
-  test('is refused for rooms that one is not in, and for conversations', () => {
+  test('is refused for a room that the sender is not in, and for direct conversations', () => {
     const world = governed();
     world.join(BOB, 'garden');
     world.does(ALICE, { type: 'say', room: '@bob', text: 'x', kind: 'message' });
@@ -151,11 +151,11 @@ describe("setting a room's retention", () => {
   });
 });
 
-describe('the warning about messages to be deleted', () => {
+describe('the warning about how many messages a new retention limit would delete', () => {
   const sendRequest = (world: World, ageMs: number) =>
     world.does(ALICE, { ...retain('lobby', ageMs), confirmed: false } as Command).outcomes[0]?.refusal?.message;
 
-  test('announces 7 of 8 messages when only the newest will be kept', () => {
+  test('says 7 messages if the room has 8 and only the newest will be kept', () => {
     const world = governed(LIMITS);
     talk(world, 8);
     expect(sendRequest(world, 1000)).toBe('this would delete 7 messages from before 2 January 1970 in #lobby');
@@ -181,7 +181,7 @@ describe('the warning about messages to be deleted', () => {
   test.each([
     ['small', 4, 10],
     ['large', 4, 400],
-  ])('matches what is deleted in a %s room, now and at later sweeps', (what, maxEntries, maxLength) => {
+  ])('matches the number that is actually deleted in a %s room, both at once and in later periodic cleanups', (what, maxEntries, maxLength) => {
     const bursts = (max: number) => fc.array(burst(maxEntries), { maxLength: max, size: 'max' });
     const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
       const world = governed(LIMITS);
@@ -224,7 +224,7 @@ test('without a retention limit nothing is deleted, and the retention bookkeepin
   expect(unpackMarks(roomOf(world).marks)).toHaveLength(MAX_MARKS);
 });
 
-test('a retention limit set on a long history soon keeps at most about 3% too many messages', () => {
+test('soon after a retention limit is set on a long history, the room keeps at most about 3% more messages than the limit allows', () => {
   for (const wanted of [200, 2000]) {
     const world = governed(LIMITS);
     talk(world, 4000, 60_000);
@@ -334,7 +334,7 @@ describe('a retention limit', () => {
   }
 
   test.each([100, 20_000])(
-    'of %d ms keeps all newer events, and none that exceeds the limit by more than 1/30',
+    'of %d ms keeps all events younger than that, and no event whose age exceeds the limit by more than 1/30',
     (ageMs) => {
       play(ageMs, (world, events) => {
         const young = events.filter(({ time }) => time >= world.timeMs - ageMs);

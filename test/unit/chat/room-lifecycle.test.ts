@@ -64,7 +64,7 @@ describe('a renamed room', () => {
     expect(outcomes.map(({ refusal }) => refusal?.message)).toEqual(['#lobby is now called #Hall', undefined]);
   });
 
-  test('can be joined by its old name by its members, and is found by old links after the name is reused', () => {
+  test('can be joined under its old name by its members, and old message links still lead to it after a new room has taken that name', () => {
     const world = World.withTwo();
     const { position } = world.state;
     const linked = (at: number) =>
@@ -81,7 +81,7 @@ describe('a renamed room', () => {
     ]);
   });
 
-  test('is still found by old links after an older room has taken its name: the lookup returns both rooms', () => {
+  test('is still found by old message links after an older room has taken its former name, because the lookup returns both rooms', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'join', room: 'dev', create: true });
     world.join(BOB, 'dev');
@@ -109,7 +109,7 @@ describe('a renamed room', () => {
   test.each([
     ['a new room', join('lobby', true)],
     ['another renamed one', rename('attic', 'lobby')],
-  ])('lets %s take its old name only if one of its own moderators requests that', (_, takeOver) => {
+  ])("gives its former name up to %s only at the request of one of the renamed room's moderators", (_, takeOver) => {
     const world = World.withTwo();
     world.does(BOB, join('attic'), { type: 'set-moderator', room: 'attic', who: 'alice', on: true });
     world.does(ALICE, join('attic'), say('lobby', 'old'), rename('lobby', 'hall'));
@@ -146,7 +146,7 @@ test('an archived room can be read and joined, is listed separately, and accepts
   expect([lists(), verdicts(world.say(BOB, 'lobby', 'x'))]).toEqual([[['lobby'], []], ['ok']]);
 });
 
-test('in a room without moderators, a member can neither become moderator nor delete its messages', () => {
+test("in a room without moderators, a member can neither make themselves moderator nor delete the room's messages", () => {
   const world = World.withTwo();
   world.does(ALICE, say('lobby', 'hi'), { type: 'set-moderator', room: 'lobby', who: 'alice', on: false });
   const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true };
@@ -275,7 +275,7 @@ describe('a room ID', () => {
     for (const one of ids) expect(refusalOf(one)).toEqual({ ...refusalOf(0), code: 'not-in-room' });
   });
 
-  test('keeps a direct message from reaching the next anonymous user with the same nick', () => {
+  test("in a queued direct message keeps the message from reaching a later anonymous user who has taken the recipient's nick", () => {
     const world = World.withTwo();
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     world.open(CAROL, 'gus', { anonymous: true });

@@ -19,7 +19,7 @@ const topic: Command = { type: 'topic', room: 'lobby', text: 'tea' };
 const kick = (who: string, text = ''): Command => ({ type: 'kick', room: 'lobby', who, text });
 const keep: Command = { type: 'retain', room: 'lobby', ageMs: 5000, confirmed: true };
 
-/** Alice, who created the lobby, Bob and Carol are in it. */
+/** Creates a chat in which Alice, Bob and Carol are in the lobby. Alice has created the lobby, and so moderates it. */
 function three(): World {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
@@ -202,7 +202,7 @@ describe('a private room', () => {
   });
 });
 
-test('anybody in an open room may invite others, but not set the topic', () => {
+test('any member of a public room may invite others to it, but only a moderator may set its topic', () => {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
   expect(verdicts(world.does(BOB, inviteToRoom('carol'), topic))).toEqual(['ok', 'missing-role']);
@@ -223,7 +223,7 @@ test("`depart` deletes an anonymous user at once, but only closes a member's ses
   expect([world.state.sessions.has(BOB), listMembers(world.state, 'lobby').length]).toEqual([false, 2]);
 });
 
-test('IRC tags are validated, and take no message index when sent without a text', () => {
+test('IRC message tags are validated, and tags that are sent without a text get no message number', () => {
   const world = World.withTwo();
   const tags = (room: string): Command => ({ type: 'tags', room, text: '+x=1' });
   const tagged = (text: string, written = '+x=1'): Command => ({

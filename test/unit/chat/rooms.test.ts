@@ -99,7 +99,7 @@ describe('a room', () => {
     expect(verdicts(world.does(ALICE, ...rooms))).toEqual(['ok', 'ok', 'too-many-rooms']);
   });
 
-  test('counts towards the limit of the cluster even when empty, as conversations do', () => {
+  test("counts toward the cluster's limit on rooms even when it is empty, and so do direct conversations", () => {
     const world = World.withTwo({ rooms: 3 });
     world.does(ALICE, { type: 'join', room: 'garden' }, leave('garden'));
     expect(verdicts(world.does(ALICE, direct('bob', 'hi')))).toEqual(['ok']);
@@ -110,7 +110,7 @@ describe('a room', () => {
     expect(verdicts(world.does(ALICE, direct('bob', 'again'), { type: 'join', room: 'garden' }))).toEqual(['ok', 'ok']);
   });
 
-  test('is the same for different Unicode forms of its name', () => {
+  test('is the same room for different Unicode normal forms of its name', () => {
     const world = World.withTwo();
     world.join(ALICE, 'Cafe\u0301');
     expect(verdicts(world.join(BOB, 'caf\u00e9'))).toEqual(['ok']);
@@ -161,7 +161,7 @@ describe('a person', () => {
 });
 
 describe('a conversation', () => {
-  test('has one key for both people, and nobody else can read it', () => {
+  test('has the same key for both participants, and nobody else can read it', () => {
     const world = World.withTwo();
     world.open(id(1), 'carol');
     const first = world.does(ALICE, direct('BOB', 'hi'));
@@ -182,7 +182,7 @@ describe('a conversation', () => {
     expect(listRooms(world.state, keyFor(ALICE)).map(({ name }) => name)).toEqual(['lobby']);
   });
 
-  test('works with oneself, and with somebody who is offline', () => {
+  test('can be started with oneself, and with somebody who is offline', () => {
     const world = World.withTwo();
     expect(world.does(ALICE, direct('alice', 'note')).audiences).toEqual([[keyFor(ALICE)]]);
     world.does(BOB, { type: 'close' });

@@ -6,12 +6,12 @@ import { TABLES } from '../../../src/chat/snapshot';
 import { toRow } from '../../../src/lib/schema';
 
 export class RowWatcher {
-  /** The lists in which a row was replaced or removed. The other lists were hardly exercised, so the checks say little about them. */
+  /** The snapshot's lists in which a row was replaced or removed. A test can use this to check that it has exercised each list. */
   readonly changedLists = new Set<string>();
   /** The encoded rows of the last snapshot, by list and row object. */
   private readonly seen = new Map<string, ReadonlyMap<unknown, string>>();
 
-  /** Takes a snapshot. @throws if a row of the previous one has changed in place */
+  /** Takes a snapshot, and throws if a row of the previous snapshot has been changed in place. */
   check(state: ChatMachine): void {
     const { lists } = state.beginSnapshot().image;
     for (const { name, row: schema } of TABLES) {

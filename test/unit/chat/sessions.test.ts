@@ -10,7 +10,7 @@ function goers({ changed }: Done): readonly string[] {
 }
 
 describe('opening a session', () => {
-  test('creates it and its person, with the nick as written', () => {
+  test('creates the session and its person, and keeps the spelling of the nick', () => {
     const world = new World();
     expect(world.open(ALICE, 'Alice').opened).toEqual([
       { session: ALICE, server: 1, assignment: `${ALICE}-1`, nick: 'Alice', position: 0 },
@@ -22,7 +22,7 @@ describe('opening a session', () => {
     expect(world.state.people.get(key)).toMatchObject({ key, nick: 'Alice', rooms: new Map() });
   });
 
-  test('a second time, after a lost response, returns the same start position', () => {
+  test('a second time, because the first response was lost, returns the same start position in the log', () => {
     const world = new World();
     world.open(BOB, 'bob');
     world.join(BOB, 'lobby');
@@ -39,7 +39,7 @@ describe('opening a session', () => {
     expect(world.state.sessions.get(ALICE)).toBeUndefined();
   });
 
-  test('uses the first log ID, and later ones are ignored', () => {
+  test('uses the ID with which the log was first initialized; later initialization entries are ignored', () => {
     const world = new World();
     world.apply({ type: 'log-id', id: id(0x123), version: PROTOCOL_VERSION });
     expect(world.state.logId).toBe(id(0xfff));
@@ -75,7 +75,7 @@ describe('opening a session', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test("under an explicit nick is refused, unless it is the person's current nick or a free former one", () => {
+  test("from a known device with an explicit nick is refused, unless that is the owner's current nick or an unclaimed former nick of theirs", () => {
     const world = World.withTwo();
     const own = { key: keyFor(BOB), named: true };
     expect(world.open(id(1), 'robert', own).opened[0]?.refusal).toEqual({
@@ -97,7 +97,7 @@ describe('opening a session', () => {
     expect(world.state.nicks.holderOf('bob')).toBe(keyFor(id(1)));
   });
 
-  test('again on another connection keeps its state, and brings its person back online', () => {
+  test("again on another connection keeps the session's state, and brings its owner back online", () => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', 'one');
     world.unassign(ALICE);
@@ -113,7 +113,7 @@ describe('opening a session', () => {
     });
   });
 
-  test('discards the record of a room that the person has left, once all their clients have read past the leave', () => {
+  test('discards the record of a room that the person has left, once all their clients have read the log beyond the leave event', () => {
     const world = World.withTwo();
     world.open(id(1), '', { key: keyFor(ALICE) });
     const leave = (room: string) => ({ type: 'leave', room, text: '' }) as const;
@@ -133,7 +133,7 @@ describe('opening a session', () => {
     expect(past()).toEqual([['garden', 5]]);
   });
 
-  test('on a new connection keeps it online when the old connection ends', () => {
+  test('on a new connection keeps the session online when the old connection ends', () => {
     const world = World.withTwo();
     world.open(ALICE, 'alice', { resume: true, assignment: 'other' });
     expect(goers(world.unassign(ALICE))).toEqual([]);
@@ -170,7 +170,7 @@ describe('commands of a session', () => {
     expect(again.outcomes).toEqual(first.outcomes);
   });
 
-  test('that are partly repeats have only the new ones applied', () => {
+  test('of which some are repeats are applied only in so far as they are new', () => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', 'a');
     const group = {
@@ -183,7 +183,7 @@ describe('commands of a session', () => {
     expect(told(world.apply(group))).toEqual(['message lobby alice: b']);
   });
 
-  test('that arrive ahead of their sequence are reported as a gap, and not applied', () => {
+  test('that skip sequence numbers are reported as a gap, and are not applied', () => {
     const world = World.withTwo();
     const early = world.apply({
       type: 'group',
@@ -197,7 +197,7 @@ describe('commands of a session', () => {
     expect(world.state.sessions.get(ALICE)?.lastSeq).toBe(1);
   });
 
-  test('share one result record if consecutive and accepted; each refused one has its own', () => {
+  test('share one stored result record if they are consecutive and accepted, whereas each refused command gets a separate record', () => {
     const world = World.withTwo();
     const applied = world.does(
       ALICE,
@@ -260,7 +260,7 @@ describe('commands of a session', () => {
     expect([again.events, again.outcomes.map(({ firstSeq, count }) => [firstSeq, count])]).toEqual([[], [[4, 1]]]);
   });
 
-  test('are still applied if the client claims to have their results before they have run', () => {
+  test('are still applied if the client wrongly confirms their results before they have run', () => {
     const world = World.withTwo();
     const group = {
       type: 'group',
@@ -275,7 +275,7 @@ describe('commands of a session', () => {
     expect(told(world.does(ALICE, say('lobby', 'a'), say('lobby', 'c')))).toEqual(['message lobby alice: c']);
   });
 
-  test('discard no stored result if they arrive after a gap in sequence numbers', () => {
+  test('that skip sequence numbers do not discard any stored results, even if they claim that the client has received those results', () => {
     const world = World.withTwo();
     world.apply({
       type: 'group',
@@ -287,7 +287,7 @@ describe('commands of a session', () => {
     expect(world.state.sessions.get(ALICE)?.outcomes.droppedThrough).toBe(0);
   });
 
-  test('that cause no event do not shift the log positions reported for the others', () => {
+  test('that cause no event do not shift the log positions that are reported for the other commands', () => {
     const world = World.withTwo();
     const join = { type: 'join', room: 'lobby' } as const;
     const commands = [say('lobby', 'a'), join, say('lobby', 'b')];
@@ -332,7 +332,7 @@ describe('as time passes,', () => {
   const unassign = (world: World, session: string) =>
     world.apply({ type: 'unassign', session, assignment: world.state.sessions.get(session)?.assignment ?? '' });
 
-  test('a silent session stays online, and an offline one ends after the session TTL', () => {
+  test('an idle but connected session stays online, whereas an offline session ends after the session TTL', () => {
     const world = World.withTwo();
     expect(goers(unassign(world, ALICE))).toEqual([ALICE]);
     expect(world.sweep(LIMITS.sessionTtlMs).closed).toEqual([]);
@@ -340,7 +340,7 @@ describe('as time passes,', () => {
     expect([swept.closed.map(({ session }) => session), swept.events, goers(swept)]).toEqual([[ALICE], [], []]);
   });
 
-  test('an offline session is brought online by a command, or by a keep-alive from its own server only', () => {
+  test('an offline session is brought back online by a command or by a keep-alive from its own server, but not from another server', () => {
     const world = World.withTwo();
     for (const session of [ALICE, BOB]) unassign(world, session);
     expect(goers(world.apply({ type: 'touch', server: 2, sessions: [ALICE] }))).toEqual([]);

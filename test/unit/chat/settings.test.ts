@@ -41,7 +41,7 @@ test.each([
   [quiet('07:00', '07:00'), 'bad-text'],
   [quiet('22:00', '07:00', ''), 'bad-text'],
   [quiet('22:00', '07:00', 'Mars/Olympus'), 'bad-text'],
-])('with a full keyword list, the command %j gets the error %s (undefined: accepted)', (command, code) => {
+])('for a user who has the maximum number of keywords, the settings command %j gets the error %s (undefined means accepted)', (command, code) => {
   const world = World.withTwo();
   for (let at = 0; at < MAX_KEYWORDS; at += 1) world.does(ALICE, keyword(`w${at}`));
   expect((refusalOf(command, 1000) ?? world.does(ALICE, command).outcomes[0]?.refusal)?.code).toBe(code);
@@ -94,7 +94,7 @@ test.each([
   ['26T20:59', '26T21:01', true],
   ['27T22:00', '28T04:00', false],
 ])(
-  'resuming notifications at %s UTC suspends quiet hours only for that night (at %s, paused: %s)',
+  'resuming notifications at %s UTC lifts the quiet hours only for the current night (checked at %s, notifications paused: %s)',
   (resumed, now, expected) => {
     const at = (time: string) => Date.parse(`2027-03-${time}Z`);
     const quietHours = { from: '22:00', to: '07:00', resumedAt: at(resumed) };

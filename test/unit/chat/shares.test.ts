@@ -44,7 +44,7 @@ describe('a log round', () => {
     expect(world.apply(...opens).opened.map(({ nick }) => nick)).toEqual(['carol1']);
   });
 
-  test('that both opens and ends a session reports the opening as refused', () => {
+  test('in which a session is opened and its device is then removed reports to the client that opening the session was refused', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'invite', code: code('x') });
     const phone = opening(id(1), { key: keyFor(id(1)), code: code('x'), device: 'phone' });
@@ -67,7 +67,7 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.join(ALICE, 'attic'))).toEqual(['ok']);
   });
 
-  test("can be created by anonymous users only below half the cluster's limit, and by admins beyond it", () => {
+  test('can be created by anonymous users only while the cluster is below half of its room limit, and by admins even above the limit', () => {
     const world = World.withTwo({ rooms: 4, sessions: 100 });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyFor(ALICE), anonymousUsers: true } });
     world.open(id(1), 'anonymous', { anonymous: true });
@@ -92,7 +92,7 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.join(ALICE, 'more'))).toEqual(['ok']);
   });
 
-  test('are kept while empty if new people join them automatically', () => {
+  test('are kept although they are empty if they are among the rooms that new people join automatically', () => {
     const world = World.withTwo(LASTING).governedBy(ALICE);
     world.does(
       ALICE,
@@ -115,7 +115,7 @@ describe('rooms and conversations', () => {
   });
 });
 
-test('when a person has too many unconfirmed command outcomes, the session with the most is closed', () => {
+test("when a person's clients have left too many command outcomes unconfirmed, the session with the most such outcomes is closed", () => {
   const world = World.withTwo({ sessionWindow: 100, outcomesPerPerson: 30 });
   world.open(id(1), '', { key: keyFor(ALICE) });
   const refused = (count: number) => Array.from({ length: count }, () => leave('nowhere'));
@@ -175,7 +175,7 @@ describe('anonymous users', () => {
   });
 });
 
-test('an invitation is refused if its generated key belongs to a person from an earlier log', () => {
+test('an invitation is refused if the key generated for the invitee already belongs to a person who was carried over from an earlier log', () => {
   const world = World.withTwo();
   const key = syntheticKey('link', ALICE, world.round, 2);
   world.state.addPerson(newPerson(key, 'carol'));
@@ -183,7 +183,7 @@ test('an invitation is refused if its generated key belongs to a person from an 
   expect([verdicts(world.does(ALICE, invite)), world.state.nickOf(key)]).toEqual([['bad-code'], 'carol']);
 });
 
-test('two deleted invitees of the same session get different placeholder names', () => {
+test('two deleted people who were invited by the same session are shown under different placeholder names', () => {
   const { state } = new World();
   expect(state.nickOf(syntheticKey('link', ALICE, 1, 1))).not.toBe(state.nickOf(syntheticKey('link', ALICE, 1, 2)));
 });

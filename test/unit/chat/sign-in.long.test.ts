@@ -40,7 +40,7 @@ test.each([
   ['new.example.org', false],
   ['example.org', false],
 ])(
-  'a passkey for chat.example.org counts as a credential only on that host (chat at %s, counts: %s)',
+  "a passkey for chat.example.org is a usable credential only while the chat is on that host (chat's host: %s, usable: %s)",
   (webHost, counts) => {
     const world = World.withTwo().governedBy(ALICE, { webHost });
     world.does(BOB, { ...addPasskey(1), origin: 'https://chat.example.org:8443' });
@@ -50,7 +50,7 @@ test.each([
   },
 );
 
-test('a new recovery code replaces the old one, and is neither a password nor a token', () => {
+test('a new recovery code replaces the old one, and cannot be used as a password or a token', () => {
   const world = prepared();
   const next = newCode('add-recovery-code', { randomBytes: (count) => new Uint8Array(count) });
   world.does(BOB, { type: 'add-recovery-code', code: code(next) });
@@ -108,7 +108,7 @@ test('the number of passkeys per person is limited', () => {
 test.each([
   ['one name', 5 * 365, () => 'browser', 3 + MAX_NAMESAKES],
   ['many names', 2 * MAX_DEVICES, (day: number) => `browser-${day}`, MAX_DEVICES],
-])('daily sign-ins on devices with %s do not exhaust the device limit', (_, days, nameOf, kept) => {
+])('signing in every day on a new device does not lock the account at the device limit, if the devices have %s', (_, days, nameOf, kept) => {
   const world = prepared();
   for (let day = 0; day < days; day += 1) {
     const session = id(0x100 + day);
@@ -135,7 +135,7 @@ test('a thief who exhausts the device allowance can neither revive a revoked key
   expect(withLink).toEqual(['bad-code', 'bad-code', 'in']);
 });
 
-test('at the lifetime limit on devices, a recovery still revokes the old ones but admits no new one', () => {
+test('if an account has had the maximum number of devices over its lifetime, a recovery still revokes its devices but admits no new device', () => {
   const world = prepared();
   for (let at = 3; at < MAX_DEVICES_EVER; at += 1)
     world.state.addCredential({ kind: 'passkey', owner: keyFor(BOB), isRevoked: true });

@@ -98,7 +98,7 @@ test('if the new issuer has different user IDs, a known email address gets no se
   expect(chat.signIn('eve', OTHER)).toBe('eve');
 });
 
-test('the sign-on health report has only the last refusal, and counts a person without a refresh token as unchecked', () => {
+test('the single sign-on health report shows only the latest refused sign-in, and counts a person without a refresh token as not checked', () => {
   const chat = new Chat();
   chat.signIn('eve', OTHER, 'eve', '');
   for (const lack of ['one claim', 'another']) chat.does(GATEWAY, { type: 'report-refusal', lack });

@@ -344,14 +344,17 @@ export function batchesOf(log: readonly Round[]): readonly Batch[] {
   return batches;
 }
 
-/** Returns entries that sign an admin in if no admin has a session. Otherwise little would happen in the rest of the log. */
+/** Returns entries that sign an admin in if no admin has a session. Without an admin, most later commands would be refused. */
 function wayBack(state: ChatMachine, round: number): readonly Entry[] {
   if ([...state.sessions.values()].some(({ person }) => state.isAdmin(person))) return [];
   const rescue = { nick: 'ann', code: code(`round ${round}`) };
   return [timed(state, { type: 'rescue', rescue, audited: 0 }), open(0x100 + round, '', rescue.code)];
 }
 
-/** Chooses a replacement if a session has ended: an admin's session for session 1, and the newest session for session 2. */
+/**
+ * Returns the session to use in place of `who` if `who` has ended. Session 1 is replaced by an admin's session, and session 2 by the newest
+ * session.
+ */
 function standIn(state: ChatMachine, who: SessionId): SessionId {
   const all = state.sessions.has(who) ? [] : [...state.sessions.values()];
   if (who === id(1)) return all.find(({ person }) => state.isAdmin(person))?.id ?? who;

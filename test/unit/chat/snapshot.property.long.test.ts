@@ -53,7 +53,7 @@ test('a state that is restored from a snapshot after each round stays equal to o
   );
 });
 
-test('a snapshot has the state from when it began, and the restored state continues like the original', () => {
+test('a snapshot written while commands are applied contains the state at its start, and a restore from it continues like the original', () => {
   fc.assert(
     fc.property(logs, cutAt, fc.infiniteStream(fc.integer({ min: 0, max: 3 })), (log, where, sizes) => {
       const batches = batchesOf(log);
@@ -86,7 +86,7 @@ test('a snapshot has the state from when it began, and the restored state contin
   );
 });
 
-test('tables reuse the rows that have not changed, and neither mutate a row nor keep a stale one', () => {
+test('successive snapshots reuse unchanged table rows, and no row is mutated in place or outdated in a snapshot', () => {
   const rowsOf = (state: ChatMachine) => state.tables.map((table) => table.rows());
   const encoded = (lists: ReturnType<typeof rowsOf>) =>
     JSON.stringify(TABLES.map((declared, at) => lists[at]?.map((row) => toRow(declared.row, row))));
@@ -117,7 +117,7 @@ test('tables reuse the rows that have not changed, and neither mutate a row nor 
   );
 });
 
-test('several snapshots at once do not affect each other or the state', () => {
+test('several snapshots that are written concurrently affect neither each other nor the state', () => {
   fc.assert(
     fc.property(logs, cutAt, cutAt, (log, one, other) => {
       const batches = batchesOf(log);
@@ -138,7 +138,7 @@ test('several snapshots at once do not affect each other or the state', () => {
   );
 });
 
-test('servers whose states differ at a round have different digests there', () => {
+test('two servers whose states differ after a log round have different digests for that round', () => {
   fc.assert(
     fc.property(logs, cutAt, (log, where) => {
       const batches = batchesOf(log);
@@ -159,7 +159,7 @@ test('servers whose states differ at a round have different digests there', () =
   );
 });
 
-test("a person's missed events are exactly the retained ones from rooms that they were in at the time", () => {
+test('the events that a person has missed are exactly the retained events of the rooms that the person was in when each event happened', () => {
   fc.assert(
     fc.property(logs, fc.nat(60), (log, after) => {
       const state = new ChatMachine();

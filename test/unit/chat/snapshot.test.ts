@@ -17,7 +17,7 @@ function chunksOf(walk: SnapshotWalk, items: number): Chunk[] {
   return chunks;
 }
 
-/** A state in which one session has thousands of stored outcomes, and the other few. */
+/** Creates a chat in which one session has thousands of stored command outcomes, and another session has only a few. */
 function busy(): World {
   const world = World.withTwo({ sessionWindow: 4096 });
   world.does(BOB, say('nowhere', 'x'), direct('alice'), direct('bob'));
@@ -49,7 +49,7 @@ describe('the chunks of a snapshot', () => {
     expect(walk.next(2)).toBeUndefined();
   });
 
-  test('have fewer items if those are large, but at least one', () => {
+  test('have fewer items if the items are large, but always at least one item', () => {
     const { state } = busy();
     const sessions = chunksOf(state.beginSnapshot(), 100).filter(([, kind]) => kind === 'sessions');
     expect(sessions.map(([, , row]) => (row as unknown[]).length / Session.width)).toEqual([1, 1]);
@@ -81,7 +81,7 @@ describe('a restored state', () => {
     expect(outcomes.map(({ refusal }) => refusal?.code)).toEqual([undefined, 'not-in-room', undefined]);
   });
 
-  test('has identical stored error messages, because truncating them never splits a character', () => {
+  test('has the same error messages as the original, because truncating a name in an error never splits a character', () => {
     const world = World.withTwo();
     const { outcomes } = world.does(
       ALICE,
@@ -101,7 +101,7 @@ describe('a restored state', () => {
     expect(listMembers(restored, 'lobby').map(({ name }) => name)).toEqual(['bob', 'alice']);
   });
 
-  test('has each conversation once, also one with oneself', () => {
+  test("has each direct conversation exactly once, including a person's conversation with themselves", () => {
     const world = World.withTwo();
     world.does(ALICE, direct('bob'), direct('alice'), direct('bob'));
     const alice = keyFor(ALICE);

@@ -29,7 +29,7 @@ describe.each<[string, Command]>([
   });
 });
 
-test("a token's key cannot log in without its code until all servers are upgraded from 0.5.0", () => {
+test("while a server still runs 0.5.0, a token's public key alone is not enough to log in without the token's secret code", () => {
   const world = World.withTwo({}, VERSION_0_5);
   world.does(ALICE, addToken(hashOfKey(KEY)));
   expect(world.knock(PROGRAM, '', { code: code('unknown') })).toBe('bad-code');
@@ -49,19 +49,19 @@ test('a key that is registered as a device code, not as a token, cannot log in w
 });
 
 describe("a member who registers somebody else's public key as a token", () => {
-  test('does not lock out the device that has that key', () => {
+  test('does not lock out the device that really owns that key', () => {
     const world = World.withTwo();
     world.does(BOB, addToken(keyFor(ALICE)));
     expect([world.knock(ALICE, ''), nickOf(world, keyFor(ALICE))]).toEqual(['in', 'alice']);
   });
 
-  test('does not get the new device with that key into their account if it asks for a username', () => {
+  test("does not capture the real owner's new device into the member's account if that device signs up under its own username", () => {
     const world = World.withTwo();
     world.does(BOB, addToken());
     expect([world.knock(PROGRAM, 'cy'), nickOf(world, KEY)]).toEqual(['in', 'cy']);
   });
 
-  test('does not get the new device with that key into their account if it has a valid code', () => {
+  test("does not capture the real owner's new device into the member's account if that device signs in with a valid device code", () => {
     const world = World.withTwo();
     world.does(BOB, addToken());
     world.does(ALICE, { type: 'invite', code: code('device') });

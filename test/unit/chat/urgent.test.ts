@@ -71,7 +71,7 @@ describe('an urgent message', () => {
     expect(world.state.table(UrgentMessages).size).toBe(0);
   });
 
-  test('pages only once after an outage of the cluster, including all fallback groups that have become due', () => {
+  test('catches up after a cluster outage with a single page, which also goes to all fallback groups that became due meanwhile', () => {
     const world = onCall();
     world.does(ALICE, setGroup('chiefs', 'dave'), setFallback('leads', 'chiefs', 10), setFallback('chiefs', 'oncall'));
     post(world, ALICE, urgent('@oncall'));
@@ -79,7 +79,7 @@ describe('an urgent message', () => {
     expect(passMinutes(world, 3)).toEqual(['20: waiting dave,carol,bob +leads +chiefs']);
   });
 
-  test('escalates at once after an outage of all servers, and not again when the monotonic clock catches up', () => {
+  test('escalates at once if the wall clock shows that it became due while all servers were down, and not again when the monotonic clock gets there', () => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall'));
     world.jumpMs = 17 * MINUTE_MS;
@@ -218,7 +218,7 @@ describe('the acknowledgement of an urgent message', () => {
     ['a reply by a fallback who was not paged yet', CAROL, reply(1), []],
     ['a reply by its sender', ALICE, reply(1), []],
     ['a reply by a bot that it mentions', BOT, reply(1), []],
-  ])("is implied only by a recipient's own reply in its thread (case: %s)", (_, session, command, changes) => {
+  ])("is implied by a reply only if a paged person writes it in the message's thread (case: %s)", (_, session, command, changes) => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall @alice @rota'));
     world.say(DAVE, 'lobby', 'another thread');
@@ -256,7 +256,7 @@ describe('the hourly allowance of urgent messages', () => {
     expect(statesOf(world, BOB, 1)).toEqual(['waiting carol']);
   });
 
-  test("also limits how many of a member's unanswered messages stay in the state", () => {
+  test("also bounds how many of a member's unanswered urgent messages are kept in the state", () => {
     const world = team();
     for (let hour = 0; hour < 5; hour += 1) {
       statesOf(world, BOB, URGENT_PER_HOUR.member);
@@ -300,14 +300,14 @@ describe('the push notification for a page', () => {
     [[OPT_OUT], 'message'],
     [[OPT_OUT, PAUSE], 'paused'],
     [[OPT_OUT, MUTE], 'ended'],
-  ])('to a recipient with the settings %j has the result "%s"', (settings, type) => {
+  ])('to a recipient who has sent the settings commands %j ends up in the delivery state "%s"', (settings, type) => {
     const world = withPhone();
     world.does(BOB, ...settings);
     post(world, ALICE, urgent('@oncall'));
     expect(nextPush(world)?.type).toBe(type);
   });
 
-  test('is repeated even if the recipient is active and has read the message, and is dismissed once that is acknowledged', () => {
+  test('is repeated even if the recipient is active and has read the urgent message, and is dismissed once the message is acknowledged', () => {
     const world = withPhone();
     post(world, ALICE, urgent('@oncall'));
     report(world, 'done');
@@ -343,7 +343,7 @@ describe('the push notification for a page', () => {
     expect(nextPush(world)).toEqual({ type: 'later', afterMs: 30_000 });
   });
 
-  test('is not sent again until the next repetition when retention has replaced its message with a placeholder', () => {
+  test('is not sent an extra time when retention replaces the urgent message with a placeholder, but only at the next scheduled repetition', () => {
     const world = withPhone();
     world.does(ALICE, { type: 'set-chat-retention', ageMs: 3 * MINUTE_MS, confirmed: true });
     post(world, ALICE, urgent('@oncall'));
@@ -384,7 +384,7 @@ describe('the `unreachable` query', () => {
     [[{ type: 'close' }], undefined, undefined],
     [[{ type: 'unsubscribe', endpoint: subscribing('phone').endpoint }, { type: 'close' }], 'no-device', 'no-device'],
   ])(
-    'reports a group member who sent %j as %s for a plain message, and as %s for an urgent one',
+    'gives, for a group member who has sent the commands %j, the reason %s for a plain message and the reason %s for an urgent message',
     (commands, ...whys) => {
       const world = withPhone();
       world.does(BOB, ...commands);

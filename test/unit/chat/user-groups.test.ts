@@ -16,7 +16,7 @@ function notifiedBy(world: World, session: string, text: string): string {
   return nicksOf(world, storedDetails(message).notified?.mention);
 }
 
-test('a bot that manages a group can replace its members with one command, and a repetition is not audited', () => {
+test('a bot that manages a group can replace its members with one command, and repeating that command adds no audit entry', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   expect(verdicts(world.does(BOT, setGroup('oncall', 'carol')))).toEqual(['missing-role']);
@@ -74,7 +74,7 @@ test('mentioning a group notifies its current members who are in the room, excep
   expect(groupsOf(world)).toEqual(['@oncall: carol']);
 });
 
-test('a message stores its group mentions separately from its mentions of people, which clients look up', () => {
+test('a message stores its mentions of groups separately from its mentions of people, so that clients do not look a group up as a person', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   const [message = {}] = post(world, ALICE, say('lobby', '@carol @oncall')).events;

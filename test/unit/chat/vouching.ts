@@ -11,7 +11,7 @@ export const RULES: SignInRules = { issuer, isRequired: false, hasAdminGroup: tr
 
 export const identityOf = (subject: string) => createHash('sha256').update(subject).digest('hex');
 
-/** Builds the command with which a gateway confirms a sign-in. @param session the session whose device signs in */
+/** Builds the command with which a gateway confirms a single sign-on. `session` is the session whose device signs in. */
 export function vouching(subject: string, session: string, more: Partial<CommandOf<'vouch'>> = {}): Command {
   const person = { email: '', mayJoin: true, username: subject, name: `${subject} Lopez`, inAdminGroup: false };
   const browser = { attempt: session, key: keyFor(session), device: 'Chrome', consent: '' };
@@ -29,7 +29,7 @@ export function checking(
   ];
 }
 
-/** Random sign-ins and checks, with the devices and nicks of the random logs. */
+/** Generates single sign-ons and periodic identity checks. They use the same devices and nicks as the other random log entries. */
 export const signOnCommands: fc.Arbitrary<readonly Command[]> = fc
   .tuple(fc.constantFrom('bob', 'cy'), fc.integer({ min: 2, max: 4 }), fc.boolean(), fc.nat(9))
   .chain(([subject, device, inAdminGroup, attempt]) =>

@@ -45,7 +45,7 @@ export function id(number: number): SessionId {
   return number.toString(16).padStart(16, '0');
 }
 
-/** The log stores only the hash of a code. */
+/** Hashes a secret code, because the log stores only the hashes of codes. */
 export const code = hashOfCode;
 
 export const ALICE = id(0xa);
@@ -117,7 +117,7 @@ export class World {
   /** Maps an ended session to the one that its client opened next, so that tests can keep using the first session's ID. */
   private readonly successors = new Map<SessionId, SessionId>();
 
-  /** @param version the protocol version with which the log begins */
+  /** `version` is the protocol version with which the log begins. */
   constructor(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION) {
     this.state = new ChatMachine();
     this.apply({ type: 'log-id', id: id(0xfff), version }, { type: 'limits', limits: { ...LIMITS, ...limits } });
@@ -152,12 +152,12 @@ export class World {
     return this.apply(this.opening(session, nick, more));
   }
 
-  /** Opens a session. @returns `in`, or the code of the refusal */
+  /** Tries to open a session. Returns `in` if the session was accepted, and otherwise the code of the refusal. */
   knock(session: SessionId, nick: string, more: OpenFields = {}): string {
     return this.open(session, nick, more).opened[0]?.refusal?.code ?? 'in';
   }
 
-  /** Builds the entry that `open` applies, for rounds with several entries. */
+  /** Builds the log entry that `open` would apply, so that a test can put several entries into one round. */
   opening(session: SessionId, nick: string, more: OpenFields = {}): Open {
     const isOver = !more.resume && this.state.hasEnded(this.latest(session));
     if (isOver) this.successors.set(session, id(0x1_0000_0000 + this.round));
@@ -166,7 +166,7 @@ export class World {
     return { type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more };
   }
 
-  /** Makes this session's person the first admin, now or as soon as they join. @param rules the access rules for everybody else */
+  /** Makes this session's person the first admin, now or as soon as they join. `rules` are the access rules for everybody else. */
   governedBy(admin: SessionId, rules: Partial<AccessRules> = {}): this {
     this.apply({ type: 'access', rules: { ...OPEN_TO_ALL, ...rules, firstAdmin: keyFor(admin) } });
     return this;
@@ -177,7 +177,7 @@ export class World {
     return this.apply(this.group(first, ...commands));
   }
 
-  /** Builds the entry that `does` applies, for rounds with several entries. */
+  /** Builds the log entry that `does` would apply, so that a test can put several entries into one round. */
   group(first: SessionId, ...commands: readonly Command[]): Group {
     const session = this.latest(first);
     const firstSeq = (this.lastSeqs.get(session) ?? 0) + 1;
@@ -208,14 +208,14 @@ export class World {
   }
 }
 
-/** Restores a state from all chunks of a snapshot, in order. @throws SchemaError if a chunk is wrong or missing */
+/** Restores a state from all chunks of a snapshot, in order. Throws a SchemaError if a chunk is invalid or missing. */
 export function fromChunks(chunks: Iterable<unknown>): ChatMachine {
   const reader = new SnapshotReader(true);
   for (const chunk of chunks) reader.add(chunk);
   return new ChatMachine(reader.end());
 }
 
-/** A copy of a state, through a snapshot. */
+/** Copies a state by taking a snapshot of it and restoring that snapshot. */
 export function restored(state: ChatMachine): ChatMachine {
   const walk = state.beginSnapshot();
   const chunks: unknown[] = [];
