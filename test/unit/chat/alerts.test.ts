@@ -255,7 +255,7 @@ describe('an alert that is severe enough to page a group', () => {
     expect(remove()).toEqual(['ok']);
   });
 
-  test('pages when it is added to an already acknowledged alert card only if an hour has passed since the acknowledgement', () => {
+  test('pages when it is added to an already acknowledged alert card only if an hour has passed since the card last paged', () => {
     const world = monitored();
     const join = (key: string) => urgencies(report(world, { key, ...CRITICAL }, { cardKey: 'group' }));
     join('a');

@@ -350,23 +350,26 @@ describe('bot ownership', () => {
     { type: 'remove-person', who: 'bob', text: '' },
     { type: 'erase-person', who: 'bob', confirmed: true },
     { type: 'recover', nick: 'bob', code: code('back') },
-  ])("the command $type, when aimed at a bot's owner, revokes the tokens of that owner's bots, whether or not they have been used", (command) => {
-    const world = scene();
-    world.does(BOB, add('bot', 'unused'));
-    expect(
-      world
-        .does(ALICE, command)
-        .closed.map(({ session }) => session)
-        .sort(),
-    ).toEqual([BOB, WEBHOOK, BOT]);
-    expect(['robot', 'unused'].map((nick) => world.knock(NEXT, '', { code: code(nick) }))).toEqual([
-      'bad-code',
-      'bad-code',
-    ]);
-    expect(formattedQuery(world.state, keyFor(ALICE), 'webhooks')).toEqual([
-      'alerts: in #lobby, owned by bob, needs a new token',
-    ]);
-  });
+  ])(
+    "the command $type, when aimed at a bot's owner, revokes the tokens of that owner's bots, whether or not they have been used",
+    (command) => {
+      const world = scene();
+      world.does(BOB, add('bot', 'unused'));
+      expect(
+        world
+          .does(ALICE, command)
+          .closed.map(({ session }) => session)
+          .sort(),
+      ).toEqual([BOB, WEBHOOK, BOT]);
+      expect(['robot', 'unused'].map((nick) => world.knock(NEXT, '', { code: code(nick) }))).toEqual([
+        'bad-code',
+        'bad-code',
+      ]);
+      expect(formattedQuery(world.state, keyFor(ALICE), 'webhooks')).toEqual([
+        'alerts: in #lobby, owned by bob, needs a new token',
+      ]);
+    },
+  );
 
   test('the bot list shows members their own bots and admins all bots, each with up to 8 of its rooms that the viewer may read', () => {
     const world = withStaff();

@@ -235,19 +235,22 @@ describe('when retention deletes a message,', () => {
     [VERSION_0_5, 'erase', 1],
     [VERSION_0_5 - 1, 'delete', 0],
     [VERSION_0_5 - 1, 'erase', 0],
-  ])('or under protocol version %i a user does so earlier (by "%s"), %i reminders about the message remain', (version, how, left) => {
-    const world = chat(version);
-    world.open(CAROL, 'carol');
-    world.join(CAROL, 'lobby');
-    world.does(CAROL, say('lobby', 'call the bank'));
-    const later = { type: 'later', room: 'lobby', index: 1, at: DAY_MS, on: true } as const;
-    aboutFirst(world, later);
-    expect(world.state.table(Reminders).size).toBe(1);
-    if (how === 'delete') aboutFirst(world, { type: 'delete', room: 'lobby', index: 1 }, CAROL);
-    else world.does(ALICE, { type: 'erase-person', who: 'carol', confirmed: true });
-    expect(world.state.table(Reminders).size).toBe(left);
-    expect(verdicts(aboutFirst(world, { ...later, at: 2 * DAY_MS })).includes('ok')).toBe(left > 0);
-  });
+  ])(
+    'or under protocol version %i a user does so earlier (by "%s"), %i reminders about the message remain',
+    (version, how, left) => {
+      const world = chat(version);
+      world.open(CAROL, 'carol');
+      world.join(CAROL, 'lobby');
+      world.does(CAROL, say('lobby', 'call the bank'));
+      const later = { type: 'later', room: 'lobby', index: 1, at: DAY_MS, on: true } as const;
+      aboutFirst(world, later);
+      expect(world.state.table(Reminders).size).toBe(1);
+      if (how === 'delete') aboutFirst(world, { type: 'delete', room: 'lobby', index: 1 }, CAROL);
+      else world.does(ALICE, { type: 'erase-person', who: 'carol', confirmed: true });
+      expect(world.state.table(Reminders).size).toBe(left);
+      expect(verdicts(aboutFirst(world, { ...later, at: 2 * DAY_MS })).includes('ok')).toBe(left > 0);
+    },
+  );
 
   test("an alert's card is replaced even if the monitor gave it the same title as a placeholder card", () => {
     const world = monitored();

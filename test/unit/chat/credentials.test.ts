@@ -96,7 +96,7 @@ describe('while the cluster still runs the protocol of 0.4.0,', () => {
   });
 });
 
-describe('when a thief has used a stolen phone to add a second device and has then signed the phone out, reporting the second device as stolen', () => {
+describe('when a thief has used a stolen phone to add a second device and has then signed the phone out,', () => {
   /** Lets Bob's phone add a device with a similar name and then sign out, as a thief would do to hide. */
   function imitated(): World {
     const world = prepared();
@@ -106,7 +106,7 @@ describe('when a thief has used a stolen phone to add a second device and has th
     return world;
   }
 
-  test('also revokes everything else that the phone created', () => {
+  test('reporting the second device as stolen also revokes everything else that the phone created', () => {
     const world = imitated();
     world.does(BOB, remove('phone 2', { stolen: true }));
     expect(tryAll(world)).toEqual(['in', 'device-removed', 'device-removed', 'account-unconfirmed']);
@@ -117,7 +117,7 @@ describe('when a thief has used a stolen phone to add a second device and has th
     ['more than 30 days ago, but after the theft began', 31 * DAY_MS, { since: DAY_MS }, 'account-unconfirmed'],
     ['before the theft began', DAY_MS, { since: DAY_MS + 1 }, 'in'],
   ])(
-    "with the sign-out %s suspends the phone's invitee only if the sign-out falls within the period of the theft",
+    "reporting the second device as stolen suspends the phone's invitee only if the sign-out falls within the theft period (signed out %s)",
     (_, afterMs, more, outcome) => {
       const world = imitated();
       world.timeMs += afterMs;
@@ -126,7 +126,7 @@ describe('when a thief has used a stolen phone to add a second device and has th
     },
   );
 
-  test('is not implied by a theft report sent from that second device: such a report spares the other credentials that the phone created', () => {
+  test('a theft report that the second device itself sends about one of its tokens spares the credentials that the phone created', () => {
     const world = imitated();
     world.does(OTHER, { type: 'add-token', name: 'leaked', code: code('leaked') }, remove('leaked', { stolen: true }));
     expect(world.knock(TOKEN, '')).toBe('in');
@@ -175,20 +175,23 @@ describe('removing a device that has created other credentials', () => {
   test.each([
     [true, 'in'],
     [false, 'device-removed'],
-  ])("as stolen for a second time does not overrule an admin's decision about its suspended invitee (admin confirmed the invitee: %s)", (on, outcome) => {
-    const world = prepared();
-    world.does(BOB, remove('phone', { stolen: true }));
-    expect(waiting(world)).toMatchObject([{ name: 'eve', status: 'suspended' }]);
-    world.does(
-      ALICE,
-      confirm(
-        waiting(world).map((row) => row.id),
-        on,
-      ),
-    );
-    world.does(BOB, remove('phone', { stolen: true }));
-    expect([world.knock(EVE, ''), waiting(world)]).toEqual([outcome, []]);
-  });
+  ])(
+    "as stolen for a second time does not overrule an admin's decision about its suspended invitee (admin confirmed the invitee: %s)",
+    (on, outcome) => {
+      const world = prepared();
+      world.does(BOB, remove('phone', { stolen: true }));
+      expect(waiting(world)).toMatchObject([{ name: 'eve', status: 'suspended' }]);
+      world.does(
+        ALICE,
+        confirm(
+          waiting(world).map((row) => row.id),
+          on,
+        ),
+      );
+      world.does(BOB, remove('phone', { stolen: true }));
+      expect([world.knock(EVE, ''), waiting(world)]).toEqual([outcome, []]);
+    },
+  );
 });
 
 test('links expire when the clock jumps ahead, and work again once the clock is corrected', () => {
@@ -291,11 +294,14 @@ test.each([
   ['laptop keep 1', 'laptop-keep 1'],
   ['laptop\u200b', 'laptop 2'],
   ['2', '2 2'],
-])('a new token that requests the name %j gets a different name, because commands would mistake that name for another credential', (name, given) => {
-  const world = prepared();
-  world.does(PHONE, { type: 'add-token', name, code: code('next') });
-  expect(world.state.credentialWithHash(code('next'))?.name).toBe(given);
-});
+])(
+  'a new token that requests the name %j gets a different name, because commands would mistake that name for another credential',
+  (name, given) => {
+    const world = prepared();
+    world.does(PHONE, { type: 'add-token', name, code: code('next') });
+    expect(world.state.credentialWithHash(code('next'))?.name).toBe(given);
+  },
+);
 
 test('recovering the account of a removed member suspends their invitees', () => {
   const world = prepared();

@@ -265,15 +265,18 @@ describe('a password', () => {
   describe.each([
     ['it is removed', ALICE, remove('IRC password')],
     ['the account is recovered', BOB, { type: 'recover', nick: 'alice', code: CODE }],
-    ['its person is removed', BOB, { type: 'remove-person', who: 'alice', text: '' }],
+    ['its owner is removed', BOB, { type: 'remove-person', who: 'alice', text: '' }],
   ] as const)('is revoked when %s:', (_, who, command) => {
-    test.each([true, false])('its session ends, and it cannot sign in again (password used before: %s)', (isUsed) => {
-      const world = World.withTwo().governedBy(BOB);
-      world.does(ALICE, add);
-      if (isUsed) world.open(IRC, '', { code: PASSWORD });
-      expect(verdicts(world.does(who, command))).toEqual(['ok']);
-      expect([world.state.sessions.has(IRC), world.knock(IRC, '', { code: PASSWORD })]).toEqual([false, 'bad-code']);
-    });
+    test.each([true, false])(
+      'any session opened with it ends, and it can no longer be used to sign in (password used before: %s)',
+      (isUsed) => {
+        const world = World.withTwo().governedBy(BOB);
+        world.does(ALICE, add);
+        if (isUsed) world.open(IRC, '', { code: PASSWORD });
+        expect(verdicts(world.does(who, command))).toEqual(['ok']);
+        expect([world.state.sessions.has(IRC), world.knock(IRC, '', { code: PASSWORD })]).toEqual([false, 'bad-code']);
+      },
+    );
   });
 });
 

@@ -268,11 +268,14 @@ describe('adding another person to a room', () => {
     ['gus', 16, 8],
     ['carol', 256, 2 + 32],
     ['ivy', 256, 16],
-  ])('is limited, so that others can add the user %s, whose quota is %i rooms, only until that user is in %i rooms', (nick, roomsPerPerson, max) => {
-    const { world } = withGuest({}, { roomsPerPerson });
-    world.does(BOB, inviteGuest('ivy'));
-    for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))
-      world.does(BOB, { type: 'join', room }, add(nick, room), { type: 'leave', room, text: '' });
-    expect(roomsOf(world, nick)).toHaveLength(max);
-  });
+  ])(
+    'is limited, so that others can add the user %s, whose quota is %i rooms, only until that user is in %i rooms',
+    (nick, roomsPerPerson, max) => {
+      const { world } = withGuest({}, { roomsPerPerson });
+      world.does(BOB, inviteGuest('ivy'));
+      for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))
+        world.does(BOB, { type: 'join', room }, add(nick, room), { type: 'leave', room, text: '' });
+      expect(roomsOf(world, nick)).toHaveLength(max);
+    },
+  );
 });

@@ -185,7 +185,7 @@ test.each(
     'the revocation of their link': (chat) => chat.ok(ALICE, { type: 'uninvite', nick: 'gus' }),
     'their removal': (chat) => chat.ok(ALICE, { type: 'remove-person', who: 'gus', text: '' }),
   }),
-)('a guest who never joined does not become a member by signing in after %s', (_, end) => {
+)('an invited guest who never joined cannot become a member through single sign-on after %s', (_, end) => {
   const chat = new Chat();
   chat.ok(
     ALICE,

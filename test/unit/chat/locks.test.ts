@@ -185,19 +185,22 @@ describe('the lease of a lock', () => {
   });
 
   test.each<[string, string, Command]>([
-    ['its own person', BOB, unlockOf('bob')],
+    ['its holder', BOB, unlockOf('bob')],
     ['an admin', ALICE, unlockOf('bob')],
-    ['the removal of its person', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
-  ])("that is revoked by %s keeps the lock blocked until the lease expires, because the holder's program may still be running", (_, who, command) => {
-    const world = scene();
-    world.does(BOB, lock(LEASE));
-    world.does(CAROL, lock());
-    expect(seen(world.does(who, command))).toContain('lobby stopping bob');
-    expect(verdicts(world.does(BOB, RENEW, lock(LEASE)))).not.toContain('ok');
-    expect([seen(world.does(ALICE, unlockOf('bob'))), queue(world)]).toEqual([[], ['bob', 'carol']]);
-    world.apply(expiry(world, BOB));
-    expect(queue(world)).toEqual(['carol']);
-  });
+    ['the removal of its holder', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
+  ])(
+    "that is revoked by %s keeps the lock blocked until the lease expires, because the holder's program may still be running",
+    (_, who, command) => {
+      const world = scene();
+      world.does(BOB, lock(LEASE));
+      world.does(CAROL, lock());
+      expect(seen(world.does(who, command))).toContain('lobby stopping bob');
+      expect(verdicts(world.does(BOB, RENEW, lock(LEASE)))).not.toContain('ok');
+      expect([seen(world.does(ALICE, unlockOf('bob'))), queue(world)]).toEqual([[], ['bob', 'carol']]);
+      world.apply(expiry(world, BOB));
+      expect(queue(world)).toEqual(['carol']);
+    },
+  );
 
   test('does not expire in a log round that has already reached its work limit', () => {
     const world = scene({ roundWork: 1024 });
@@ -297,17 +300,20 @@ describe('lock visibility', () => {
     ['is muted there', { type: 'silence', room: 'lobby', who: 'carol', on: true }],
     ['may not start messages', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true }],
     ['cannot post as it is archived', { type: 'set-room-option', room: 'lobby', option: 'archived', on: true }],
-  ])("the lock holder's room is told that a user waits for the lock only if that user may post in the room (case: the user %s)", (_, barrier) => {
-    const world = scene();
-    world.does(BOB, lock());
-    world.join(CAROL, 'garden');
-    if (barrier) expect(verdicts(world.does(ALICE, barrier))).toEqual(['ok']);
-    const told = seen(world.does(CAROL, lock({ room: 'garden', text: 'a fix' }), unlock()));
-    expect(told.filter((one) => one.startsWith('garden'))).toHaveLength(2);
-    expect(told.filter((one) => one.startsWith('lobby'))).toEqual(
-      barrier ? [] : ['lobby lock-wanted carol', 'lobby withdrawn carol'],
-    );
-  });
+  ])(
+    "the lock holder's room is told that a user waits for the lock only if that user may post in the room (case: the user %s)",
+    (_, barrier) => {
+      const world = scene();
+      world.does(BOB, lock());
+      world.join(CAROL, 'garden');
+      if (barrier) expect(verdicts(world.does(ALICE, barrier))).toEqual(['ok']);
+      const told = seen(world.does(CAROL, lock({ room: 'garden', text: 'a fix' }), unlock()));
+      expect(told.filter((one) => one.startsWith('garden'))).toHaveLength(2);
+      expect(told.filter((one) => one.startsWith('lobby'))).toEqual(
+        barrier ? [] : ['lobby lock-wanted carol', 'lobby withdrawn carol'],
+      );
+    },
+  );
 
   test.each<Command>([
     { type: 'delete-room', room: 'staff', confirmed: true },

@@ -31,7 +31,7 @@ test.each([
   ['a failing one', 'a failing one', 'down', 'down', FIRST],
   ['a working one', 'a working one', '', '', FIRST],
 ])(
-  'if the mail server of the sending gateway is %s and a second gateway has %s, the second takes over only if its mail server works better',
+  'a second gateway takes over sending mail only if it has a better mail server (current sender has %s, second gateway has %s)',
   (_, __, first, second, sender) => {
     const world = withGateways();
     if (first !== undefined) world.does(FIRST, offer(first));

@@ -133,7 +133,7 @@ test('pins are limited per room, and per person together with their bots', () =>
   expect(verdicts(does(world, ALICE, pin(2)))).toEqual(['ok']);
 });
 
-test('the no-op that a server logs in place of a command from a newer protocol version is refused, and the commands after it are applied', () => {
+test('the no-op that is logged in place of a command from a newer protocol version is refused, and the commands after it are applied', () => {
   const world = World.withTwo();
   const group = world.group(BOB, PLACEHOLDER, { type: 'join', room: 'garden' });
   expect(versionNeededBy(group)).toBe(0);

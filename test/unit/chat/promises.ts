@@ -1,5 +1,5 @@
 /**
- * Checks the invariants that hold for any log that began with an admin. The checks read the people and rooms directly instead of the state's
+ * Checks the invariants that hold for any log that began with an admin. The checks read the people and rooms directly, not the state's
  * indexes, so that they do not depend on those indexes being right.
  */
 

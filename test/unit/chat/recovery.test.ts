@@ -358,14 +358,17 @@ describe('recovering the account of an admin whose device was stolen', () => {
   test.each([
     ['the thief', 'max', 'device-removed'],
     ['an honest admin', 'alice', 'in'],
-  ])("after %s has taken over the victim's bot, revokes the bot's token only if the thief controls the bot", (_, owner, outcome) => {
-    const team = new Team();
-    team.as('phone', role('max', 'admin'), bot('robot'));
-    team.open(id(2), '', { code: code('robot') });
-    team.as(owner, { type: 'take-over-bot', nick: 'robot' });
-    team.as('alice', RECOVER);
-    expect(team.knock(id(2), '')).toBe(outcome);
-  });
+  ])(
+    "after %s has taken over the victim's bot, revokes the bot's token only if the thief controls the bot",
+    (_, owner, outcome) => {
+      const team = new Team();
+      team.as('phone', role('max', 'admin'), bot('robot'));
+      team.open(id(2), '', { code: code('robot') });
+      team.as(owner, { type: 'take-over-bot', nick: 'robot' });
+      team.as('alice', RECOVER);
+      expect(team.knock(id(2), '')).toBe(outcome);
+    },
+  );
 
   test('revokes the invitation of somebody whom the thief promoted before they joined', () => {
     const team = new Team();
@@ -482,11 +485,14 @@ describe('a device that signs out', () => {
     ['invitation for eve', { type: 'invite-person', nick: 'eve', code: code('eve') }],
     ['token of the bot robot', bot('robot')],
     ['account of max', role('max', 'admin')],
-  ])("after it has granted somebody access (%s) causes a security notice on the owner's other devices", (label, command) => {
-    const team = new Team();
-    team.as('phone', command, { ...SIGN_OUT, since: team.timeMs + DAY_MS });
-    expect([team.noticeOfBob, hasUnreadNotice(team)]).toEqual([expect.stringContaining(label), true]);
-  });
+  ])(
+    "after it has granted somebody access (%s) causes a security notice on the owner's other devices",
+    (label, command) => {
+      const team = new Team();
+      team.as('phone', command, { ...SIGN_OUT, since: team.timeMs + DAY_MS });
+      expect([team.noticeOfBob, hasUnreadNotice(team)]).toEqual([expect.stringContaining(label), true]);
+    },
+  );
 
   test('cannot thereby dismiss the security notice about a data export that the device has made', () => {
     const team = new Team();

@@ -97,7 +97,12 @@ test('the logs of the latest release are recorded', () => {
   expect(existsSync(file)).toBe(true);
 });
 
-test.each(readdirSync(FOLDER))('replaying the recorded logs in %s gives, in each round, the same result as the release that recorded them', (name) => {
-  const recorded: readonly Recorded[] = JSON.parse(String(brotliDecompressSync(readFileSync(path.join(FOLDER, name)))));
-  for (const { values, results } of recorded) expect(resultsOf(values)).toEqual(results);
-});
+test.each(readdirSync(FOLDER))(
+  'replaying the recorded logs in %s gives, in each round, the same result as the release that recorded them',
+  (name) => {
+    const recorded: readonly Recorded[] = JSON.parse(
+      String(brotliDecompressSync(readFileSync(path.join(FOLDER, name)))),
+    );
+    for (const { values, results } of recorded) expect(resultsOf(values)).toEqual(results);
+  },
+);

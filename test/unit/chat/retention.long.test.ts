@@ -181,38 +181,41 @@ describe('the warning about how many messages a new retention limit would delete
   test.each([
     ['small', 4, 10],
     ['large', 4, 400],
-  ])('matches the number that is actually deleted in a %s room, both at once and in later periodic cleanups', (what, maxEntries, maxLength) => {
-    const bursts = (max: number) => fc.array(burst(maxEntries), { maxLength: max, size: 'max' });
-    const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
-      const world = governed(LIMITS);
-      world.join(ALICE, 'garden');
-      const play = ({ ms, messages, room, hasTopic }: (typeof earlier)[number]) => {
-        world.does(ALICE, ...Array.from({ length: messages }, () => say(room, 'x')));
-        if (hasTopic) world.does(ALICE, { type: 'topic', room, text: 'new' });
-        world.timeMs += ms;
-      };
-      earlier.forEach(play);
-      const before = messagesOf(kept(world));
-      const message = sendRequest(world, wanted) ?? '';
-      if (message !== '') world.does(ALICE, retain('lobby', wanted));
-      world.sweep(0);
-      const [now = 0, later = 0] = [/delete (\d+) message/, /later \D*(\d+)/].map((at) =>
-        Number(at.exec(message)?.[1] ?? 0),
-      );
-      expect(messagesOf(kept(world))).toBe(before - now);
-      const beyond = () => messagesOf(kept(world)) - messagesWithin(world, wanted);
-      const isExact = what === 'small';
-      expect(beyond()).toBeGreaterThanOrEqual(0);
-      expect(beyond()).toBeLessThanOrEqual(later);
-      if (isExact) expect(later).toBe(0);
-      for (const one of afterwards) {
-        play(one);
+  ])(
+    'matches the number that is actually deleted in a %s room, both at once and in later periodic cleanups',
+    (what, maxEntries, maxLength) => {
+      const bursts = (max: number) => fc.array(burst(maxEntries), { maxLength: max, size: 'max' });
+      const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
+        const world = governed(LIMITS);
+        world.join(ALICE, 'garden');
+        const play = ({ ms, messages, room, hasTopic }: (typeof earlier)[number]) => {
+          world.does(ALICE, ...Array.from({ length: messages }, () => say(room, 'x')));
+          if (hasTopic) world.does(ALICE, { type: 'topic', room, text: 'new' });
+          world.timeMs += ms;
+        };
+        earlier.forEach(play);
+        const before = messagesOf(kept(world));
+        const message = sendRequest(world, wanted) ?? '';
+        if (message !== '') world.does(ALICE, retain('lobby', wanted));
         world.sweep(0);
-        expect(isExact ? beyond() : Math.min(0, beyond())).toBe(0);
-      }
-    });
-    fc.assert(property, { numRuns: what === 'small' ? 60 : 20 });
-  });
+        const [now = 0, later = 0] = [/delete (\d+) message/, /later \D*(\d+)/].map((at) =>
+          Number(at.exec(message)?.[1] ?? 0),
+        );
+        expect(messagesOf(kept(world))).toBe(before - now);
+        const beyond = () => messagesOf(kept(world)) - messagesWithin(world, wanted);
+        const isExact = what === 'small';
+        expect(beyond()).toBeGreaterThanOrEqual(0);
+        expect(beyond()).toBeLessThanOrEqual(later);
+        if (isExact) expect(later).toBe(0);
+        for (const one of afterwards) {
+          play(one);
+          world.sweep(0);
+          expect(isExact ? beyond() : Math.min(0, beyond())).toBe(0);
+        }
+      });
+      fc.assert(property, { numRuns: what === 'small' ? 60 : 20 });
+    },
+  );
 });
 
 test('without a retention limit nothing is deleted, and the retention bookkeeping stays bounded', () => {

@@ -21,8 +21,8 @@ import { id, restored, say } from './world';
 const room = 'lobby';
 const urgent: Command = { type: 'say', room, text: '@ops', kind: 'urgent' };
 /**
- * The number of reference states against which the state under test is compared. They take turns: in each round, one of them is compared and
- * restored from a snapshot. Each reference state thus applies this many rounds without a snapshot, and so without caching any rows.
+ * The number of reference states against which the state under test is compared. They take turns: in each round, one of them is restored
+ * from a snapshot and compared. Each reference state thus applies this many rounds without a snapshot, and so without caching any rows.
  */
  */
 const REFERENCES = 8;

@@ -170,7 +170,7 @@ describe('commands of a session', () => {
     expect(again.outcomes).toEqual(first.outcomes);
   });
 
-  test('of which some are repeats are applied only in so far as they are new', () => {
+  test('that mix repeats with new commands have only the new commands applied', () => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', 'a');
     const group = {

@@ -41,11 +41,14 @@ test.each([
   [quiet('07:00', '07:00'), 'bad-text'],
   [quiet('22:00', '07:00', ''), 'bad-text'],
   [quiet('22:00', '07:00', 'Mars/Olympus'), 'bad-text'],
-])('for a user who has the maximum number of keywords, the settings command %j gets the error %s (undefined means accepted)', (command, code) => {
-  const world = World.withTwo();
-  for (let at = 0; at < MAX_KEYWORDS; at += 1) world.does(ALICE, keyword(`w${at}`));
-  expect((refusalOf(command, 1000) ?? world.does(ALICE, command).outcomes[0]?.refusal)?.code).toBe(code);
-});
+])(
+  'for a user who has the maximum number of keywords, the settings command %j gets the error %s (undefined means accepted)',
+  (command, code) => {
+    const world = World.withTwo();
+    for (let at = 0; at < MAX_KEYWORDS; at += 1) world.does(ALICE, keyword(`w${at}`));
+    expect((refusalOf(command, 1000) ?? world.does(ALICE, command).outcomes[0]?.refusal)?.code).toBe(code);
+  },
+);
 
 test('settings are sent only to their owner, and again when an ignored nick or a favourite room changes', () => {
   const server = new ServerHarness();

@@ -108,19 +108,22 @@ test('the number of passkeys per person is limited', () => {
 test.each([
   ['one name', 5 * 365, () => 'browser', 3 + MAX_NAMESAKES],
   ['many names', 2 * MAX_DEVICES, (day: number) => `browser-${day}`, MAX_DEVICES],
-])('signing in every day on a new device does not lock the account at the device limit, if the devices have %s', (_, days, nameOf, kept) => {
-  const world = prepared();
-  for (let day = 0; day < days; day += 1) {
-    const session = id(0x100 + day);
-    world.timeMs += 1;
-    expect(world.knock(session, '', { ...BY_PASSKEY, device: nameOf(day) })).toBe('in');
-    world.does(session, { type: 'close' });
-  }
-  expect([names(world).length, ...names(world).slice(0, 3)]).toEqual([kept, 'laptop', 'passkey', 'recovery code']);
-  expect(verdicts(world.does(BOB, { type: 'invite', code: code('phone') }))).toEqual([
-    kept < MAX_DEVICES ? 'ok' : 'too-many-devices',
-  ]);
-});
+])(
+  'signing in every day on a new device does not lock the account at the device limit, if the devices have %s',
+  (_, days, nameOf, kept) => {
+    const world = prepared();
+    for (let day = 0; day < days; day += 1) {
+      const session = id(0x100 + day);
+      world.timeMs += 1;
+      expect(world.knock(session, '', { ...BY_PASSKEY, device: nameOf(day) })).toBe('in');
+      world.does(session, { type: 'close' });
+    }
+    expect([names(world).length, ...names(world).slice(0, 3)]).toEqual([kept, 'laptop', 'passkey', 'recovery code']);
+    expect(verdicts(world.does(BOB, { type: 'invite', code: code('phone') }))).toEqual([
+      kept < MAX_DEVICES ? 'ok' : 'too-many-devices',
+    ]);
+  },
+);
 
 test('a thief who exhausts the device allowance can neither revive a revoked key nor prevent a recovery', () => {
   const world = prepared();

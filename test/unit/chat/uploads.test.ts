@@ -58,7 +58,7 @@ test('a file is posted only after all its chunks have arrived, each once and in 
   expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
 });
 
-test('sharing a file that was already posted as a link creates a plain text message', () => {
+test('sharing a link to a file that was already posted creates a plain text message, without the file attached', () => {
   const world = World.withTwo();
   send(world, ALICE, 1);
   expect(world.does(BOB, share(1, { text: 'see the link', isLink: true })).events).toMatchObject([

@@ -218,12 +218,15 @@ describe('the acknowledgement of an urgent message', () => {
     ['a reply by a fallback who was not paged yet', CAROL, reply(1), []],
     ['a reply by its sender', ALICE, reply(1), []],
     ['a reply by a bot that it mentions', BOT, reply(1), []],
-  ])("is implied by a reply only if a paged person writes it in the message's thread (case: %s)", (_, session, command, changes) => {
-    const world = onCall();
-    post(world, ALICE, urgent('@oncall @alice @rota'));
-    world.say(DAVE, 'lobby', 'another thread');
-    expect(posted(world, session, command)).toEqual(changes);
-  });
+  ])(
+    "is implied by a reply only if a paged person writes it in the message's thread (case: %s)",
+    (_, session, command, changes) => {
+      const world = onCall();
+      post(world, ALICE, urgent('@oncall @alice @rota'));
+      world.say(DAVE, 'lobby', 'another thread');
+      expect(posted(world, session, command)).toEqual(changes);
+    },
+  );
 
   test('in a conversation is implied by any message of a recipient in that conversation', () => {
     const world = team();

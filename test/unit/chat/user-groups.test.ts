@@ -74,7 +74,7 @@ test('mentioning a group notifies its current members who are in the room, excep
   expect(groupsOf(world)).toEqual(['@oncall: carol']);
 });
 
-test('a message stores its mentions of groups separately from its mentions of people, so that clients do not look a group up as a person', () => {
+test('a message stores its mentions of groups separately from its mentions of people', () => {
   const world = team();
   world.does(ALICE, setGroup('oncall', 'bob'));
   const [message = {}] = post(world, ALICE, say('lobby', '@carol @oncall')).events;

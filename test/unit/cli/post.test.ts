@@ -30,7 +30,7 @@ test('an argument that was not UTF-8 is refused with status 65', async () => {
   await expect(post(['caf\ufffd'], {} as PostFlags)).rejects.toMatchObject({ status: 65 });
 });
 
-describe('an alert from synod post', () => {
+describe('an alert that is sent with synod post', () => {
   const cardOf = (input: string) => reportOf('ops', 'backup', input, {}, 65_536).card ?? {};
 
   test('without a text uses its key as the title', () => {
@@ -57,7 +57,7 @@ describe('an alert from synod post', () => {
 test.each([
   ['keeps waiting if a later repetition pages nobody', [[2], []], 'acknowledged'],
   ['returns at once if the urgent message pages nobody from the start', [[]], 'waiting'],
-])('--wait %s', async (_, steps, outcome) => {
+])('synod post --wait %s', async (_, steps, outcome) => {
   const states = [...steps.map((called) => ({ state: 'waiting', called })), { state: 'acknowledged' }];
   let onEvent = (_event: object) => {};
   const messageAt = async () => {

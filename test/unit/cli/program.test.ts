@@ -9,7 +9,7 @@ test('--help begins with the first sentence of the README', () => {
   expect(program.description()).toBe(/^# Synod\s+([^.]+\.)/.exec(readme)?.[1]?.replace(/\s+/g, ' '));
 });
 
-test('--help ends with the group of commands that synod run starts', () => {
+test('--help lists last the commands that `synod run` starts internally', () => {
   const lastGroup = program.helpInformation().split('\n\n').at(-1) as string;
   expect(lastGroup).toMatch(/^Started by synod run/);
   expect(lastGroup.match(/(?<=^ {2})\w+/gm)).toEqual(['server', 'balancer', 'gateway', 'supervise']);

@@ -48,7 +48,7 @@ export function idOfRoom(name: string): number {
   return name === '' ? 0 : Number.parseInt(new Digest().text(fold(name)).hex().slice(-8), 16);
 }
 
-/** Returns the number that scripted servers give the person with this nick. After a nick change, tests use that of the original nick. */
+/** Returns the person number that scripted servers use for this nick. For a renamed person, tests pass the original nick. */
 export function numberOf(nick: string): number {
   return ['alice', 'bob', 'carol'].indexOf(fold(nick)) + 1 || idOfRoom(nick);
 }

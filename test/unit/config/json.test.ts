@@ -20,7 +20,7 @@ test("the configuration's JSON parser accepts any valid JSON", () => {
   );
 });
 
-test('JSON with one changed, missing or extra character is refused exactly if JSON.parse refuses it', () => {
+test('JSON with one changed, missing or extra character is refused if and only if JSON.parse refuses it', () => {
   const change = fc.record({
     value: fc.jsonValue({ maxDepth: 3 }),
     at: fc.nat(),

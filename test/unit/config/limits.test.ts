@@ -47,7 +47,7 @@ test('every valid configuration gives consistent limits above 0', () => {
   );
 });
 
-test('the defaults are valid, and are those of a client without a configuration', () => {
+test('the default limits are consistent, and equal the limits that a client uses when it has no configuration', () => {
   expect(brokenRelations({ servers: [], balancers })).toEqual([]);
   expect(defaultLimits()).toEqual(limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS));
   expect(defaultLimits().paxos).toEqual(DEFAULT_PAXOS_LIMITS);
@@ -91,7 +91,7 @@ test('a small batchBytes lowers the maximum message size', () => {
   expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, batchBytes: 8192 }).chat.textBytes).toBe(4096);
 });
 
-test('inconsistent limits are noticed', () => {
+test('the consistency check reports limits that contradict each other', () => {
   expect(() => limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, textBytes: 70_000 })).toThrow('the log accepts');
 });
 

@@ -35,7 +35,7 @@ function online(): ChatModel {
   return events.reduce((next, event) => hear(next, event).model, model);
 }
 
-describe('an incoming message costs two lookups by ID and one room update', () => {
+describe('an incoming message costs the UI model only two lookups by ID and one room update', () => {
   test.each([
     ['in the room that is shown', message({ room: 'Lobby', index: 2 }), ['read']],
     ['in another room', message({ room: 'Dev', index: 2 }), []],
@@ -79,7 +79,7 @@ describe('a message', () => {
     ]);
   });
 
-  test('is replaced without copying other messages, so that views can redraw by identity', () => {
+  test('is replaced without copying the other messages, so that a view can detect changed messages by object identity', () => {
     const room = hear(online(), message({ room: 'Lobby', index: 2 })).model.current;
     const { entries } = replaceMessage(room, 1, edit);
     expect([entries.at(0), room.entries.at(0)]).toMatchObject([{ text: 'edited' }, { text: 'hello' }]);
@@ -88,7 +88,7 @@ describe('a message', () => {
   });
 });
 
-test('a UI that hides hints gets notices without commands to type', () => {
+test('a UI that is configured to hide hints gets notices that do not suggest slash commands', () => {
   const absent = { room: 'Lobby', away: '', private: false };
   const rows = [
     { ...absent, name: 'carol', person: 3, why: 'outside' },
@@ -104,7 +104,7 @@ test('a UI that hides hints gets notices without commands to type', () => {
   expect(texts).toEqual(['you joined #ops', 'bob is offline', 'you are muted']);
 });
 
-test("a joined room's earlier messages are placed above a live event that arrived first, and a fetched page does not duplicate them", () => {
+test('after a join, earlier messages are placed above a live event that arrived before them, and a fetched history page does not duplicate them', () => {
   const messages = [message({ index: 1, position: 5 }), message({ index: 2, position: 6 })];
   const { chat } = new TestClient().hear(
     { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 8, rooms: ['lobby'] },

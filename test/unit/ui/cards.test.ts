@@ -45,11 +45,14 @@ test.each([
     ['stale: no report for 25 h', 'critical', '12 min'],
   ],
   ['is resolved while its row remains', { ...RESOLVED, by: 'bob' }, { reports: 7 }, ['after 10 min', 'by bob']],
-])('the details below a card are correct for an alert that %s', (_, alert, row, notes) => {
-  expect(alertView(alert, row && openAlert(row), TIME).notes).toEqual(notes);
-});
+])(
+  'the details below an alert card, such as severity and duration, are correct for an alert that %s',
+  (_, alert, row, notes) => {
+    expect(alertView(alert, row && openAlert(row), TIME).notes).toEqual(notes);
+  },
+);
 
-test('a part of a card gets only the mentions that lie within it, not those of similar text elsewhere', () => {
+test('a section of a card highlights only the mentions that lie within that section, and not similar text elsewhere on the card', () => {
   const card = message({ text: 'Down\nask @bob\nto: ops@bob.example', mentions: [{ person: 2, from: 9, to: 13 }] });
   expect(partOf(card, 'ask @bob')).toMatchObject({ text: 'ask @bob', mentions: [{ from: 4, to: 8 }] });
   expect(partOf(card, 'ops@bob.example').mentions).toEqual([]);
@@ -66,7 +69,7 @@ test("an alert's change of state is not treated as an edit: it causes no notific
   expect([client.room.unreadSet, client.effects()]).toEqual([unreadSet, []]);
 });
 
-test('a held alert rings once it starts paging, is silent after it is resolved, and rings again in its next outage', () => {
+test('an alert that was held back rings once it starts paging, is silent after it is resolved, and rings again when it fires again', () => {
   const client = TestClient.online().hear(alertMessage(2));
   const rings = (state: 'waiting' | 'resolved', time: number) => {
     const urgency = { state, nick: 'synod', time, ...(state === 'waiting' && { called: [1] }) };
@@ -86,7 +89,7 @@ test('a held alert rings once it starts paging, is silent after it is resolved, 
   expect(rings('waiting', 3)).toEqual(['Urgent: prom in #lobby']);
 });
 
-test("an alert that fires again does not show the last outage's acknowledgement", () => {
+test('an alert that fires again does not show the acknowledgement from the previous time that it fired', () => {
   const textAt = (time: number) =>
     urgencyText(undefined, { alert: FIRING, urgency: { state: 'acknowledged', byPerson: 2, nick: 'bob', time } }, TIME);
   expect([textAt(FIRING.since - 1), textAt(TIME)]).toEqual(['', 'urgent · acknowledged by bob, 09:10']);

@@ -66,7 +66,7 @@ test.each<[string, ClientEvent[]]>([
   expect(dump(client.hear(...events))).not.toContain('secret');
 });
 
-test('when retention deletes old messages, the first message after them stays in the model', () => {
+test('when retention deletes old messages, the oldest retained message stays in the UI model', () => {
   expect(dump(TestClient.online().hear(SECRET, sidebar({ floor: 1, read: 2 })))).toContain('secret');
 });
 
@@ -86,7 +86,7 @@ test('erasing a person keeps the messages that they wrote after their account wa
   expect(dump(TestClient.online().hear(SECRET, erasures(1)))).toContain('secret');
 });
 
-test('after a person is erased, messages with reactions are refetched once, four at a time', () => {
+test('after a person is erased, each loaded message with reactions is fetched again once, with at most four requests in flight', () => {
   const client = TestClient.online();
   for (let index = 2; index <= 6; index += 1)
     client.hear(message({ index }), about('reaction', index, { emoji: '🎉', on: true, author: 7 }));

@@ -28,7 +28,7 @@ describe('a /retain that deletes messages', () => {
     expect(requested(client.enter('/retain 1d'))).toEqual([['lobby', false]]);
   });
 
-  test('is not confirmed by a repeat with another limit, in another room, or after other input', () => {
+  test('is not confirmed by entering it again with a different limit, in a different room, or after other input', () => {
     const again = '/retain 1d';
     expect(requested(TestClient.online().enter(again).enter(again))).toEqual(Array(2).fill(['lobby', false]));
     const told = () => {
@@ -108,7 +108,7 @@ test.each([
   },
 );
 
-test('/devices stolen first lists what it would revoke, and runs when entered again', () => {
+test('/devices stolen first lists the credentials that it would revoke, and takes effect when it is entered again', () => {
   const client = TestClient.online();
   const typed = '/devices stolen my phone since 2026-11-24 keep 4, 7';
   const args = { device: 'my phone', since: new Date(2026, 10, 24).getTime(), keep: [4, 7] };

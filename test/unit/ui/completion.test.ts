@@ -106,7 +106,7 @@ describe('in completion, rooms that are not open', () => {
     expect(client.effects()).toEqual([]);
   });
 
-  test('are not completed from the results for a longer prefix', () => {
+  test('are not taken from search results that were fetched for a longer prefix than the current one', () => {
     const client = among();
     client.hear({
       type: 'answer',

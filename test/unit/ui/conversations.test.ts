@@ -14,7 +14,7 @@ describe('direct conversations', () => {
     expect(client.chat.position).toBe(99);
   });
 
-  test('are limited to 100: the oldest idle one is closed, and one with a draft stays', () => {
+  test('are limited to 100 open ones: the oldest idle conversation is closed, and a conversation with a draft stays open', () => {
     const client = TestClient.online();
     for (let at = 0; at < 100; at += 1)
       client.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1, position: 2 + at }));

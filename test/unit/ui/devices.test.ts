@@ -83,7 +83,7 @@ describe("the user's activity on another device", () => {
     expect(roomOf(client, 'lobby').echoes).toHaveLength(1);
   });
 
-  test('opens and closes rooms, but does not bring them to the front', () => {
+  test('opens and closes rooms on this device too, but does not switch the current room', () => {
     const client = TestClient.online().hear(roomEvent({ room: 'dev', ...elsewhere }));
     expect(names(client)).toEqual(['lobby', 'dev']);
     expect(client.current).toBe('lobby');
@@ -120,7 +120,7 @@ describe('a direct conversation', () => {
   });
 
   test.each(['/join lobby', '/close'])(
-    'starts again with an unread first message when the next anonymous user has the same nick, after %s',
+    "with a new anonymous user who has an earlier user's nick counts its first message as unread, after the old one was left with %s",
     (typed) => {
       const client = TestClient.online().hear(sidebar({ room: '@gus', read: 2 }), ...messages('@gus', 1, 2));
       client
@@ -155,7 +155,7 @@ describe('a direct conversation', () => {
     expect(client.purposes.map(({ type }) => type)).not.toContain('recipient');
   });
 
-  test("looks up its recipient's number when it is opened, and omits that number after a `recipient-changed` error has warned the user", () => {
+  test("looks up the recipient's person number when it is opened, and stops sending that number after a `recipient-changed` error has warned the user", () => {
     const holder = (person: number) => ({ type: 'answer', what: 'profile', rows: [{ person }] }) as never;
     const client = TestClient.online().enter('/query bob').answer('recipient', holder(7));
     client.hear(members([personRow('carol')], 'lobby'));
@@ -167,14 +167,17 @@ describe('a direct conversation', () => {
   const withBob = (person: number, client = TestClient.online()) =>
     client.hear(members([personRow('bob', { person }), personRow('carol', { person: 9 })], 'lobby'));
 
-  test.each([0, 2])('with %i messages keeps the recipient of its draft through a restart', (count) => {
-    const before = withBob(7).hear(...messages('@bob', 1, count));
-    const drafts = draftsOf(before.enter('/query bob').type('secret').chat);
-    const client = withBob(8, new TestClient({ drafts }));
-    expect(posted(client.enter('/query bob').enter()).at(-1)).toMatchObject({ text: 'secret', recipients: [7] });
-  });
+  test.each([0, 2])(
+    'with %i messages keeps its draft addressed to the same person after a restart, even if somebody else now has that nick',
+    (count) => {
+      const before = withBob(7).hear(...messages('@bob', 1, count));
+      const drafts = draftsOf(before.enter('/query bob').type('secret').chat);
+      const client = withBob(8, new TestClient({ drafts }));
+      expect(posted(client.enter('/query bob').enter()).at(-1)).toMatchObject({ text: 'secret', recipients: [7] });
+    },
+  );
 
-  test('keeps its recipient when an upload to another conversation is refused', () => {
+  test('keeps its recipient when a file upload to a different conversation is refused with `recipient-changed`', () => {
     const client = withBob(7).enter('/query bob').enter('/query carol');
     client.hear({ type: 'error', code: 'recipient-changed', message: '', id: 'upload', uploadedTo: '@bob' });
     expect(client.rooms.slice(1)).toMatchObject([{ recipients: [0] }, { recipients: [9] }]);
@@ -195,7 +198,7 @@ describe('a direct conversation', () => {
   });
 
   test.each(['not-in-room', 'conversation-ended'])(
-    'is relabelled "(old)" and keeps the text when a post to it is refused with %s',
+    'is relabelled "(old)" and keeps the unsent text when a post to it is refused with the error %s',
     (code) => {
       const client = TestClient.online().hear(message({ room: '@gus', roomId: 7 }));
       client.show(2).enter('secret').hear({ type: 'error', code, message: '', id: '1' });

@@ -90,7 +90,7 @@ export abstract class Driver<Wanted> {
       );
   }
 
-  /** Responds to a query with this purpose. @param at selects one of several such queries, like the index of `Array.at` */
+  /** Responds to a query with this purpose. If there are several such queries, `at` selects one, like the index of `Array.at`. */
   answer(type: Purpose['type'], event: ClientEvent, at = -1): this {
     const purpose = this.purposes.filter((one) => one.type === type).at(at);
     if (!purpose) throw new Error(`no query has the purpose ${type}`);

@@ -30,7 +30,7 @@ test('a thread is represented in the room by its oldest reply while the author o
   expect(shown(client.hear(ignoring()))).toEqual(['2+3']);
 });
 
-test("a thread keeps its place when its first message's author is erased", () => {
+test('a thread keeps its position in the room when the author of its first message is erased', () => {
   const rows = [{ person: ROOT.author as number, position: 9000 }];
   expect(shown(withThread().hear({ type: 'answer', what: 'erasures', args: {}, rows, isNews: true }))).toEqual(['2+3']);
 });
@@ -53,7 +53,7 @@ test('a saved message stays in the open inbox when it is erased', () => {
   expect(inboxItems(client.chat).map((item) => item.message && foundParts(item.message))).toEqual([['(deleted)']]);
 });
 
-test('a new message in a room with expired messages causes no scan of the timeline, unless it evicts the message that represents a thread', () => {
+test("a new message causes no scan of a timeline with expired messages, unless it pushes a thread's stand-in reply out of memory", () => {
   const client = withThread().hear(sidebar({ floor: 2, read: 5 }));
   const scans = jest.spyOn(List.prototype, Symbol.iterator);
   const before = client.chat;
@@ -77,7 +77,7 @@ test('a reminder that comes due notifies although its message has expired', () =
       isNews: true,
     }) as const;
   const client = TestClient.online().hear(rows(false), rows(true));
-  // The session asks by the room's ID, so the page does not name the room.
+  // The session requests the message by room ID, so the history page that answers has no room name.
   client.answer('due', { type: 'history', room: '', messages: [], more: false });
   expect(client.effects()).toContainEqual(
     expect.objectContaining({
@@ -89,7 +89,7 @@ test('a reminder that comes due notifies although its message has expired', () =
   );
 });
 
-test('/retain all confirms the new limit with a notice, because no room gets an event about it', () => {
+test('/retain all confirms the new chat-wide retention limit with a notice, because no room gets an event about the change', () => {
   const client = TestClient.online().enter('/retain all 90d');
   client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
   expect(client.notices.at(-1)).toContain('the retention of the whole chat is now: 90 days');

@@ -40,7 +40,7 @@ test('a message link leads to its renamed room, even if a newer room has taken t
   ]);
 });
 
-test('opening an unreadable room queries similar names instead of joining it, so that a link cannot make an admin join a room', () => {
+test('a link to a room that the user cannot read suggests similar rooms instead of joining, so that a link cannot trick an admin into a join', () => {
   const purpose = { type: 'preview', room: 'board', key: TestClient.online().chat.current.key };
   const answer = { ...linked('board', 0), rows: [], purpose };
   const { effects } = onEvent(TestClient.online().chat, answer);
@@ -117,7 +117,7 @@ describe('/goto', () => {
     expect(told(TestClient.online().enter('/goto synod://bob+eve/7'))).toMatch(/between other people/);
   });
 
-  test("keeps only a placeholder of the client's initial room and shows the error if joining it is refused", () => {
+  test('if joining the room given at startup is refused, the client shows the error and keeps only a placeholder for that room', () => {
     const client = new TestClient();
     client.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: FIRST_JOIN });
     expect([client.rooms.map(({ isPlaceholder }) => isPlaceholder), told(client)]).toEqual([[true], 'it is private']);

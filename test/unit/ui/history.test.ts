@@ -45,7 +45,7 @@ describe('earlier messages', () => {
     expect(client.effects()).toEqual([{ ...requested, query: { ...query, before: 47 } }]);
   });
 
-  test('include the message right before the oldest loaded join event', () => {
+  test('include the message right before a join event, if that join event is the oldest loaded entry', () => {
     const client = new TestClient().hear(roomEvent({ index: 50, position: 90 }), message({ index: 51, position: 91 }));
     client.effects();
     expect(client.pageUp().effects()).toEqual([requested]);
@@ -122,7 +122,7 @@ test('fetched messages are inserted in order, whatever is loaded already', () =>
 });
 
 describe('a message', () => {
-  test('of 64 KB counts by its size against the limit of messages in memory', () => {
+  test('of 64 KB counts as several messages toward the limit on messages kept in memory', () => {
     const client = TestClient.online();
     const text = 'x'.repeat(65_536);
     for (let index = 2; index < 300; index += 1) client.hear(said(text, index));

@@ -32,7 +32,7 @@ const resolved = (client = linking()) =>
   client.answer('link', rooms('dev')).answer('link', place('dev')).answer('link', page(PLAN));
 const inDev = () => TestClient.online().hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN }));
 
-test('a link is resolved to its room, its index and its message', () => {
+test('a link to a message is resolved in steps: first its room, then its message number, then the message itself', () => {
   const client = resolved();
   expect(queries(client)).toMatchObject([
     { what: 'rooms', args: { room: 'dev', position: 40 } },
@@ -112,7 +112,7 @@ test.each([
         roomEvent({ room: 'dev', event: 'kick', nick: 'alice', position: 60 }),
       ),
   ],
-])('a linked message from a room that the user %s is fetched again after 15 s', (_, arrange) => {
+])('a linked message from a room that the user %s is fetched again after 15 s, to pick up changes', (_, arrange) => {
   const client = arrange();
   client.effects();
   expect(queries(after(client, 14_000))).toEqual([]);

@@ -37,7 +37,7 @@ describe('an urgent message that pages the user', () => {
     ['during a pause', paused],
     ['in a muted room', muted],
     ['with notifications off', () => TestClient.online().prefer({ notify: 'off' })],
-  ])('%s rings exactly once', (_, client) => {
+  ])('rings exactly once (case: %s)', (_, client) => {
     expect(rings(escalation(client()))).toMatchObject([
       { isUrgentPage: true, how: 'bell', title: 'Urgent: bob in #lobby' },
     ]);
@@ -51,21 +51,21 @@ describe('an urgent message that pages the user', () => {
     },
   );
 
-  test('rings again at each repetition, but not twice for the same one', () => {
+  test('rings again each time that the page is repeated, but not twice for the same repetition', () => {
     const client = escalation(TestClient.online());
     client.effects();
     expect(rings(client.hear(step(4)).answer('escalation', fetched()))).toHaveLength(0);
     expect(rings(client.hear(step(5)).answer('escalation', fetched({ time: TIME + 1 })))).toHaveLength(1);
   });
 
-  test('does not ring for a replayed repetition if it has been acknowledged meanwhile', () => {
+  test('does not ring for a repeated page that the client receives late, if the message has been acknowledged meanwhile', () => {
     const client = escalation(TestClient.online());
     client.effects();
     client.hear(step(4)).answer('escalation', fetched({ state: 'acknowledged', called: undefined, time: TIME + 1 }));
     expect([rings(client), client.hear(news('urgent-messages', [])).chat.escalations]).toEqual([[], []]);
   });
 
-  test('rings without its text if that cannot be fetched, unless the user has opted out', () => {
+  test('rings without showing its text if the text cannot be fetched, unless the user has opted out of urgent messages', () => {
     const fails = (client: TestClient) => rings(client.hear(listed()).answer('escalation', REFUSED));
     expect(fails(TestClient.online())).toMatchObject([{ isUrgentPage: true, title: 'Urgent: #lobby' }]);
     expect(fails(paused().hear(news('urgent-setting', [{ on: false }])))).toEqual([]);
@@ -86,7 +86,7 @@ describe('an urgent message that pages the user', () => {
     ]);
   });
 
-  test('counts once in the inbox, whether or not its message is read', () => {
+  test('counts once in the inbox, whether or not the user has read it', () => {
     const client = escalation(TestClient.online().focus(false)).hear(sidebar({ read: 1, messages: 2, mentions: [2] }));
     expect([inboxCount(client.chat), inboxCount(client.hear(sidebar({ read: 2 })).chat)]).toEqual([1, 1]);
   });
@@ -109,7 +109,7 @@ describe('a draft', () => {
     client.act((model) => setDraft(model, model.current.draft + typed, 0), undefined, TIME + ms);
   const checks = (client: TestClient) => queries(client).filter((one) => 'what' in one && one.what === 'unreachable');
 
-  test('is checked for unreachable people after a delay, sends only the mentioned names, and is rechecked if they change or the result is old', () => {
+  test('is checked for unreachable recipients after a delay, by sending only the mentioned names, and again if those change or the result is old', () => {
     const client = TestClient.online().type('Secret: @b').type('ob the password is `@x`');
     expect(checks(client)).toEqual([]);
     expect(checks(later(500, client))).toEqual([
@@ -142,7 +142,7 @@ describe('a draft', () => {
     expect(inputNotes(client.chat)).toEqual(['5 people cannot be reached now: a, b, c and 2 more.']);
   });
 
-  test('causes a notice after it is sent only about unreachable people whom its warnings had not named', () => {
+  test('once sent, causes a notice only about those unreachable people who were not already named in a warning while typing', () => {
     const client = later(500, TestClient.online().type('@bob @carol')).answer('reach', answer(QUIET));
     client.enter().hear(answer(QUIET, { ...QUIET, nick: 'carol', person: 3 }));
     expect([inputNotes(client.chat), client.notices]).toEqual([[], ['carol is in quiet hours']]);

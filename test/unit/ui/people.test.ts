@@ -14,11 +14,14 @@ test("a room stays open when an earlier holder of the user's nick leaves it", ()
 
 test.each([
   ['the user under another nick', { nick: 'ally', person: 1, author: 2 }, true],
-  ['a namesake by the user', { nick: 'alice', person: 9, author: 1 }, false],
-])('a kick of %s is attributed by person number, not by nick', (_, who, isKicked) => {
-  const client = TestClient.online().hear(roomEvent({ event: 'kick', by: 'mod', position: 5, ...who }));
-  expect(client.chat.current.isKicked).toBe(isKicked);
-});
+  ['another person with the same nick', { nick: 'alice', person: 9, author: 1 }, false],
+])(
+  'the client decides by person number, not by nick, whether the user was kicked (case: a kick of %s)',
+  (_, who, isKicked) => {
+    const client = TestClient.online().hear(roomEvent({ event: 'kick', by: 'mod', position: 5, ...who }));
+    expect(client.chat.current.isKicked).toBe(isKicked);
+  },
+);
 
 test('the typing indicator ends when the typist posts under a new nick', () => {
   const client = TestClient.online().hear({ type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true });

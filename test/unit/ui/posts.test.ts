@@ -140,7 +140,7 @@ test('a failed post can be retried even after newer messages have pushed it out 
 });
 
 describe('/retry', () => {
-  test('posts the last failed post again, as a new post that replaces its message', () => {
+  test('sends the last failed post again as a new pending post, which replaces the failed one', () => {
     const client = failing('a', 'b').enter('/retry');
     expect(posted(client)).toEqual(['3 b']);
     expect(failed(client)).toEqual(['a']);
@@ -243,7 +243,7 @@ describe('a client that resumes a saved session', () => {
     expect(client.chat.watchedRooms).toEqual(['r17', 'Lobby', 'r16', 'r15', 'r14', 'r13', 'r12', 'r11'].map(idOfRoom));
   });
 
-  test('drops the pending copy of a restored post when its acknowledgement follows its message', () => {
+  test('removes the pending copy of a restored post when its acknowledgement arrives after the message itself', () => {
     const client = new TestClient().hear({
       type: 'restored',
       posts: [{ id: 'unresolved 1', command: say('a'), sent: true }],

@@ -91,7 +91,7 @@ describe("a room's members", () => {
     expect(JSON.stringify([client.effects(), client.subscribed])).not.toContain('lobby');
   });
 
-  test('are told if the server gives them a different nick at login', () => {
+  test('get a notice if the server assigns them a different nick at login than they asked for', () => {
     const client = new TestClient().hear({
       type: 'welcome',
       session: OWN,
@@ -139,7 +139,7 @@ describe("in the client's room list,", () => {
     expect(two().current).toBe('dev');
   });
 
-  test('a room that is open already is shown at once', () => {
+  test('/join for a room that is already open switches to that room at once', () => {
     expect(two().enter('/join LOBBY').current).toBe('lobby');
   });
 
@@ -241,7 +241,7 @@ describe('the topic', () => {
 describe('a room whose join is confirmed late', () => {
   const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
-  test('is switched to if it was the later of two joins', () => {
+  test('becomes the current room if the user typed /join for it last', () => {
     const client = TestClient.online().enter('/join dev').enter('/join ops').hear(joinOf('dev'), joinOf('ops'));
     expect(client.current).toBe('ops');
   });

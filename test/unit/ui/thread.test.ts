@@ -93,7 +93,7 @@ test('a thread opens at the first unread reply, is marked read as far as it was 
   );
 });
 
-test('jumping or posting to the end of a thread leaves skipped replies unread, but scrolling there does not', () => {
+test('jumping to the end of a thread or posting in it leaves the skipped replies unread, whereas scrolling to the end marks them read', () => {
   const reads = (scene: Scene) =>
     scene.close().posts.flatMap(({ command }) => (command.type === 'read-thread' ? command.index : []));
   expect(reads(new Scene(450).open(502))).toEqual([]);
@@ -175,7 +175,7 @@ test('a room fetches earlier messages if all its loaded messages are thread-only
   );
 });
 
-test("a thread's saved draft stays in its thread after a restart, and moves to its room after an import", () => {
+test("a thread's saved draft stays in its thread after a restart, but moves to the room's input if an import has changed the room's ID", () => {
   const drafts = draftsOf(
     new Scene().open().inside((model) => noEffects(setDraft(model, '/reply #3 unsent', 0))).model,
   );

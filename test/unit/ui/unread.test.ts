@@ -30,7 +30,7 @@ test.each([
   ['this device', 'laptop', 0],
   ['another device', 'phone', 1],
 ])(
-  'the security notice about a credential that %s has created is unread only on the other devices',
+  'the security notice about a new credential is unread only on devices that did not create the credential (created by %s)',
   (_, maker, unread) => {
     const client = coming(['lobby']).hear(message({ room: '@alice', index: 1, nick: 'sign-in', knownTo: [maker] }));
     expect(room(client, '@alice')).toMatchObject({ unread });
@@ -116,7 +116,7 @@ test('a client that loses focus sends its read marker immediately, once', () => 
   expect(leave()).toEqual([]);
 });
 
-test('messages read before the sidebar arrived are reported as read, even without a stored marker', () => {
+test('messages that the user read before the sidebar data arrived are reported as read, even if the server has no read marker yet', () => {
   const client = TestClient.online().hear(message({ index: 2 }));
   client.effects();
   expect(client.hear(sidebar({})).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
@@ -143,7 +143,7 @@ test('a room that is never read tracks a bounded number of unread messages, incl
   expect([ranges[0], ranges.length]).toEqual([1, 2000]);
 });
 
-test('direct messages are listed by recency, and renamed and closed on all devices', () => {
+test("direct conversations are listed by recency, follow nick changes, and are closed on all of the user's devices", () => {
   const bob = { room: '@bob', roomId: 7, latest: 5, read: 1 };
   const eve = { room: '@eve', latest: 6, read: 1 };
   const client = coming(['lobby']).hear(sidebar(bob, eve));

@@ -1,4 +1,4 @@
-/** Drafts that several tabs share. */
+/** Tests how the browser tabs of the web app share their message drafts through storage. */
 
 import { draftsOf, reconcileDrafts, returnToDraft } from '../../../src/ui/drafts';
 import { setUrgent } from '../../../src/ui/reach';

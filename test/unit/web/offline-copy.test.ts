@@ -82,7 +82,7 @@ test.each([
   expect(shown(withOfflineCopy(fresh(), seen))).toEqual([['dev', ...texts]]);
 });
 
-test('missed messages stay unread when the cached messages that the user has scrolled to expire', () => {
+test('messages that the user has missed stay unread when the offline-cached messages that are on screen expire', () => {
   jest.useFakeTimers({ now: TIME });
   const saved = kept(hear(fresh(), [welcome(['lobby']), message({ room: 'lobby', time: TIME, text: 'saved' })]), 1000);
   const stored = { 'last seen 3': JSON.stringify(saved) };

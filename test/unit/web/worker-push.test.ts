@@ -79,7 +79,7 @@ async function acknowledged(afterMs = 0): Promise<unknown[]> {
   return sent;
 }
 
-test('an urgent notification is labelled as urgent, stays on the screen and has a button, unlike a reminder about the same message', async () => {
+test('an urgent notification is labelled as urgent, stays on screen and has an Acknowledge button, unlike a reminder about the same message', async () => {
   await onPush(step(1));
   await onPush(noteOf({ ...urgent, time: 2 }, 'bob', true));
   const [call, reminder] = onScreen.values();
@@ -89,7 +89,7 @@ test('an urgent notification is labelled as urgent, stays on the screen and has 
   expect(reminder).not.toHaveProperty('actions');
 });
 
-test('each repetition of a page alerts once, whether it comes by push or from a tab, and replaces the previous notification', async () => {
+test('each repetition of a page notifies once, whether it arrives by push or from an open tab, and replaces the previous notification', async () => {
   await onMessageOfWebApp(step(1));
   await onPush(step(1));
   await onPush(step(2));
@@ -98,7 +98,7 @@ test('each repetition of a page alerts once, whether it comes by push or from a 
   expect([alerts, [...onScreen.keys()]]).toEqual([['7-1', '7-2'], ['7-2']]);
 });
 
-test("a dismissal closes an urgent message's notification, whichever repetition it shows, and no other notification", async () => {
+test('a dismissal push closes the notification of its urgent message, whichever repetition that shows, and closes no other notification', async () => {
   await onPush(step(1));
   await onPush(ordinary(77));
   await onPush({ close: [tagOf({ position: 7, time: 2 })] });

@@ -50,7 +50,7 @@ const Step = fc.oneof(
       balancerKey: oneOf(OUR_KEY, OUR_KEY, THEIR_KEY),
       url: oneOf(...THEIR_URLS, ...THEIR_URLS, ...OUR_URLS),
       at: fc.shuffledSubarray([OUR_BALANCER, THEIR_BALANCER, NOWHERE], { minLength: 1 }),
-      /** The stranger may know a code that was already used. A code that looks like an address might select another key's file. */
+      /** The attacker may know a code that was already used. A code that looks like an address might select the wrong key file. */
       code: oneOf('CODE1', 'GUESS', OUR_BALANCER),
       /** The chat URL that the stranger's gateway claims to serve. */
       chatUrl: oneOf(...THEIR_URLS, ...OUR_URLS),
@@ -94,7 +94,7 @@ class World {
     return { url: THEIR_URLS[0], balancers: [OUR_BALANCER, THEIR_BALANCER], gateways: [...THEIR_URLS, ...OUR_URLS] };
   }
 
-  /** Logs in, and returns who accepted the login. The stranger receives it whenever a failover could lead to one of their addresses. */
+  /** Logs in, and returns who accepted the login. The attacker gets the login if any address that a failover could reach is theirs. */
   async login(target: Target, code = ''): Promise<'chat' | 'stranger'> {
     const balancerKey = target.security.connecting('').theirs;
     const signer = signerFor({}, target);

@@ -75,7 +75,7 @@ test('a first start that was killed during its first write begins again from scr
 });
 
 test.each([[[]], [['server-1']], [['server-1', 'keys']]])(
-  'a used volume that has lost %j gets no permit to bootstrap a new cluster',
+  'a volume that was used before and has lost %j gets no permit to bootstrap a new cluster',
   async (lost) => {
     await use();
     remove(...lost);
@@ -96,7 +96,7 @@ test.each([[[]], [['keys']], [['server-1']]])(
   },
 );
 
-test('a start with a URL that differs from the one on the volume is refused, and does not save its SYNOD_BACKUP', async () => {
+test('a container whose SYNOD_URL differs from the URL stored on its volume refuses to start, and does not save its SYNOD_BACKUP setting', async () => {
   await use();
   const started = prepareVolume(volume, 'https://new.example.org', '/mnt/new');
   await expect(started).rejects.toThrow(`is ${CHAT}; correct the variable`);

@@ -8,7 +8,7 @@ jest.mock('../../../../src/lib/machine', () => ({
 }));
 
 test.each([true, false])(
-  'a restore test right after an earlier one is reported as recorded only if the servers stored it (stored: %s)',
+  'a successful restore test soon after an earlier one counts as recorded only if the servers have stored its newer time (stored: %s)',
   async (records) => {
     let succeededAt = 1000;
     jest.mocked(requestHealth).mockImplementation(async (_config, _ids, _transport, report) => {

@@ -45,7 +45,7 @@ test.each([
   },
 );
 
-test('an import writes the same snapshot for all hosts, and is refused for only one of them', async () => {
+test('an import writes the same snapshot into the folders of all hosts, and is refused if it is run on the folder of a single host', async () => {
   const out = newFolder();
   const { from } = await imported(FILES);
   await init({ hosts: 'h1,h2,h3', basePort: 7400, out });
@@ -60,7 +60,7 @@ test('an import writes the same snapshot for all hosts, and is refused for only 
   await expect(importChat(from, { ...flags, config: path.join(out, 'h1') })).rejects.toThrow('2 is on another host');
 });
 
-test('after an interrupted import no server can start, and all folders count as unused', async () => {
+test('after an interrupted import, no server can start, and all data folders count as unused so that the import can be repeated', async () => {
   const members = [1, 2, 3];
   const folders = members.map((server) => ({ dataDir: newFolder(), identity: { cluster: 'c', server, members } }));
   const { folder } = await imported(FILES);

@@ -1,6 +1,6 @@
 import { Tally } from '../../../../src/cli/demo/tally';
 
-test('the demo counts a confirmed message as lost only once a bot that lacks it has received a later one', async () => {
+test('the demo counts a confirmed message as lost only when a bot has received a later message but not that message', async () => {
   const tally = new Tally();
   tally.onReceived('lin', 'earlier', 1);
   const tracked = tally.track('one', Promise.resolve({ position: 5 }));

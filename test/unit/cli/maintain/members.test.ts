@@ -120,18 +120,21 @@ test.each([
   ['5=127.0.0.1:40004', 'server 2 has that port or the next one; choose two free ports'],
   ['5=127.0.0.1:39999', 'a balancer has that port or the next one; choose two free ports'],
   ['5=127.0.0.1', 'write it like 4=node4:7420'],
-])('during a membership change, the new server %s is refused with the advice "%s"', async (newcomer, nextStep) => {
-  await init({ servers: 3, basePort: 40_000, out });
-  const written = JSON.parse(readFileSync(config, 'utf8')) as Written;
-  const unfinished = {
-    servers: [...written.servers, another(4)],
-    founders: [1, 2, 3],
-    members: [1, 2, 3],
-    generation: 0,
-  };
-  writeFileSync(config, JSON.stringify({ ...written, ...unfinished }));
-  await expect(members('replace', ['3', newcomer], { config })).rejects.toThrow(nextStep);
-});
+])(
+  'while a membership change is unfinished, replacing a server with %s is refused with the advice "%s"',
+  async (newcomer, nextStep) => {
+    await init({ servers: 3, basePort: 40_000, out });
+    const written = JSON.parse(readFileSync(config, 'utf8')) as Written;
+    const unfinished = {
+      servers: [...written.servers, another(4)],
+      founders: [1, 2, 3],
+      members: [1, 2, 3],
+      generation: 0,
+    };
+    writeFileSync(config, JSON.stringify({ ...written, ...unfinished }));
+    await expect(members('replace', ['3', newcomer], { config })).rejects.toThrow(nextStep);
+  },
+);
 
 test("a hand-edited member list is also detected on a host with only one server's folder", async () => {
   await begun(3);
@@ -150,7 +153,7 @@ test('the check of the member list ignores data folders of other clusters, and t
   expect(await otherMembers(loadConfig(config))).toBeUndefined();
 });
 
-test('keygen creates keys one at a time, and lists the servers that have no key and those that cannot join', async () => {
+test('keygen creates the key of one server at a time, names the servers that still lack a key, and warns if a hand-added server cannot start', async () => {
   await init({ servers: 3, basePort: 40_000, out });
   change((servers) => [...servers, another(4), another(5)]);
   expect(await keygen({ config, for: 'server-4' })).toMatch(

@@ -161,7 +161,7 @@ test('repair leaves an intact folder unchanged', async () => {
 });
 
 describe.each([0, 1, 2])('repair of history segment %d', (at) => {
-  test.each(DAMAGE)('keeps all messages but those that it reports as lost, if the file is %s', async (_, damage) => {
+  test.each(DAMAGE)('keeps all messages except those that it reports as lost, if the file is %s', async (_, damage) => {
     const name = fileIn('history', at);
     damaged(name, damage);
     const { status, lines } = await run(false);
@@ -354,7 +354,7 @@ describe('with a backup', () => {
     await withBackup(from, 'write', (backup) => backup.commit(chat, history, count));
   }
 
-  test('repair recovers as many messages of a lost history file as the backup has, even if its files are divided differently', async () => {
+  test('repair recovers all messages of a lost history file that the backup has, even if the backup splits the history into different files', async () => {
     await backUpRounds(300);
     damaged(fileIn('history', 1), rmSync);
     const lost = lostIn((await run(true, { from })).lines);
@@ -364,7 +364,7 @@ describe('with a backup', () => {
     );
   });
 
-  test('in a cluster of several servers, repair copies only identical files from a backup, and reports messages that it has in other files', async () => {
+  test('in a multi-server cluster, repair restores a history file only from an identical backup file, and otherwise reports what the backup has', async () => {
     const loaded = loadConfig(config);
     const mend = () => mendFromBackup(loaded, loaded.servers[0] as ServerConfig, from, {});
     damaged(fileIn('history', 1), rmSync);
@@ -400,7 +400,7 @@ describe('with a backup', () => {
     await expect(run(true, { from })).rejects.toThrow('nothing in common');
   });
 
-  test('a new backup refuses to overwrite intact messages with the placeholders that a repair has written', async () => {
+  test('a new backup refuses to replace the intact messages of an older backup with the placeholders that a repair wrote for lost messages', async () => {
     damaged(fileIn('history', 0), rmSync);
     await run(true);
     await expect(backUp()).rejects.toThrow('has messages that the cluster has lost');

@@ -25,7 +25,7 @@ async function verified(): Promise<{ status: number; problems: readonly string[]
   return { status, problems: JSON.parse(String(text)).problems };
 }
 
-test('verify exits with 0 for new folders, 73 for a folder in use, and 65 if one is also missing', async () => {
+test('verify exits with 0 for new data folders, with 73 if one folder is in use, and with 65 if another folder is missing as well', async () => {
   expect(await verified()).toEqual({ status: 0, problems: [] });
   const folder = (id: number) => path.join(out, `server-${id}`);
   opened.push(await openStorage(folder(1), { cluster: 'synod-3', server: 1, members: [1, 2, 3] }));

@@ -177,7 +177,7 @@ describe('if nothing is wrong, verify reports', () => {
     expect([ok, servers.map((server) => server.found)]).toEqual([true, ['data', found, found]]);
   });
 
-  test('a server as intact but not comparable if the others have truncated all its rounds', async () => {
+  test('that a server is intact but cannot be compared, if the other servers have already truncated all log rounds that it has', async () => {
     const folder = configure();
     for (const id of [1, 2]) await fill(folder, id, CUT);
     await write(folder, 3, { state: { ...STATE, committed: 50 }, accepted: accepted(0, 50) });

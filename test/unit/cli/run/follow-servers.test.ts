@@ -40,7 +40,7 @@ async function following() {
   return { config, keyring, write, check, later, seen, warnings: () => log.warn.mock.calls.flat() };
 }
 
-test('a new server is admitted once its key has arrived, and a removed server no longer is', async () => {
+test("a running process admits a newly configured server once that server's key has arrived, and stops admitting a removed server", async () => {
   const { config, keyring, write, check, later, seen, warnings } = await following();
   const keyOf = (id: number) => readPublicKeys(config).get(`server-${id}`) ?? '';
   write([1, 2, 3, 4]);

@@ -26,7 +26,7 @@ const configIn = (name: string) => configOf({ config: at(name) });
 beforeAll(() => init({ hosts: 'a,b,c', url: 'https://chat.example.org', nick: 'ann', basePort: 7400, out: root }));
 afterAll(() => rmSync(root, { recursive: true }));
 
-test("the first start refuses another host's folder and an unknown name, and a later start does not depend on DNS", async () => {
+test('the first start refuses a folder made for another host or for a host name that does not resolve, and later starts skip this DNS check', async () => {
   await refuseWrongHost(configIn('a'));
   await expect(refuseWrongHost(configIn('b'))).rejects.toThrow(
     'folder of b, but this host is a; use the folder a here',
@@ -41,7 +41,7 @@ test('a host behind NAT may start, although no configured name resolves to one o
   await refuseWrongHost(configIn('nat/y'));
 });
 
-test('a gateway prefers no local balancer on a machine outside the cluster, or if the cluster has only one host', async () => {
+test('a gateway has no preferred local balancer if it runs on a machine outside the cluster, or if the cluster has only one host', async () => {
   await init({ servers: 3, basePort: 7400, open: true, out: at('local') });
   expect([homeOf(configIn('.')), homeOf(configIn('local'))]).toEqual([undefined, undefined]);
 });
@@ -62,7 +62,7 @@ test("the gateway's user gets private copies of its files, no key of a server or
   expect(readFileSync(flags.tlsCert ?? '', 'utf8')).toBe('renewed');
 });
 
-test('deploy refuses a mail password that is missing or that others can read, and a host gets a private one', async () => {
+test("deploy refuses a mail password file that is missing or readable by others, and each host's folder gets a private copy of the file", async () => {
   await init({ hosts: 'x,y,z', admin: 'A'.repeat(43), basePort: 7400, out: at('mail') });
   const config = at('mail/cluster.json');
   const file = at('mail/keys/mail.password');

@@ -36,7 +36,7 @@ async function failure(run: Promise<string>): Promise<{ status: number; message:
   return { status: error.status, message: error.message };
 }
 
-test("the user who runs init gets the admin's key, despite a leftover key for a chat on the same ports", async () => {
+test('the key of the user who runs init becomes the first admin, even if they have a leftover key for an earlier chat on the same ports', async () => {
   const flags = { servers: 1, basePort: 40_000, identity: path.join(root, 'founder.pem') };
   const found = async (out: string) => {
     await init({ ...flags, out });
@@ -355,7 +355,7 @@ describe('in synod init for several hosts,', () => {
   });
 
   test.each([{ for: 'client' }, { for: 'balancer' }, { for: 'server-1' }])(
-    "keygen with the flags %j updates a host's folder, and adds no key of another server",
+    "keygen with the flags %j updates the keys in a host's folder, without copying another server's secret key into it",
     async (flags) => {
       const out = next();
       await init({ hosts: 'a,b,c', basePort: 7400, out });

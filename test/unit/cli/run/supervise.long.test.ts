@@ -124,7 +124,7 @@ describe('the process supervisor', () => {
     expect(one.log).toEqual([]);
   });
 
-  it('ends when its server was removed from the configuration', async () => {
+  it("exits instead of restarting its child if the child's server was removed from the configuration", async () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'synod-supervise-'));
     const script = `cd '${folder}'; test -e ran && exit 0; touch ran; exit 79`;
     const one = new Running(process.execPath, [SUPERVISOR, '/bin/sh', '-c', script]);
@@ -152,7 +152,7 @@ describe('the process supervisor', () => {
   it.each(['SIGINT', 'SIGTERM'] as const)('forwards a burst of %s only once', async (signal) => {
     const one = supervised(['serve']);
     await one.saying('ready');
-    // The terminal sends a signal to the whole process group, foreman sends one to its child, and more may follow.
+    // A burst is realistic: the terminal signals the whole process group, foreman signals its child, and more signals may follow.
     process.kill(-(one.process.pid as number), signal);
     await one.saying(signal);
     one.process.kill(signal);

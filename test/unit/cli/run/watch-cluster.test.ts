@@ -11,7 +11,7 @@ import { CONFIG } from '../../tools/monitor/reports';
 
 afterEach(() => jest.useRealTimers());
 
-test('the leader starts tracking the age of backups, and notifies the first admin once about a dead balancer', async () => {
+test('the leader starts tracking the age of backups, and sends the admin exactly one health notice about a dead balancer', async () => {
   jest.useFakeTimers();
   const harness = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
   const proposed: string[] = [];

@@ -55,7 +55,7 @@ test('a message link parses back to its room and position, for any room name', (
   );
 });
 
-test('a link to a direct message resolves for both participants, and for no third person', () => {
+test('a link to a direct message resolves for both participants of the conversation, and for nobody else', () => {
   const room = parseLink(linkTo('@bob', 7, 'ann'))?.room ?? '';
   expect(['Ann', 'bob', 'eve'].map((nick) => linkedRoom(room, nick))).toEqual(['@bob', '@ann', undefined]);
 });

@@ -215,13 +215,14 @@ describe.each(['plain', 'json'] as const)('in the headless mode --%s,', (mode) =
   const listed = [...helpLines('', mode), ...helpLines('admins', mode)].join('\n');
 
   test.each(COMMANDS.map(({ name }) => name))(
-    'the command /%s either works and is listed by /help, or fails and names an alternative',
+    'the command /%s either works and is listed by /help, or is unavailable and its error names an alternative',
     (name) => {
       const actions = ['', 'x', '5', 'on'].map((rest) => parseInput(`/${name} ${rest}`, 'lobby', mode));
       const isThere = new RegExp(`^/${name}\\b`, 'm').test(listed);
       for (const action of actions) {
         if (!isThere) expect(action).toEqual(problem(expect.stringContaining(`there is no /${name} here: `)));
-        // The headless modes show no pending posts to retry or cancel, and --json is not read by people.
+        // The headless modes show no pending posts, so /retry and /cancel make no sense.
+        // --json is read by programs, so it has no window actions either.
         expect(['retry', 'cancel', ...(mode === 'json' ? ['window'] : [])]).not.toContain(action.type);
         if (action.type === 'window') expect(action.command.type).toMatch(/^(un)?ignore$/);
       }
@@ -480,6 +481,6 @@ describe('lines of standard input', () => {
   });
 });
 
-test('no command has the same JSON type as a query', () => {
+test('the JSON `type` of every command differs from that of every query', () => {
   expect(new Set(JSON_FORMS.map(({ type }) => type)).size).toBe(JSON_FORMS.length);
 });

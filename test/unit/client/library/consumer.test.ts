@@ -1,4 +1,4 @@
-/** Instances of a consumer against a model of the log, with fake timers. */
+/** Tests instances of an event consumer against a simulated log, with fake timers. */
 import type { Command } from '../../../../src/chat/api/commands';
 import type { Answers, ChatEvent } from '../../../../src/client/library';
 import { Consumer, type ConsumerSource } from '../../../../src/client/library/consumer';
@@ -69,7 +69,7 @@ class Log {
   }
 }
 
-test('an event consumer saves its position once for many events without replies, even during a slow handler', async () => {
+test('an event consumer saves its position once for a series of events without replies, even while the handler of the next event is slow', async () => {
   const log = new Log();
   log.say('a', 'b', 'c', '!slow');
   log.copy(({ text }) => text === '!slow' && sleep(5000));
@@ -96,7 +96,7 @@ test('a second instance of an event consumer stays on standby, and takes over wh
   expect(log.answers).toEqual(['!1', '!2', '!3', '!4', '!5']);
 });
 
-test('if another consumer instance saves an earlier position first, the events after it are handled again', async () => {
+test('if another instance of a consumer saves an earlier position first, this instance handles the events after that position again', async () => {
   const log = new Log();
   log.say('a', 'b', '!c');
   const { handled } = log.copy(() => {
@@ -139,7 +139,7 @@ test('reply() throws once the consumer has moved on to the next event', async ()
   expect(() => kept.reply('late')).toThrow('has moved on to the next event');
 });
 
-test('a consumer holds an event back until the server that answers its queries has applied it', async () => {
+test("a consumer delays an event until the server that answers the consumer's queries has applied that event", async () => {
   const log = new Log();
   log.applied = sleep(1000);
   log.say('a');

@@ -101,7 +101,7 @@ test('the client switches balancers at once when its connection closes, and queu
   ]);
 });
 
-test('the client leaves a silent balancer after 1 s, and the next silent one after 2 s', () => {
+test('the client fails over from an unresponsive balancer after 1 s, and from the next unresponsive balancer after 2 s', () => {
   const { sockets, first, told, post, reachOther } = assigned();
   post();
   pass(1000);
@@ -131,7 +131,7 @@ test('the client does not switch balancers while it has paused reading', () => {
   expect(sockets).toHaveLength(1);
 });
 
-test('the client keeps its balancer if that answers again before the alternative balancer does', () => {
+test('the client stays with an unresponsive balancer if that balancer answers again before the alternative one does', () => {
   const { first, told, post, reachOther } = assigned();
   post();
   pass(1000);
@@ -141,7 +141,7 @@ test('the client keeps its balancer if that answers again before the alternative
   expect([other.isClosed, told]).toEqual([true, []]);
 });
 
-test('the client leaves a balancer without servers only for a serving balancer of the same cluster', () => {
+test('the client leaves a balancer that has no server only for a balancer that has a server and belongs to the same cluster', () => {
   const { first, told, reachOther } = assigned();
   first.says({ type: 'wait', reason: 'no-majority', connected: 0, needed: 2 });
   pass(250);
@@ -163,7 +163,7 @@ test('a refused key is reported even while the preferred balancer is down', () =
   expect([told, sockets.map(({ isClosed }) => isClosed), jest.getTimerCount()]).toEqual([['key'], [true, true], 0]);
 });
 
-test('the silence timeout resets to 1 s after 10 s without a failover', () => {
+test('the timeout for an unresponsive balancer returns to 1 s after 10 s without a failover', () => {
   const { sockets, post, reachOther } = assigned();
   post();
   pass(1000);
@@ -186,7 +186,7 @@ test('a slow network causes no failover: large frames and slow probes extend the
   expect([told, sockets[1]?.isClosed]).toEqual([[], true]);
 });
 
-test('a client whose requests stall leaves a balancer that still answers pings only if the other balancer has a server', () => {
+test('if requests stall although the balancer answers pings, the client fails over only if the other balancer has a server', () => {
   const { dealer, first, told, reachOther } = assigned();
   const stallThenHear = (phase: BalancerInfo['phase']) => {
     dealer.onStall?.();
@@ -201,7 +201,7 @@ test('a client whose requests stall leaves a balancer that still answers pings o
   expect([stallThenHear('serving'), told]).toEqual([false, ['down', 'up']]);
 });
 
-test('balancer addresses are fetched only from a balancer with a server, and used at the next failover', () => {
+test('the client fetches the list of balancer addresses only from a balancer that has a server, and uses the list at the next failover', () => {
   let known: readonly string[] = ['a'];
   const addressBook = { all: () => known, learn: (addresses: Addresses) => (known = addresses.balancers) };
   const { sockets, first } = starting(undefined, { endpoints: ['a'], addressBook });

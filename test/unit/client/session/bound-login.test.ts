@@ -5,7 +5,7 @@ import { eventsIn, NONCE, requestsIn, Script, SESSION } from './script';
 const CHAT = 'https://chat/';
 const RELAY = 'https://relay/';
 
-/** Returns the URL that each login since the last `script.look()` has signed, or '' for a login that signed none. */
+/** Returns the URL that each login since the last `script.look()` has signed, or '' for a login that signed no URL. */
 function signedUrls(script: Script): readonly (string | undefined)[] {
   const proven = { nonce: NONCE, balancer: '', cluster: 'test', session: SESSION };
   return requestsIn(script.look(), 'open').map(({ key, signature }) =>
@@ -13,12 +13,12 @@ function signedUrls(script: Script): readonly (string | undefined)[] {
   );
 }
 
-test('a login at a balancer signs no URL', () => {
+test('a login directly at a balancer, without a gateway, includes no URL in its signature', () => {
   expect(signedUrls(new Script().assigned(1))).toEqual(['']);
 });
 
 test.each([CHAT, RELAY, undefined])(
-  'a client signs only the URL that it dialled, even after refusals, if the gateway claims that the chat is at %s',
+  "a login signs only the URL that the client connected to, even after refusals, when the gateway claims that the chat's URL is %s",
   (chatUrl) => {
     const script = new Script({ dialled: { url: RELAY, chatUrl } }).assigned(1);
     script.refused('bad-proof').refused('bad-proof').assigned(2).welcome().assigned(1);

@@ -24,7 +24,7 @@ const CLIENTS = [
   { nick: 'bob', device: 2, rooms: ROOMS },
 ];
 const STEPS = 600;
-/** How long a run waits for the cluster to become idle. This is far longer than the slowest retry takes. */
+/** How long a simulation waits for the cluster to become idle. This is far longer than the slowest retry takes. */
 const QUIET_MS = 600_000;
 
 interface World {
@@ -67,7 +67,7 @@ class TestClient {
       balancerKey: () => '',
       random,
       limits: { ...LIMITS, queue: 10_000 },
-      history: number, // Varies, so that one client requests no history.
+      history: number, // The number of earlier messages to request. It varies between clients, so that one of them requests none.
     });
     this.perform(this.session.onSocket('up', 0));
     this.perform(this.session.start(0));
@@ -220,7 +220,8 @@ test('each post is in the log once, in order and acknowledged, and no client mis
         checkTranscript(client, cluster);
       }
     }),
-    // Regression seeds: an ended session's posts were all in the log, and the following ones were never sent; a session was opened twice.
+    // These seeds reproduce two past bugs. In one, all posts of an ended session were in the log, and later posts were never sent. In
+    // the other, a session was opened twice.
     {
       numRuns: 15,
       examples: [
@@ -252,8 +253,11 @@ test('after all servers are restored from an older copy, every client sees the m
         expect(new Set(settled.flatMap(({ id = '' }) => id || []))).toEqual(new Set(client.posted));
       }
     }),
-    // Regression seeds: a client knew the outcomes of later posts but not of earlier ones; it sent an old read marker
-    // to the new log; the rollback came before it had read anything; a welcome named a room whose join came later.
+    // These seeds reproduce past bugs in four situations:
+    // - A client knew the outcomes of later posts, but not of earlier ones.
+    // - A client sent a read marker from the old log to the restored log.
+    // - The rollback happened before a client had read anything.
+    // - A server's welcome message named a room whose join event came later.
     {
       numRuns: 15,
       examples: [

@@ -93,8 +93,11 @@ test('a large payload is sent as bytes, and a small one as base64', () => {
 test.each([
   [undefined, true],
   [PROTOCOL_VERSION, false],
-])('whether a gateway that greets with the protocol version %s counts as old is: %s', (version, isOld) => {
-  const { dealer, receive } = dialled();
-  receive(JSON.stringify({ balancerKey: 'KEY', takesBinary: true, version }));
-  expect(dealer.isOldGateway()).toBe(isOld);
-});
+])(
+  'a gateway counts as outdated only if its greeting lacks a current protocol version (version: %s, outdated: %s)',
+  (version, isOld) => {
+    const { dealer, receive } = dialled();
+    receive(JSON.stringify({ balancerKey: 'KEY', takesBinary: true, version }));
+    expect(dealer.isOldGateway()).toBe(isOld);
+  },
+);

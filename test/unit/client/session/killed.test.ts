@@ -13,7 +13,7 @@ import { person, salt } from '../../../support/people';
 import { ModelCluster } from './model';
 import { LIMITS } from './script';
 
-/** Each process has its own connection, so its frames may still arrive after it was killed. */
+/** The number of connections for restarted processes. Each process has its own, so its frames may still arrive after it was killed. */
 const PROCESSES = 8;
 const STEPS = 800;
 const QUIET_MS = 600_000;
@@ -21,7 +21,7 @@ const QUIET_MS = 600_000;
 /** One person's client, which is killed and restarted again and again. */
 class Reopened {
   readonly typed: string[] = [];
-  /** Texts that were saved at any time. */
+  /** The texts of all posts that the client has ever saved to its outbox. */
   readonly everKept = new Set<string>();
   readonly events: ClientEvent[] = [];
   process = -1;

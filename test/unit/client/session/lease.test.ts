@@ -1,4 +1,4 @@
-/** A lease against scripted servers, with fake timers. */
+/** Tests how a client acquires and renews a leased lock, against scripted servers and with fake timers. */
 import type { Command } from '../../../../src/chat/api/commands';
 import type { ClientEvent } from '../../../../src/client/session/events';
 import { Lease } from '../../../../src/client/session/lease';
@@ -10,7 +10,7 @@ const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
-/** Creates a lease on scripted servers. @param isTaken whether another person already holds the lock */
+/** Creates a lease on scripted servers. If `isTaken` is true, another person already holds the lock. */
 function leaseOf(isTaken = false) {
   const world = {
     claims: isTaken ? ['bob'] : [],
@@ -78,7 +78,7 @@ test.each(['other-log', 'log-rolled-back'])("a lock's holder and waiter both giv
   expect([waiter.told, holder.sent]).toEqual([['waits for bob', code], ['lock']]);
 });
 
-test('a client waiting for a lock renews its place, queues again if that expires, and learns when it has the lock', async () => {
+test('a client that waits for a lock renews its place in the queue, queues again if the place expires, and learns when it gets the lock', async () => {
   const world = leaseOf(true);
   await pass(1500);
   world.claims = ['bob'];
@@ -90,7 +90,7 @@ test('a client waiting for a lock renews its place, queues again if that expires
   expect(world.told).toEqual(['waits for bob', 7]);
 });
 
-test('a lock granted with an expired lease is renewed before it is reported as held', async () => {
+test('if a lock is granted after its lease has already run out, the client renews the lease before it reports the lock as held', async () => {
   const world = leaseOf(true);
   await pass(999);
   world.delayMs = 5000;

@@ -14,7 +14,7 @@ interface Left<Content> {
   readonly content: Content;
 }
 
-/** Writes a killed client's file, and returns its path. @param start distinguishes processes that had the same process ID */
+/** Writes the file that a killed client leaves behind, and returns its path. `start` distinguishes processes that had the same ID. */
 export function leftBehind<Content>(left: Left<Content>, pid = GONE, start = 1): string {
   const { folder, owner, kind, content } = left;
   // Saves under a placeholder owner first, so that opening the file does not take over one of the real owner's files.

@@ -1,4 +1,4 @@
-/** What a session sends with its login, and what it still sends after the welcome (ADR 76). */
+/** Tests which requests a session includes in its login, and which it sends only after the server's welcome message (ADR 76). */
 import { eventsIn, groupsIn, NONCE, requestsIn, Script, statesIn } from './script';
 
 const JOIN = { type: 'join', room: 'lobby' } as const;

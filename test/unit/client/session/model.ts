@@ -231,7 +231,7 @@ export class ModelCluster {
       const who = { session, key: keyText(key), device, code: hashOfCode(code), nick, named, anonymous };
       this.log.push({ type: 'open', ...who, server: 1, assignment: entry.openId, resume, ...seen });
     } else if (entry.session === '') {
-      // Another client has opened the session since. Real servers report this too.
+      // Another client has since opened the same session. A real server sends this error too in that case.
       this.answer(entry, { type: 'error', id: 0, seq: 0, code: 'not-open', message: 'no session is open here' });
     } else if (request.type === 'submit') {
       const group = decodeGroup(request.group);
@@ -294,7 +294,7 @@ export class ModelCluster {
       }
     }
     for (const { session: id, refusal } of applied.closed) {
-      // A session that is being reopened is refused when it opens.
+      // A session that is being reopened is skipped here. It gets its refusal when it opens.
       const entry = this.entries.find(({ session, person }) => session === id && person !== '');
       if (entry) this.refuse(entry, { ...refusal, nick: '' });
     }
@@ -352,7 +352,7 @@ export class ModelCluster {
 const PONG = { type: 'pong', token: 0 } as const;
 const UNKNOWN = { type: 'unknown' } as const;
 
-/** Whether all these commands appear as messages among the events. Such a message acknowledges its command, so no separate ack is sent. */
+/** Whether each of these commands appears as a message among the events. A delivered message acknowledges its command without an ack. */
 function areSaid(
   { session, firstSeq, count }: Pick<Outcome, 'session' | 'firstSeq' | 'count'>,
   runs: readonly EventRun[],

@@ -1,4 +1,4 @@
-/** The outage summary that a session emits after it reconnects, computed from what it received and resent. */
+/** Tests the outage summary that a session emits after it reconnects: the outage's duration, and lost, resent and duplicate messages. */
 
 import { runOf } from '../../../../src/chat/values/events';
 import { missingText, outageText } from '../../../../src/client/text/events';
@@ -35,7 +35,7 @@ test("an outage lasts from the failed server's last sign of life until the clien
   expect(outage && outageText(outage)).toBe('reconnected after 0.42 s (server 1 failed); nothing lost, 2 sent again');
 });
 
-test("an outage starts at the last delivery, if that is later than the server's last heartbeat", () => {
+test("an outage starts at the last delivered event if that event arrived after the server's last heartbeat", () => {
   const script = chatting();
   script.nowMs += 900;
   script.deliver(message(5, 4));
@@ -99,7 +99,7 @@ describe('an outage of the connection to the balancer', () => {
   });
 
   test.each(['socket', 'tick'])(
-    'includes a suspension of the process, if the socket closed meanwhile (%s event first)',
+    'includes the time for which the client process was suspended, if the socket closed meanwhile (first event after waking: %s)',
     (first) => {
       const script = chatting();
       script.pass(500);
@@ -112,7 +112,7 @@ describe('an outage of the connection to the balancer', () => {
     },
   );
 
-  test('excludes a suspension of the process, if the balancer answers afterwards', () => {
+  test('excludes the time for which the client process was suspended, if the balancer still answers afterwards', () => {
     const script = chatting().pass(500);
     script.nowMs += 3000;
     script.frame({ type: 'pong', token: 0 });
@@ -171,7 +171,7 @@ test('the outage summary is emitted once, when all posts that were in flight hav
   expect(outages(script)).toEqual([]);
 });
 
-test('a second failover during an outage extends it, and keeps the first reason', () => {
+test('a second failover during an outage extends that outage, and the summary keeps the reason of the first failover', () => {
   const script = chatting().post('a');
   script.assigned(2, 'lost').welcome({ server: 2 });
   script.nowMs += 300;
@@ -218,7 +218,7 @@ describe('messages missing after a failover', () => {
     return { script, answer };
   }
 
-  test('are reported as lost if the history has them', () => {
+  test("are reported as lost if they exist in the room's history but were never delivered", () => {
     const { script, answer } = gaps();
     answer(0, [message(5, 4)]);
     const [alarm] = eventsIn(script.look(), 'discontinuity');
@@ -242,7 +242,7 @@ describe('messages missing after a failover', () => {
     expect(eventsIn(effects, 'outage')).toMatchObject([{ lost: 1 }]);
   });
 
-  test('do not count as lost, or delay the summary, if the room is no longer readable', () => {
+  test('neither count as lost nor delay the outage summary if the user can no longer read the room', () => {
     const { script } = gaps();
     for (const { id } of [1, 2].map((id) => ({ id }))) {
       script.says({ type: 'error', id, seq: 0, code: 'no-such-room', message: 'there is no room lobby' });
@@ -270,7 +270,7 @@ test('a gap larger than one history page is counted in full', () => {
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: messages }]);
 });
 
-test('missing messages count as lost if the query queue is too full to look them up', () => {
+test('missing messages count as lost if the client cannot look them up because its query queue is full', () => {
   const script = chatting();
   for (let requested = 0; requested < MAX_QUERIES; requested += 1) {
     script.session.sendQuery({ type: 'query', what: 'rooms', args: {} }, 0);
@@ -310,7 +310,7 @@ test('a message of the user that is in the log twice counts as a duplicate', () 
   expect(outages(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
 });
 
-test('if the session has ended, the outage summary waits for the resent posts', () => {
+test('if the session ended during an outage, the outage summary waits until the resent posts have an outcome', () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').refused('session-gone');
   script.welcome({ session: NEXT_SESSION, server: 2, position: 9 });
   script.page({ after: 4, through: 9, live: true, events: [own(5, 4, 1)] });
@@ -323,7 +323,7 @@ test.each([
   ['a later command was committed', [own(5, 4, 2)], [], ['unconfirmed']],
   ['nothing shows that it was committed', [], ['alert', 'a'], []],
 ])(
-  'an alert report from an ended session is resent only if that is harmless (case: %s)',
+  'an unconfirmed alert report from an ended session is resent only if it cannot override a later report (case: %s)',
   (_, events, resent, errors) => {
     const alerts = [{ key: 'db', state: 'resolved', severity: 'error', label: '' }] as const;
     const script = chatting().command({ type: 'alert', room: 'lobby', alerts, urgent: false }).post('a');
@@ -348,7 +348,7 @@ test('the first connection reports no outage', () => {
   expect(outages(new Script().online())).toEqual([]);
 });
 
-test("no direct messages count as lost when the partner's nick passes to another person", () => {
+test('no direct messages count as lost when the nick of a conversation partner passes to a different person', () => {
   const script = chatting()
     .deliver(message(5, 1, { room: '@bob' }))
     .assigned(2, 'moved')

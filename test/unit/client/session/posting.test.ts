@@ -112,7 +112,7 @@ describe('when a client posts,', () => {
     expect(groupsIn(wide).map(({ texts }) => texts.map((text) => text.length))).toEqual([[499], [499, 400]]);
   });
 
-  test('posts in flight are limited to a window, which acknowledgements advance', () => {
+  test('the number of unacknowledged posts in flight is limited by a sliding window, which moves as acknowledgements arrive', () => {
     const script = new Script().online();
     script.look();
     const texts = Array.from({ length: 12 }, (_, number) => `${number + 1}`);
@@ -184,7 +184,7 @@ describe('when a client posts,', () => {
     expect(requestsIn(script.pass(5000).look(), 'query')).toEqual([]);
   });
 
-  test('if an old server refuses a subscription, the client retries without the new queries, but sends all of them to the next server', () => {
+  test('if an old server refuses a subscription with new query types, the client retries without them, and includes them again on the next server', () => {
     const undecoded = { type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown query' } as const;
     const script = new Script().online();
     const subscribed = () =>
@@ -229,7 +229,7 @@ describe('when a client posts,', () => {
       expect(eventsIn(script.says(error).look(), 'error')).toMatchObject([{ code }]);
     });
 
-    test('is acknowledged if another server had proposed it already', () => {
+    test('is still acknowledged if another server had already proposed it to the log', () => {
       const effects = rejected().acks(1, 2, 8).look();
       expect(eventsIn(effects, 'ack')).toMatchObject([{ id: 'pin' }, { id: 'a' }]);
       expect(eventsIn(effects, 'error')).toEqual([]);
@@ -272,7 +272,7 @@ describe('when a client posts,', () => {
     expect(groupsIn(script.look())).toEqual([]);
   });
 
-  test('the count of unconfirmed messages excludes other commands, and is kept after the client gives up', () => {
+  test('the count of unconfirmed messages excludes commands that are not posts, and stays available after the client gives up', () => {
     const script = new Script().online().command({ type: 'join', room: 'one' }).post('a', 'b', 'c');
     expect(script.session.unconfirmedMessages).toBe(3);
     script.acks(1, 2, 5).says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no' });

@@ -25,7 +25,7 @@ describe('in a client session,', () => {
     expect(requestsIn(script.pass(1200).look(), 'query').map(({ id }) => id)).toEqual([2, 3, 1]);
   });
 
-  test('the timeout of a query that has waited long for a command begins when it is sent', () => {
+  test('the timeout of a query that was held back behind a command starts only when the query is sent', () => {
     const script = names(new Script().online().command({ type: 'join', room: 'garden' }).flush());
     script.pass(30_000).acks(1, 1, 0).look();
     expect(requestsIn(script.pass(4000).look(), 'query')).toHaveLength(1);
@@ -75,7 +75,7 @@ describe('in a client session,', () => {
     expect(requestsIn(script.look(), 'query')).toHaveLength(1);
   });
 
-  test('in a new session, queries wait for the commands that are sent again', () => {
+  test('after the old session has ended, a query waits until the commands resent in the new session are acknowledged', () => {
     const script = new Script().online();
     script.command({ type: 'topic', room: 'garden', text: 'roses' }).flush();
     names(script);

@@ -2,7 +2,7 @@ import { readAhead } from '../../../../src/client/session/read-ahead';
 
 const FILE = Buffer.from(Uint32Array.from({ length: 500_000 }, (_, at) => at).buffer);
 
-/** Downloads a range of bytes, and answers the reads in reverse order. @param maxBytes the maximum size of one answer */
+/** Downloads a range of bytes, and answers the reads in reverse order. `maxBytes` is the maximum size of one answer. */
 async function collect(
   from: number,
   to: number,

@@ -23,7 +23,7 @@ function online(options: ConstructorParameters<typeof Script>[0] = {}): Script {
   return script;
 }
 
-test('the first read marker is sent at once; later ones are throttled to the newest per room', () => {
+test('the first read marker is sent at once, and later ones are throttled so that only the newest for each room is sent', () => {
   const script = online({ limits: { resendMs: 600_000 } });
   for (const index of [1, 2]) script.session.markRead('lobby', index);
   expect(readIn(script.pass(100).look())).toEqual(['lobby 2']);
@@ -106,7 +106,7 @@ test('read markers are resent in a new session, but not after the log was replac
   }
 });
 
-test('an unsent read marker is sent once in the next session', () => {
+test('a read marker that was still unsent when the session ended is sent exactly once in the next session', () => {
   const script = online({ limits: { window: 1, resendMs: 60_000 } }).post('a');
   script.session.markRead('lobby', 3);
   script.pass(100);

@@ -59,7 +59,7 @@ describe('when a client receives events,', () => {
     expect(requestsIn(script.loses().says({ type: 'alive' }).look(), 'read')).toEqual([{ type: 'read', after: 0 }]);
   });
 
-  test('no further page is requested once the client has caught up', () => {
+  test('no further page of the log is requested once the client has caught up', () => {
     const script = new Script().online();
     script.look();
     script.loses().page({ after: 0, through: 1, live: true, events: [ownJoin(1, 0)] });
@@ -73,10 +73,11 @@ describe('when a client receives events,', () => {
     expect(requestsIn(script.pass(4000).look(), 'read')).toEqual([{ type: 'read', after: 0 }]);
   });
 
-  test('a page that stops before the end of the log triggers a request for the next page', () => {
+  test('a page of events that stops before the end of the log triggers a request for the next page', () => {
     const script = new Script().online();
     script.look();
-    // The server handled a repeated read later, and holds back new events until its last page is read.
+    // This page answers a duplicate read request that the server handled late. The server now sends no live events until the client
+    // has read up to the last page.
     const page = script.page({ after: 0, through: 500, live: false }).look();
     expect(requestsIn(page, 'read')).toEqual([{ type: 'read', after: 500 }]);
   });
@@ -95,7 +96,7 @@ describe('when a client receives events,', () => {
     expect(requestsIn(script.deliver(message(503, 2)).look(), 'read')).toEqual([]);
   });
 
-  test('a page that arrives after a newer delivery does not end the catch-up', () => {
+  test('a delayed page of the log that arrives after newer live events does not end the catch-up', () => {
     const script = new Script().assigned(1).welcome();
     script.look();
     script.loses().deliver(message(3, 2));
@@ -107,7 +108,7 @@ describe('when a client receives events,', () => {
     expect(eventsIn(rest, 'message').map(({ index }) => index)).toEqual([2, 3]);
   });
 
-  test('a catch-up page that would leave a gap is ignored', () => {
+  test('a page of the log is ignored during catch-up if accepting it would leave a gap in the events', () => {
     const script = new Script().online();
     script.look();
     expect(script.page({ after: 5, through: 9, live: true, events: [message(6, 1)] }).look()).toEqual([]);

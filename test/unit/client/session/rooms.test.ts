@@ -38,7 +38,7 @@ function answer(script: Script, ...events: readonly WireEvent[]): readonly strin
   );
 }
 
-test('with onlyJoined, a join emits recent messages, the join and later messages, each once', () => {
+test('with the option onlyJoined, joining a room emits its recent messages, then the join event, then later messages, each once', () => {
   const script = joining({ history: 2, onlyJoined: true });
   expect(shownIn(script.look())).toEqual(['@bob 1']);
   script.acks(1, 1, 13).deliver(message(14, 7), message(15, 5, { room: 'attic' }));
@@ -51,7 +51,7 @@ test('with onlyJoined, a join emits recent messages, the join and later messages
   expect(shownIn(script.deliver(message(16, 8)).look())).toEqual(['lobby 8']);
 });
 
-test('without onlyJoined, messages of all rooms are emitted at once, and not repeated after a join', () => {
+test("without the option onlyJoined, messages of all the user's rooms are emitted at once, and are not repeated after a join", () => {
   const script = joining({ history: 2 });
   expect(shownIn(script.look())).toEqual(['lobby 6', 'attic 4', '@bob 1']);
   expect(shownIn(script.acks(1, 1, 13).deliver(message(14, 7)).look())).toEqual(['join lobby 6 again', 'lobby 7']);
@@ -68,7 +68,7 @@ test('rejoining a room emits the join only after the client has caught up', () =
   expect(shownIn(last.look())).toEqual(['join lobby 6 again']);
 });
 
-test('with onlyJoined, a room joined on another device is shown only if this client also requested it', () => {
+test('with the option onlyJoined, a room that the user joined on another device is shown only if this client has also asked to join it', () => {
   const script = new Script({ onlyJoined: true }).online().command({ type: 'join', room: 'lobby' }).flush();
   const other = sessionId(1, 9);
   script.deliver(
@@ -98,7 +98,7 @@ test('after a kick and a rejoin, the client emits only the earlier messages that
   expect(answer(script, message(11, 6), message(12, 7))).toEqual(['earlier lobby 7', 'join lobby 7']);
 });
 
-test('a new room is shown although the previous room of that name was renamed during the join', () => {
+test('a newly created room is shown even if an older room with the same name was renamed while the join was in flight', () => {
   const script = new Script({ onlyJoined: true }).online();
   script.command({ type: 'join', room: 'lobby' }).deliver(ownJoin(1, 0));
   script.command({ type: 'join', room: 'lobby' });

@@ -25,7 +25,7 @@ function lastSaved(script: Script): SavedSession {
 /** A restarted client with this saved session. */
 function reopened(saved: SavedSession, options: ConstructorParameters<typeof Script>[0] = {}): Script {
   const script = new Script({ ...options, outbox: { saved } });
-  // A resumed session keeps its salt.
+  // The session ID is derived from a salt, and a resumed session keeps the salt that it was saved with.
   script.salts = 1;
   return script;
 }
@@ -55,7 +55,7 @@ describe('the client saves its session state', () => {
     expect(savedIn(script.acks(3, 1, 3).look())).toMatchObject([{ settled: 3, sent: 3, commands: [] }]);
   });
 
-  test('a few seconds later if only the read position changed or only some posts were acknowledged', () => {
+  test('with a delay of a few seconds if only the read position has changed, or if only some of the posts were acknowledged', () => {
     const script = new Script({ outbox: NOTHING }).online();
     script.post('a', 'b').look();
     expect(savedIn(script.deliver(ownJoin(3, 0)).acks(2, 1, 2).pass(4000).look())).toEqual([]);
@@ -63,7 +63,7 @@ describe('the client saves its session state', () => {
     expect(savedIn(script.pass(60_000).look())).toEqual([]);
   });
 
-  test('only if the client has an outbox', () => {
+  test('only if it was given an outbox to save it in', () => {
     const script = new Script().online().post('a');
     expect(savedIn(script.acks(1, 1, 1).look())).toEqual([]);
   });
@@ -79,7 +79,7 @@ describe('the size limit of a saved session', () => {
     return saved.commands.length;
   }
 
-  test('allows a full queue plus the commands that were acknowledged out of order', () => {
+  test('leaves room for a full send queue plus the commands that were acknowledged out of order', () => {
     const script = new Script({ outbox: NOTHING, limits }).online().post(...posts(MAX_SAVED_COMMANDS));
     const effects = script
       .acks(2, 999, 3)
@@ -223,7 +223,7 @@ describe('a restarted client', () => {
   });
 
   test.each([5, 6, 9])(
-    'starts a new session if another client has used the saved one (up to sequence number %i)',
+    'starts a new session if another client has meanwhile used the saved session (up to sequence number %i)',
     (lastSeq) => {
       const script = reopened(left()).post('new');
       script.assigned(1).look();
@@ -242,7 +242,7 @@ describe('a restarted client', () => {
   );
 
   test.each(['session-shared', 'log-rolled-back', 'other-log'])(
-    'sends an unsent post by its room ID after %s',
+    'still addresses an unsent post by room ID, not by room name, after the error %s has forced a new session',
     (code) => {
       const script = reopened(left()).command({ type: 'say', room: 17, roomName: 'dev', text: 'new', kind: 'message' });
       if (code === 'session-shared') script.assigned(1).welcome({ lastSeq: 9 }).look();

@@ -34,7 +34,7 @@ export const LIMITS: ClientLimits = {
   resendMaxMs: 30_000,
 };
 
-/** The session IDs for the first and the second salt. */
+/** The IDs of the client's first and second session. Each ID is derived from a different salt. */
 export const SESSION = sessionId(1, 1);
 export const NEXT_SESSION = sessionId(1, 2);
 export const NONCE = new Uint8Array(NONCE_BYTES).fill(9);
@@ -148,7 +148,7 @@ export class Script {
     return this.says({ type: 'page', epoch: '', runs: events.map(runOf), ...fields });
   }
 
-  /** Delivers a page that `overtakenBy` later payloads have overtaken. */
+  /** Delivers a page of the log out of order, after `overtakenBy` payloads that the server sent later. */
   late({ events = [], ...fields }: PageFields, overtakenBy: number): this {
     const { assignment, number } = this;
     const frame = { type: 'data', assignment, number: number - overtakenBy } as const;

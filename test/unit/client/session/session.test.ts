@@ -137,7 +137,7 @@ describe('while connecting to a server,', () => {
     expect(framesIn(script.socket('up').look())).toEqual(['hello']);
   });
 
-  test('a client looks for the balancer even if the socket never reports a connection', () => {
+  test('a client keeps sending hello to the balancer even if the socket never reports that it is connected', () => {
     const script = new Script();
     script.look();
     expect(framesIn(script.pass(120_000, true).look())).toContain('hello');
@@ -150,7 +150,7 @@ describe('while connecting to a server,', () => {
     expect(framesIn(script.frame({ type: 'unknown' }).look())).toEqual([]);
   });
 
-  test('a duplicate server assignment opens the session only once', () => {
+  test('a duplicate server assignment from the balancer does not open the session a second time', () => {
     const script = new Script().assigned(1);
     script.look();
     const frame = {
@@ -222,7 +222,7 @@ describe('while connecting to a server,', () => {
   });
 });
 
-test('if the default key belongs to another user, the client tries the key for its own username, and exits if that is refused too', () => {
+test('if the default key file belongs to another user, the client tries the key file for its own username, and exits if that is refused too', () => {
   const script = new Script({ otherSigner: () => person(2) }).post('hi').assigned(1);
   expect(requestsIn(script.look(), 'open')).toMatchObject([{ key: person(1).key, named: true }]);
   const other = script.refused('other-person').look();
@@ -328,7 +328,7 @@ describe('when a client resumes its session,', () => {
       ],
     ],
   ])(
-    'a post of an ended session to a room that the user %s is reported as unconfirmed, and is not resent',
+    'an unacknowledged post from an ended session is reported as unconfirmed, and is not resent, if it went to a room that the user %s',
     (_, changes) => {
       const script = new Script().online().deliver(ownJoin(1, 0)).post('a');
       script.command({ type: 'say', room: 'Attic', text: 'elsewhere', kind: 'message' });
@@ -342,7 +342,7 @@ describe('when a client resumes its session,', () => {
     },
   );
 
-  test("after a kick and the session's end, a pending post is reported unconfirmed and blocks no query", () => {
+  test('if the user is kicked and the session then ends, a pending post is reported as unconfirmed and does not block queries', () => {
     const script = new Script()
       .online()
       .deliver(ownJoin(1, 0))
@@ -417,7 +417,7 @@ describe('when a client resumes its session,', () => {
   );
 
   test.each(['log-rolled-back', 'other-log'])(
-    'after the error %s, it recreates only the lobby, because any other missing room may have been private',
+    'after the error %s, it rejoins its rooms but recreates only the lobby, because any other missing room may have been private',
     (code) => {
       const script = new Script().online();
       script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'incident'));
@@ -596,7 +596,7 @@ function textsIn(root: unknown): readonly string[] {
   return texts;
 }
 
-test('an idle session sleeps until its next ping, or on a shared connection until the next event', () => {
+test('an idle session needs no timer tick until its next ping, and none at all if it shares its connection with other sessions', () => {
   const own = new Script().online();
   const shared = new Script({ isOnSharedConnection: true }).online();
   expect([own.session.tickMs, shared.session.tickMs]).toEqual([1000, Number.POSITIVE_INFINITY]);

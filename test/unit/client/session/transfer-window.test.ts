@@ -7,6 +7,6 @@ function sizeAfter(pattern: readonly number[]): number {
   return window.size;
 }
 
-test('the transfer window grows if round-trip times vary in bursts, but not if they stay high with the same mean', () => {
+test('the number of file chunks in flight grows if round-trip times vary in bursts, but not if they are constant at the same mean', () => {
   expect([sizeAfter([220, 340, 460]), sizeAfter([340])]).toEqual([16, 3]);
 });

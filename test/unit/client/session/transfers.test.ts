@@ -3,7 +3,7 @@ import type { ClientEvent } from '../../../../src/client/session/events';
 import { MAX_CHUNKS, Transfers } from '../../../../src/client/session/transfers';
 import { defaultLimits } from '../../../../src/config/limits';
 
-/** Uploads a file of six chunks. @param onChunk gets each chunk's index, and returns how many chunks the server has stored by then */
+/** Uploads a file of six chunks. `onChunk` gets each chunk's index, and returns how many chunks the server has stored by then. */
 async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEvent> {
   return new Promise((resolve) => {
     const transfers: Transfers = new Transfers({
@@ -130,7 +130,7 @@ test.each([
   },
 );
 
-test('an upload on a fast link has no more chunks in flight than a server queues', async () => {
+test('an upload on a fast link never has more chunks in flight than a server can queue', async () => {
   const line = new Line(100, 1000);
   upload(line);
   await line.run();
@@ -158,7 +158,7 @@ test('a download with a round trip of 100 ms uses most of a 50 Mbit/s link with 
   expect(line.widest).toBe(4);
 });
 
-test('a download on a slow link delays a post by at most two parts', async () => {
+test('a download on a slow link delays a post by at most the time that two parts of the file take to transfer', async () => {
   const line = new Line(100, 1);
   void download(line);
   await line.run();

@@ -101,7 +101,7 @@ describe("in the cluster's fault tolerance summary,", () => {
     [4, 7, '4 of 7 servers are up; one more failure stops posting'],
     [3, 7, 'posting has stopped: 3 of 7 servers are up, 4 are needed'],
     [1, 7, 'posting has stopped: 1 of 7 servers is up, 4 are needed'],
-  ])('%d of %d servers being up is reported as "%s"', (there, all, expected) => {
+  ])('a cluster with %d of %d servers up is described as "%s"', (there, all, expected) => {
     expect(clusterHealth({ servers: up(there, all), leader: 1 })).toBe(expected);
   });
 

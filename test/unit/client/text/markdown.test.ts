@@ -53,7 +53,9 @@ test.each([
   ['## Fix\n- it\n```\n# ls\n+ a\n```', '<h2:Fix>\n<-:it>\n<code:# ls\n+ a>'],
   ['so:\n| a | b |\n|---|--:|\n| `c\\|d` | |\n| 1 | 2 | 3 |', 'so:\n<table:a,b;<c:c|d>,>\n| 1 | 2 | 3 |'],
   ['- [ ] a\n- [x] **b**\n- [y] c\n- `[x] d`', '<done=false:a>\n<done=true:<b:b>>\n<-:[y] c>\n<-:<c:[x] d>>'],
-])('%j is parsed as Markdown', (text, expected) => expect(drawn(blocksOf(text))).toBe(expected));
+])('the Markdown text %j is parsed into the expected blocks and styles', (text, expected) =>
+  expect(drawn(blocksOf(text))).toBe(expected),
+);
 
 test.each([
   '__init__ and snake_case_name',
@@ -150,7 +152,7 @@ test.each([
   ['> quoted\n\n1. one\n2. two\n```js\nlet a\n```', 'quoted 1. one 2. two let a'],
   ['## Plan\na|b\n-|-\n1|**2**\n- [x] done', 'Plan a | b; 1 | 2 - [x] done'],
   ['2*3*4 and snake_case_name', '2*3*4 and snake_case_name'],
-])('an excerpt has the text without Markdown syntax: %j', (text, expected) => {
+])('the plain-text excerpt of the message %j has no Markdown syntax', (text, expected) => {
   expect(plainOf(text)).toBe(expected);
 });
 

@@ -238,7 +238,7 @@ test.each([
   expect(forbiddenFor(owner, reader).bits).toBe(bits);
 });
 
-test('the list of public keys may be in a folder where others may write, but not replace files', () => {
+test('the list of public keys is accepted in a world-writable folder with the sticky bit, but not if the file itself is group-writable', () => {
   chmodSync(config.keys, 0o1777);
   expect(readPublicKeys(config).size).toBe(HOLDERS.length);
   chmodSync(publicKeysFile(config), 0o664);
@@ -271,7 +271,7 @@ describe('a list of public keys is refused', () => {
     expect(() => readPublicKeys(config)).toThrow(expected);
   });
 
-  it('by the other servers if a server is missing, but not by clients and the balancer', () => {
+  it('by the servers if it lacks the key of one server, although clients and the balancer still accept it', () => {
     change(list(), /"server-3": .*\n/, '');
     expect(() => readPublicKeys(config, neededBy(config, 'server-1'))).toThrow('server-3 has no key');
     for (const holder of [BALANCER, CLIENT]) expect(readPublicKeys(config, neededBy(config, holder)).size).toBe(4);
@@ -335,7 +335,7 @@ describe('a keyring', () => {
     }
   });
 
-  it('reports the ports at which a key lost access, and nothing if the list is effectively unchanged', async () => {
+  it('tells its listeners on which ports a key has lost access, and tells them nothing if the list is rewritten with the same keys', async () => {
     const keyring = new Keyring(config, readPublicKeys(config), { clients: newKeyPair() });
     const revoked: (readonly string[])[] = [];
     keyring.onChange((domains) => void revoked.push(domains));

@@ -35,11 +35,11 @@ test('the placeholder localhost URL of a chat without a public URL is never dial
   expect(new KnownAddresses({ ...GIVEN, url: 'http://localhost:6680/' }).all()).toEqual(GIVEN.balancers);
 });
 
-describe('the URL of a link or token', () => {
+describe('the URL from an invitation link or a token', () => {
   const given = { ...GIVEN, url: 'https://given' };
   const isDialled = (addresses: KnownAddresses) => addresses.all().includes('https://given/');
 
-  test('is dialled until the chat reports another URL, even if the chat never reported this one', () => {
+  test('is used for connecting until the chat reports a different URL, even if the chat has never confirmed the first one', () => {
     const addresses = new KnownAddresses(given);
     expect(isDialled(addresses)).toBe(true);
     addresses.learn(REPORTED);
@@ -54,13 +54,13 @@ describe('the URL of a link or token', () => {
   });
 });
 
-test('an address cache written by 0.5.0 keeps its addresses, but its alias is no longer dialled', () => {
+test('an address cache written by 0.5.0 keeps its addresses, but the client no longer connects to the URL in its `alias` field', () => {
   const file = path.join(folder, 'alias.json');
   writeFileSync(file, JSON.stringify({ ...REPORTED, alias: 'https://alias/', bindsLogins: false }));
   expect(new KnownAddresses(GIVEN, file).all().slice(3)).toEqual(['https://chat/', 'https://c/']);
 });
 
-test("a client with a token writes no address cache until the chat's URL changes, and after that omits the old URL", () => {
+test("a client with a token writes no address cache until the chat's URL changes, and from then on no longer uses the token's old URL", () => {
   const security = { connecting: () => ({ theirs: 'key' }) } as unknown as KeyTarget['security'];
   const chat = { endpoints: GIVEN.balancers, cluster: 'test', security };
   const restarted = (isByToken = true) => knownAddressesOf({ ...GIVEN, url: 'https://old' }, chat, isByToken);

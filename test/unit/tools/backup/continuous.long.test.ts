@@ -90,7 +90,7 @@ async function backUp(folder: string, { change = (answer) => answer, writes = In
   }
 }
 
-/** Runs backups until the servers have written their last snapshot. */
+/** Makes backups until the servers have written their last snapshot, so that later backups see a stable state. */
 async function settled(folder: string): Promise<void> {
   while ((await backUp(folder)).point);
 }
@@ -121,7 +121,7 @@ test.each([
   [OLDEST_VERSION, OLDEST_FORMAT],
   [PROTOCOL_VERSION, FORMAT],
 ])(
-  'a restore point of a log with version %d has format %d, so that a downgrade can read it',
+  'a cluster on protocol version %d writes restore points in format %d, so that a release with that protocol version can read them',
   async (version, format) => {
     const folder = newFolder();
     const change = ({ message, ...answer }: PeerEnvelope): PeerEnvelope => ({
@@ -133,7 +133,7 @@ test.each([
   },
 );
 
-test('a backup run writes only new data, nothing for an idle chat, and every restore point is readable', async () => {
+test('a continuous backup writes only new data, writes nothing for an idle chat, and leaves every restore point readable', async () => {
   const folder = newFolder();
   await settled(folder);
   const earlier = [...posted];
@@ -149,7 +149,7 @@ test('a backup run writes only new data, nothing for an idle chat, and every res
   await expect(textsIn(folder, { atMs: 1 })).rejects.toThrow('give --at a later time');
 });
 
-test('a backup run fetches the log only from the last piece of the newest restore point on, unless it merges earlier pieces', async () => {
+test('a continuous backup does not fetch log rounds again that precede its last stored piece of the log, unless it merges earlier pieces', async () => {
   const folder = newFolder();
   await settled(folder);
   const skipped: number[] = [];
@@ -170,7 +170,7 @@ test('a backup run fetches the log only from the last piece of the newest restor
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test("a backup run reuses no log piece of a restore point whose last rounds differ from the cluster's log", async () => {
+test("a continuous backup reuses none of a restore point's stored log if the last rounds of that log differ from the cluster's log", async () => {
   const folder = newFolder();
   await settled(folder);
   await (await restorePointsIn(folder)).write('rounds/other', Buffer.of(1));
@@ -252,7 +252,7 @@ test("a backup run rewrites a log piece of the newest restore point that another
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('a damaged log piece that the new restore point does not need is not reported as repaired', async () => {
+test('a damaged piece of the stored log is not counted as repaired if the new restore point does not need that piece', async () => {
   const folder = newFolder();
   await settled(folder);
   await post(1, 1);
@@ -261,7 +261,7 @@ test('a damaged log piece that the new restore point does not need is not report
   const { rounds } = (await points.manifestOf(points.all.at(-1) as RestorePoint)) as Manifest;
   const last = rounds.at(-1) as string;
   damage(folder, last);
-  // The last piece is the shortest, so the next run merges it with the new rounds.
+  // The last stored piece of the log is the shortest, so the next backup merges it with the new rounds.
   for (let left = 16; left > 0; left -= 1) await post(1, 1);
   const { repaired, written } = await backUp(folder, { checkedShare: 1 });
   expect(repaired).toBe(written.includes(last) ? 1 : 0);
@@ -274,7 +274,7 @@ test.each(['history', 'snapshots', 'rounds'])(
     const folder = newFolder();
     await post(1);
     await settled(folder);
-    // Simulates a run whose last write was interrupted, so that no restore point refers to the objects yet.
+    // Simulates a backup that was interrupted during its last write, so that no restore point refers to the objects yet.
     rmSync(path.join(folder, 'points'), { recursive: true });
     for (const name of readdirSync(path.join(folder, kind))) {
       const file = path.join(folder, kind, name);
@@ -285,7 +285,7 @@ test.each(['history', 'snapshots', 'rounds'])(
   },
 );
 
-test('if a history block is damaged on all servers, the backup lacks only its messages, and only until a server has it intact again', async () => {
+test("if a history block is damaged on all servers, the backup lacks only that block's messages, and gets them once a server has an intact copy", async () => {
   const folder = newFolder();
   const other = newFolder();
   await settled(other);
@@ -367,7 +367,7 @@ test('the error that asks to choose between the original and the restored chat s
   await expect(textsIn(folder)).rejects.toThrow(`--at ${new Date(restored.timeMs).toISOString()} for the restored one`);
 });
 
-test('a second restore from a backup gets a later generation than the first, even if the original chat wrote last', async () => {
+test('a chat restored from a backup writes a higher generation number than an earlier restored chat, even if the original chat wrote last', async () => {
   const folder = newFolder();
   for (const change of [undefined, asRestored, undefined]) await backUp(folder, change && { change });
   await backUp(folder, { change: (answer) => withOrigin(answer, '1'.repeat(16)) });

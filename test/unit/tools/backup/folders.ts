@@ -17,7 +17,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 export const newFolder = () => mkdtempSync(path.join(root, 'folder-'));
 export const load = (folder: string) => withBackup(folder, 'read', (backup) => backup.load());
 
-/** Writes a backup of this chat with one history segment for every five runs of events, and returns its folder. */
+/** Writes a backup of this chat, and returns its folder. Each history segment holds five `runs` (batches of consecutive events). */
 export function backupOf({ state, runs, round }: World): Promise<string> {
   return withBackup(newFolder(), 'write', async (backup) => {
     const history = new History([], 0);

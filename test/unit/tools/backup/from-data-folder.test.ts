@@ -51,7 +51,7 @@ test.each([
   );
 });
 
-test('a backup cannot end before the start of the truncated log, or replace a newer backup', async () => {
+test('a backup refuses to stop at a round that the server has already truncated from its log, and refuses to replace a newer backup', async () => {
   const folder = newFolder();
   await expect(copy(folder, 9)).rejects.toThrow('its log begins at round 10');
   await copy(folder);

@@ -1,4 +1,4 @@
-/** Requests of a backup to a server in the test's own process. */
+/** A test helper that sends the backup tool's requests to a server in the test's own process. */
 
 import type { Requester } from '../../../../src/protocol/transport/transport';
 import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';

@@ -33,7 +33,7 @@ test('pruning, however often it runs, keeps the restore points of the last day a
   fc.assert(property);
 });
 
-test('the log is divided into few pieces for a backup, and the large pieces stay the same as the log grows', () => {
+test('a backup stores the log in a small number of pieces, and the large pieces keep their boundaries as the log grows', () => {
   const lengthsOf = (rounds: number) => Array.from(piecesOf(7, 7 + rounds), ({ start, end }) => end - start);
   expect([0, 1000, 1010].map(lengthsOf)).toEqual([[], [512, 256, 128, 64, 32, 8], [512, 256, 128, 64, 32, 16, 2]]);
 });

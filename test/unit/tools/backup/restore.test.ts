@@ -93,7 +93,7 @@ test('a restored chat starts at the protocol version of its backup', async () =>
   expect((await restore(await backupOf(world))).chat.cluster.version).toBe(version);
 });
 
-test('a backup has the previous format until the log has enabled this version, so that the previous release can restore it', async () => {
+test('a backup keeps the previous format until the cluster has enabled the new protocol version, so that the previous release can restore it', async () => {
   const world = new World({}, OLDEST_VERSION);
   const formatsOfBackup = async () => {
     const folder = await backupOf(world);
@@ -105,7 +105,7 @@ test('a backup has the previous format until the log has enabled this version, s
   expect(await formatsOfBackup()).toEqual([FORMAT, FORMAT]);
 });
 
-test('a backup that 0.5.0 made before the cluster had enabled that version can be restored, unless it has no restore points', async () => {
+test('a backup that 0.5.0 made while the cluster still ran an older protocol can be restored, unless it has no restore points', async () => {
   const folder = await backupOf(new World({}, OLDEST_VERSION - 1));
   const label = JSON.parse(readFileSync(path.join(folder, LABEL), 'utf8'));
   writeFileSync(path.join(folder, LABEL), JSON.stringify({ ...label, format: OLDEST_FORMAT - 1 }));
@@ -153,7 +153,7 @@ function worldOf({ chat, round }: Snapshot): World {
   return world;
 }
 
-test('a restore ends all lock claims, but a leased lock stays blocked until its holder has stopped', async () => {
+test('a restore drops all lock holders and waiters, but a lock with a lease stays blocked until its former holder has stopped', async () => {
   const world = talked();
   world.does(ALICE, lock('staging', 'holder'), lock('staging', 'waiter'), lock('by-hand'), lock('forever'));
   const later = worldOf(await restore(await backupOf(world)));
@@ -165,11 +165,11 @@ test('a restore ends all lock claims, but a leased lock stays blocked until its 
   expect(verdicts(done)).toEqual(['no-claim', 'no-claim', 'locked', 'locked', 'ok', 'ok']);
 });
 
-test("after a restore, lock fencing tokens continue above the operator's number, whatever the clock says", async () => {
+test('after a restore, the fencing tokens of locks continue above the number given with --fence-above, whatever the clock says', async () => {
   const backup = await backupOf(talked());
   const plain = await restore(backup);
   const raised = await restore(backup, newFolder(), 4, 5e12);
-  // Hosts that were given different numbers must not form one cluster.
+  // Hosts that were restored with different --fence-above values get different log IDs, so that they cannot form one cluster.
   expect(raised.chat.logId).not.toBe(plain.chat.logId);
   const later = worldOf(raised);
   later.does(id(5), lock('staging'));
@@ -239,7 +239,7 @@ test('a restore refuses a configuration that still records membership changes', 
   await expect(restoreCommand(await backupOf(talked()), { config })).rejects.toThrow('remove "founders"');
 });
 
-test("restore picks the host's server by its key, and lists the changes that are undone", async () => {
+test("restore finds out from the host's key file which server to restore, and tells the operator which kinds of changes are undone", async () => {
   const out = newFolder();
   const from = await backupOf(talked());
   await init({ hosts: 'a.example,b.example,c.example', basePort: 7400, out });

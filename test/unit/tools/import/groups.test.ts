@@ -143,10 +143,13 @@ test.each([
   [[{ name: 'a', fallback: { name: 'b', afterMinutes: 5 } }], /another group/],
   [[{ name: 'a', managers: many(17) }], /more than 16/],
   [many(257).map((name) => ({ name })), /at most 256/],
-])('invalid groups make the import fail (case %#)', async (groups, error) => {
-  const all = jsonl({ type: 'person', nick: 'ann' }, ...groups.map((one) => ({ type: 'group', ...one })));
-  await expect(imported({ all })).rejects.toThrow(error);
-});
+])(
+  'an import fails if it has too many groups, or a group with an invalid fallback or too many managers (case %#)',
+  async (groups, error) => {
+    const all = jsonl({ type: 'person', nick: 'ann' }, ...groups.map((one) => ({ type: 'group', ...one })));
+    await expect(imported({ all })).rejects.toThrow(error);
+  },
+);
 
 test('a Slack import converts group mentions to handles, creates the groups in usergroups.json, and reports the other groups', async () => {
   const element = { type: 'rich_text_section', elements: [{ type: 'usergroup', usergroup_id: 'S2' }] };

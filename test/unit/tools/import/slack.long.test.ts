@@ -62,7 +62,7 @@ const users = [{ id: 'U1', name: 'ann' }];
 const day = (...messages: object[]) =>
   messages.map((more, at) => ({ ts: `${1715938200 + at}.0`, text: 'hi', ...more }));
 
-test('each integration, and each username that it posts under, becomes a separate author', async () => {
+test('each Slack integration, and each username that it posts under, becomes a separate author', async () => {
   const bot = (bot_id: string, username?: string) => ({ subtype: 'bot_message', bot_id, username });
   const added = (id: string) => ({
     subtype: 'bot_add',
@@ -150,7 +150,7 @@ test('malformed messages and unsupported files are skipped and counted', async (
   ]);
 });
 
-test('reactions are imported with their message, and those of unlisted users are reported as skipped', async () => {
+test('reactions are imported with their message, and those that Slack counts without naming the user are reported as skipped', async () => {
   const reactions = [
     { name: '+1::skin-tone-3', users: ['U1'], count: 3 },
     { name: 'ourlogo', users: ['U1'], count: 1 },
@@ -291,7 +291,7 @@ test('files and photos are taken from the export or downloaded from Slack, and a
   expect(report).toContain('files: 5 read, 4 imported, 1 skipped');
 });
 
-test('mentions follow renamed people and rooms, and an active person has the first claim to a name', async () => {
+test('mentions still point to people and rooms that the import has renamed, and in a name conflict the active person keeps the name', async () => {
   const text = '<@U0> <@U1> <@U2> <@U9> <#C2>';
   const { said, chat } = await imported({
     'users.json': [{ id: 'U0', name: 'ann', deleted: true }, ...users, { id: 'U2', name: 'bob[m]' }],
@@ -306,7 +306,7 @@ test('mentions follow renamed people and rooms, and an active person has the fir
   expect(chat.roomNamed('a')?.topic).toBe(converted);
 });
 
-test("a Slack bot's direct messages go to a separate removed account, so that a new bot cannot read them", async () => {
+test("a Slack bot's direct messages are assigned to a separate removed account, so that a new bot with its name cannot read them", async () => {
   const { said, chat } = await imported({
     'users.json': [...users, { id: 'U2', name: 'hr', is_bot: true }],
     'channels.json': [{ id: 'C1', name: 'a' }],
@@ -360,7 +360,7 @@ function worldOf(state: World['state']): World {
   return world;
 }
 
-test('a good copy of a file is found in any attachments folder, and a failed one is downloaded or reported', async () => {
+test('an intact copy of a file is found in any attachments folder, and a file with only broken copies is downloaded or reported', async () => {
   const page = '\n<!DOCTYPE html><p>Sign in';
   const file = (size: number, at: number) => ({
     id: `F${at}`,
@@ -537,7 +537,7 @@ describe('a link to a message of a private channel', () => {
   });
 });
 
-test('an unlisted person who also posted through an app becomes a guest, and a bot that reacted stays a bot', async () => {
+test('an author who is missing from users.json becomes a guest even if they also posted through an app, and a bot stays a bot even if it reacted', async () => {
   const visitor = { user: 'U8', user_profile: { name: 'visitor' } };
   const { chat } = await imported({
     'users.json': users,

@@ -60,7 +60,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(runQuery(chat, keyFor(ALICE), 'sign-on', { nick: 'bob' })).toMatchObject([{ email: '' }]);
   });
 
-  test('links in messages, edits and topics keep their targets, and one to a deleted message leads nowhere', async () => {
+  test('message links in messages, edits and topics keep their targets, and a link to a deleted message leads nowhere', async () => {
     const world = World.withTwo().governedBy(ALICE);
     const post = (room: string, text: string) => world.does(ALICE, say(room, text)).events.at(-1)?.position;
     world.does(ALICE, { type: 'join', room: 'old' });
@@ -432,7 +432,7 @@ describe('in JSON Lines exports and imports,', () => {
     ]);
   });
 
-  test('only the importer can invite a user into an imported account, which keeps its rooms for months', async () => {
+  test('an unclaimed imported account keeps its rooms for months, and the importing admin can invite its owner into it but a member cannot', async () => {
     const room = { type: 'room', name: 'staff', options: ['invite-only'], members: ['bob'] };
     const { chat } = await imported({ all: jsonl(room, message({ room: ['ann', 'bob'] })) }, 'ann');
     const world = Object.assign(new World(), { state: chat, timeMs: chat.monotonicTime });
@@ -476,7 +476,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(messages.map((one) => one.text.length)).toEqual([2, 2048, 952]);
   });
 
-  test('unlisted authors get nicks that differ from each other and from those of accounts', async () => {
+  test('authors who have no person record in the file get nicks that differ from each other and from the nicks of accounts', async () => {
     const long = 'x'.repeat(32);
     const nicks = [
       'Bob',
@@ -500,7 +500,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(messages.at(-1)?.nick).toMatch(/^NickServ/);
   });
 
-  test('an unlisted author in an export keeps a lookalike nick, and gets no account, only if anonymous users are allowed', async () => {
+  test('an author without a person record keeps a lookalike nick and gets no account if anonymous users are allowed, and is renamed otherwise', async () => {
     const all = jsonl(
       { type: 'synod', version: 1 },
       { type: 'person', nick: 'bob' },
@@ -517,7 +517,7 @@ describe('in JSON Lines exports and imports,', () => {
     await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody in the import has this username');
   });
 
-  test('a message for a private room never creates a public room', async () => {
+  test('a message that spells the name of a private room differently never ends up in a public room', async () => {
     const room = { type: 'room', name: 'straße', options: ['invite-only'] };
     const files = { all: jsonl(room, message({ room: '#Straße' }), message({ room: 'STRASSE' })) };
     const { messages, privateRooms } = await imported(files);

@@ -78,7 +78,7 @@ test('a dead host causes one health notice for all its processes within two minu
   expect(watch.during(60 * MINUTE_MS, WELL)).toEqual([]);
 });
 
-test('a health notice that began while a server still ran 0.4.0 is a plain message, and so is its resolution after the upgrade', () => {
+test('a health notice raised while a server still ran 0.4.0 is a plain message instead of an alert card, and so is its resolution after the upgrade', () => {
   const watch = new Watch(VERSION_0_5 - 1);
   expect(watch.during(2 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([
     'Health notice: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
@@ -127,7 +127,7 @@ test('a new leader does not repeat an open health notice, and can resolve it', (
 test.each([
   ['the server of a host whose gateway is down dies', WITHOUT_GATEWAY_3, WITHOUT_NODE_3],
   ['a nearly full disk gets below 1 GB', withFree(5), withFree(0.5)],
-])('an alert is escalated when %s', (_, bad, worse) => {
+])('the admins get one more message about an open health alert when %s', (_, bad, worse) => {
   const watch = new Watch();
   const counts = [bad, worse, bad, worse].map((found) => watch.during(10 * MINUTE_MS, found).length);
   expect(counts).toEqual([1, 1, 0, 0]);

@@ -149,11 +149,14 @@ test.each<[string, readonly BackupHealth[], readonly string[]]>([
     [1, 2, 3].map((id) => ({ ...SUCCESS, subject: `/mnt on node${id}`, isOnDataDisk: id === 2 })),
     ['the backup to /mnt on node2 is on the same disk as the data'],
   ],
-])('a continuous backup to %s with the reports %j has the warnings %j', (to, backups, warnings) => {
-  const found = { ...withAll({ uptimeMs: DAY_MS }), backups };
-  const backup = { to, everyMinutes: 5, keepDays: 7 };
-  expect(failing(found, { backup })).toEqual(warnings.map((text) => `warning: ${text}`));
-});
+])(
+  'for a continuous backup to %s, the backup status reports %j cause the health warnings %j',
+  (to, backups, warnings) => {
+    const found = { ...withAll({ uptimeMs: DAY_MS }), backups };
+    const backup = { to, everyMinutes: 5, keepDays: 7 };
+    expect(failing(found, { backup })).toEqual(warnings.map((text) => `warning: ${text}`));
+  },
+);
 
 test('a dead server is reported once, not again for each balancer that cannot reach it', () => {
   const found = withBalancer({ ...SERVING, connected: [1, 2] }, WITHOUT_NODE_3);

@@ -162,7 +162,7 @@ test('synod doctor shows the round trips between servers, and recommends an elec
   expect(distance(170, 1600)?.level).toBe('ok');
 });
 
-test('a server runs one health check at a time, replies "not yet" meanwhile, and returns no stale result', async () => {
+test('a server runs one host check for synod doctor at a time, replies "not yet" while it runs, and never returns an outdated result', async () => {
   const check = jest.fn(async () => ({ checkup: WELL, roundTrips: [] }));
   const hostCheck = new HostCheck(check);
   const sendRequest = (begin: boolean) => hostCheck.poll(begin);

@@ -55,7 +55,7 @@ test('the commit latency metric is in seconds, and includes the wait for the dis
   });
 });
 
-test('a server that cannot serve, or does not vote, is not ready', () => {
+test('the readiness probe fails for a server that cannot serve clients or is still recovering', () => {
   const figures = new ServerHarness().core.figures();
   const recovering = { ...figures.status, state: 'recovering' } as const;
   expect(serverHealth(figures)).toEqual({ isReady: true, state: 'leader' });

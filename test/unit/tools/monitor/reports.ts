@@ -66,7 +66,7 @@ export function server(id: number, fields: Partial<ServerStatus> = {}, change?: 
   };
 }
 
-/** Builds the cluster report as a server would collect it. A server has no key for querying the balancers. */
+/** Builds the cluster report as a server would collect it. Unlike the CLI, a server has no key with which to query the balancers. */
 export function report(fields: Partial<ClusterReport> = {}): ClusterReport {
   const balancer = { phase: 'not-queried' } as const;
   const balancers = IDS.map((id) => ({ id, ...balancer }));
