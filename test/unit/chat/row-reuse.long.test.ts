@@ -24,7 +24,6 @@ const urgent: Command = { type: 'say', room, text: '@ops', kind: 'urgent' };
  * The number of reference states against which the state under test is compared. They take turns: in each round, one of them is restored
  * from a snapshot and compared. Each reference state thus applies this many rounds without a snapshot, and so without caching any rows.
  */
- */
 const REFERENCES = 8;
 
 /** Generates commands that mostly succeed. Most commands of the general random logs are refused before they change a table. */
