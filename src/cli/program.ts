@@ -540,7 +540,7 @@ function clusterCommand(parent: Command, usage: string, description: string, opt
   return parent.command(usage, options).description(description).option('-c, --config <file>', CONFIG);
 }
 
-/** Like `sessionCommand`, with --json. */
+/** Like `sessionCommand`, and also adds the option --json. */
 function userCommand(...definition: Parameters<typeof clusterCommand>): Command {
   return sessionCommand(...definition).option('--json', 'print one JSON object per line');
 }

@@ -59,8 +59,8 @@ export function reportOf(
 }
 
 /**
- * The position of an urgent alert's card, which may be an earlier message.
- * @throws ExitError unless the alert has started to page
+ * Finds the log position of the card (the message) that shows an urgent alert. The alert may have reused an earlier card.
+ * @throws ExitError unless the alert has started to page somebody
  */
 export async function positionOfEscalation(
   { session, inTime }: UserSession,
@@ -76,7 +76,7 @@ export async function positionOfEscalation(
   if (!open) throw nobodyPaged('it is resolved already, or too many alerts are open');
   const card = await inTime(session.messageAt(room, open.index));
   if (card?.type === 'error') throw unknown(card.message);
-  // A reused card may still show the urgency of an earlier outage, so check that it dates from this one.
+  // A reused card may still carry the escalation of an earlier firing, so check that the escalation began after this alert opened.
   if (!card?.urgency || card.urgency.time < open.since) throw nobodyPaged('its card was firing already');
   return card.position;
 }

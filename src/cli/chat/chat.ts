@@ -55,7 +55,7 @@ const RECOVERY_HINT = '/devices recovery gives you a code that lets you back in 
 const HELP = 'F1 or /help lists keys; Ctrl-K finds rooms';
 
 /**
- * @param demo what `synod demo` adds. If it is given, drafts and unsent messages are not saved
+ * @param demo the greeting and controls of `synod demo`. In the demo, drafts and unsent messages are not saved
  * @returns the exit status
  */
 export async function chat(given: ChatFlags, demo?: { greeting: readonly string[]; controls?: Demo }): Promise<number> {
@@ -114,7 +114,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
         chatUrls: () => [flags.url ?? [], target.addresses.all()].flat().filter(isWebAppUrl),
         startsCluster: isDemo,
         demo: demo?.controls,
-        // A notice of several lines has no timeout, so warnings stay until they are dismissed.
+        // Join the warnings into one multi-line notice, because such a notice stays on the screen until the user dismisses it.
         greeting: [...greeting, [...warned, ...(flags.join === undefined ? [] : [RECOVERY_HINT]), HELP].join('\n')],
         preferences,
         prefer: (now, key, text) => changePreference(file, now, key, text),
@@ -138,7 +138,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
     });
     return status;
   } finally {
-    // If the link was refused, go back to the previous key: it may be that of a first admin who has no account yet.
+    // If the invitation was refused, restore the device key that was replaced for it. That key may be configured as the first admin's.
     const wasRefused = status === EXIT.failure && keeping.length === 0;
     if (wasRefused) for (const identity of replaced) dropIdentityForLink(target, identity);
     await connection.transport.close(100);
@@ -146,7 +146,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
   }
 }
 
-/** Takes over the outbox and the drafts that an earlier window of this user left. */
+/** Loads the unsent messages, drafts and open rooms that this user's previous chat window saved. */
 function openSavedState(target: Target, flags: ChatFlags, nick: string) {
   const files = identityFilesOf(flags);
   // Name the files after the first endpoint and the default key, which stay the same when a balancer is added or a link
@@ -199,7 +199,7 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
   const file = joinedKeyFile();
   try {
     makeFolder(path.dirname(file));
-    // Keep a copy of the previous chat's key file, because anybody's link can replace it.
+    // Back up the saved key file first. A link from anybody can replace it, and the user would lose access to their previous chat.
     const previous = readJoinedKey() ?? key;
     const [before, now] = [previous, key].map((one) => chatIdOf(targetOfKey(file, one))) as [string, string];
     if (before !== now) await writeKeyFile(beside(file, before), previous);

@@ -19,18 +19,22 @@ import { identityFilesOf } from './identity';
 import { connectionTo, type Target, targetOf } from './target';
 import { type SessionFlags, withUserSession } from './user-session';
 
-/** How long a balancer may take to prove its key, or a gateway to claim one. */
+/** How long to wait for a balancer's handshake, which proves its key, or for a gateway to report its balancer's key. */
 const PROOF_MS = 3000;
 
-/** @returns the client key with which to use the link's code, and which to save afterwards @throws ConfigError, ExitError */
+/**
+ * Verifies the addresses in an invitation link (see the head of this file).
+ * @returns the connection details with which to redeem the invitation, and which to save afterwards
+ * @throws ConfigError, ExitError
+ */
 export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags): Promise<KeyFile | undefined> {
   if (!link?.balancer || flags.config !== undefined || flags.key !== undefined) return undefined;
   const joined = readJoinedKey();
   const saved = joined?.balancer?.publicKey === link.balancer.publicKey ? joined : undefined;
   const known = saved?.isUnconfirmed ? undefined : saved;
   const linked = { ...link, isUnconfirmed: true };
-  // If this URL was used as an unconfirmed chat before, keep it so. Its account must not depend on whether a balancer
-  // answers today.
+  // If this device has used the URL as an unconfirmed chat before, keep treating it as one. Confirming it now would switch to other
+  // keys, so the user's account would depend on whether a balancer happens to answer.
   if (!known && !targetOf(flags, linked).addresses.isNew) return saved?.url === link.url ? saved : linked;
 
   const withoutUrl = { ...link, url: known?.url };
@@ -41,7 +45,7 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const unconfirmed = { ...linked, url: await presentUrlOf(link) };
   const claimed = targetOf(flags, unconfirmed);
   const urls = claimed.addresses.all().filter(isGatewayUrl);
-  // This is true for a link without any gateway URL, which is safe: ZeroMQ's CURVE handshake proves the balancer's key.
+  // A link without any gateway URL passes this test. That is safe, because ZeroMQ's CURVE handshake verifies the balancer's key.
   const hasGivenUrl = (key: KeyFile) => urls.every((url) => targetOf(flags, key).addresses.all().includes(url));
   const isSavedCurrent = saved && (hasGivenUrl(saved) || (await answers(targetOf(flags, saved), flags)));
   if (isSavedCurrent && (known || saved.url === unconfirmed.url)) return saved;
@@ -59,8 +63,9 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
 }
 
 /**
- * Whether `url` leads to the saved chat: it is the saved URL, or its gateway claims the key of a confirmed chat. A false claim is
- * harmless, as it only opens that chat at its own addresses. If the saved URL's gateway has another key, the answer is no.
+ * Whether `url` belongs to the chat that this device has saved. The saved URL does, unless its gateway now reports another balancer key.
+ * Any other URL does if the saved chat is confirmed and the gateway reports its key. A gateway can lie about that, but gains nothing,
+ * because the client then connects to the saved addresses and not to `url`.
  */
 export async function leadsTo(url: string, saved: KeyFile): Promise<boolean> {
   const { chatUrl, hasOtherKey } = await claimAt(url, saved);
@@ -69,8 +74,8 @@ export async function leadsTo(url: string, saved: KeyFile): Promise<boolean> {
 }
 
 /**
- * The chat's current URL according to the link's gateway, if a gateway answers there too. Otherwise the link's own URL,
- * which may be a former one or a relay's.
+ * Asks the gateway in a link for the chat's current URL, and returns that URL if a gateway answers there too. Otherwise returns the link's
+ * own URL, which may be outdated or belong to a relay.
  */
 async function presentUrlOf(link: KeyFile): Promise<string | undefined> {
   const named = link.url && (await claimAt(link.url, link)).chatUrl;
@@ -78,7 +83,7 @@ async function presentUrlOf(link: KeyFile): Promise<string | undefined> {
   return isOther && (await claimAt(named, link)).chatUrl ? named : link.url;
 }
 
-/** What a gateway claims: the chat's URL if it has the expected balancer key. Both fields are missing if none answers. */
+/** A gateway's unverified answer. `chatUrl` is set if it reports the expected balancer key. Both fields are missing if it is down. */
 interface Claim {
   readonly chatUrl?: string;
   readonly hasOtherKey?: boolean;
@@ -103,9 +108,9 @@ async function claimAt(url: string, key: KeyFile): Promise<Claim> {
 }
 
 /**
- * Asks the balancers for the chat's addresses, and stores them. This device names files after a chat's endpoints, so it must not
- * accept endpoints that were copied from another chat, or that belong to an attacker who forwards the connection.
- * @returns the link's endpoints that the chat reports as its own, beginning with one that has proved its key; empty if none has
+ * Asks the balancers for the chat's addresses, and stores them. This device names its local files after a chat's endpoints, so a link must
+ * not be able to pass off another chat's endpoints, or those of an attacker who forwards the connection, as this chat's.
+ * @returns those endpoints of the link that the chat itself reports, starting with one whose handshake succeeded; empty if none did
  */
 async function confirmedEndpoints(target: Target): Promise<readonly string[]> {
   const { endpoints, addresses } = target;

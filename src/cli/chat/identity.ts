@@ -74,7 +74,7 @@ const DEFAULT_NICK = 'user';
 const SPARE_NICKS = 8;
 
 /**
- * The nick for a new person who did not choose one, and others to try if it belongs to somebody else.
+ * The default nick for a new user who did not choose one, and fallbacks to try if it is taken.
  * @param key the device's public key as text
  */
 export function defaultNicks(

@@ -23,7 +23,7 @@ export interface InviteFlags extends SessionFlags {
 }
 
 const POLL_MS = 250;
-/** How many times to poll for a mail's result. In total that is longer than a gateway waits for its mail server. */
+/** How many times to poll for the result of sending the invitation mail. Together the polls outlast the gateway's SMTP timeout. */
 const POLLS = 360;
 
 export async function invite(nick: string, flags: InviteFlags): Promise<void> {

@@ -116,7 +116,7 @@ class LockedRun {
     const child = spawn(program, args, { stdio: 'inherit', env });
     this.child = child;
     this.watch();
-    // If the watchdog process exits, kill the command from here: the watchdog may never have received the command's PID.
+    // If the watchdog process (lock-guard.ts) exits, kill the command here, because the watchdog may have died before it could do so.
     void guard.ended.then(() => child.kill('SIGKILL'));
     const end = await new Promise<number | NodeJS.Signals | NodeJS.ErrnoException>((resolve) => {
       child.once('exit', (status, signal) => resolve(signal ?? status ?? 0));

@@ -62,7 +62,7 @@ export async function post(args: readonly string[], flags: PostFlags): Promise<v
   else if (!file) commands.push({ type: 'say', room, text, kind: flags.urgent ? 'urgent' : 'message' });
   const work = async (user: UserSession) => {
     const outcomes = await user.inTime(Promise.all(user.outcomes));
-    // If the post has failed, report the first error, because a failed join explains it better.
+    // If the post has failed, report the first error of the session. If joining the room failed before, that error is the real cause.
     const last = outcomes.at(-1);
     const refusal = last?.type === 'error' && outcomes.find((outcome) => outcome.type === 'error');
     if (refusal) throw new ExitError(EXIT.failure, refusal.message);
@@ -123,8 +123,8 @@ export async function readInput(input: AsyncIterable<Buffer>): Promise<string> {
 }
 
 /**
- * Like `messageOf`, but keeps a first line with a mention unchanged. If it were cut off or shown as code, it would page
- * nobody.
+ * Like `messageOf`, for an urgent message. If the first line mentions somebody, it is neither truncated nor formatted as code, because
+ * the mention decides who is paged.
  */
 export function urgentMessageOf(printed: string, isCode: boolean, maxBytes: number): string {
   const [first = ''] = printed.split('\n', 1);

@@ -21,8 +21,8 @@ const POLL_MS = 1000;
 const ANSWER_MS = 30_000;
 const GIVE_UP_MINUTES = 10;
 /**
- * The sign-in counts as declined after this many polls in a row no longer find the code. One poll could reach a lagging
- * server.
+ * The sign-in counts as declined after this many consecutive polls find no pending request for its code. A single poll is not enough,
+ * because it could reach a server that lags behind.
  */
 const DECLINED_POLLS = 3;
 
@@ -57,8 +57,8 @@ function hasAccount(target: Target, flags: SessionFlags): Promise<boolean> {
 }
 
 /**
- * Call this before using a link's code. Each key without an account in this chat is replaced, for this chat only, because it may
- * have been revoked or copied. A key that has an account is kept, so that opening a wrong link signs nobody out.
+ * Call this before redeeming an invitation link. A device key that has no account in this chat may have been revoked or copied, so it is
+ * replaced with a new key, for this chat only. A key that has an account is kept, so that opening the wrong link signs nobody out.
  * @returns the key files that were replaced @throws ExitError
  */
 export async function prepareKeys(target: Target, flags: SessionFlags, code: string): Promise<readonly string[]> {

@@ -70,8 +70,8 @@ export function chatTargetOf(
   if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy the whole output of synod bot add');
-  // Never use a token with the chat saved from the last link. Anybody may have written that link, and its balancer
-  // could ask for the token's secret.
+  // Never fall back to the chat that was saved from an invitation link. An attacker may have written that link, and their
+  // balancer would then receive the token's secret.
   const { SYNOD_CONFIG, SYNOD_KEY } = process.env;
   if (!(token.clientKey || flags.config || flags.key || SYNOD_CONFIG || SYNOD_KEY) && joinedKey())
     throw new ExitError(EXIT.config, 'SYNOD_TOKEN: it lacks the address of its chat; copy all of it, or add --key');

@@ -15,8 +15,8 @@ import { tell } from '../common/context';
 import type { UserSession } from './user-session';
 
 /**
- * How often to fetch the message even without an event. No event arrives if the message expires, or the user has left
- * its room.
+ * How often to refetch the urgent message while waiting for an acknowledgement. Events alone are not enough, because none arrives if the
+ * message expires or the user has left its room.
  */
 const RECHECK_MS = 30_000;
 
@@ -37,7 +37,7 @@ export async function followUrgent(
   user.listen((event) => {
     if (event.type === 'ended' || (event.type === 'room-event' && /^(urgency|delete)$/.test(event.event)))
       changed.resolve();
-    // The session queries on its own for mentioned names that match nobody. Print those.
+    // After a post, the session automatically looks up mentioned names that match nobody. Print the names that it finds.
     if (event.type === 'answer' && event.what === 'absent')
       answerLines({ ...event, rows: event.rows.filter(({ typed }) => typed) }).forEach(tell);
   });
@@ -54,7 +54,7 @@ export async function followUrgent(
   const unreachable = await user.query('unreachable', { room, nicks, urgent: true });
   answerLines(unreachable).forEach(tell);
   let told = '';
-  // Do not wait if nobody was paged at first: the script should try another way now, and not in an hour.
+  // Do not wait if the message has paged nobody so far, so that the calling script can try another way at once.
   const hasPaged = Boolean(message?.urgency?.called?.length);
   while (waits && hasPaged && message?.urgency?.state === 'waiting') {
     const state = formatUrgency(message.urgency);

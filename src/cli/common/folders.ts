@@ -52,7 +52,7 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
 }
 
 /**
- * Rewrites owner.json if disk damage has changed a name or a number in it.
+ * Rewrites owner.json, which says to which cluster and server a data folder belongs, if disk damage has changed a value in it.
  * @returns the lines to report
  * @throws StorageError
  */

@@ -22,7 +22,7 @@ export class RescueRefused extends ExitError {
 
 /**
  * Sends the rescue request to all servers, because any one of them may be partitioned from the others.
- * @param wanted contains the plaintext code with which the admin will log in; only its hash is sent
+ * @param wanted the request. It contains the admin's new login code in plain text, but only the code's hash is sent
  * @throws ConfigError, RescueRefused, ExitError
  */
 export async function rescue(config: ClusterConfig, wanted: Rescue): Promise<void> {

@@ -19,7 +19,7 @@ import { type EndingSignal, isEnding, onForemanGone, onServiceSignal, signalStat
 const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
 /** The environment variable that tells a child that it is supervised. */
 const SUPERVISED = 'SYNOD_SUPERVISED';
-/** The message by which a child says that a restart would not help, although its exit status usually leads to one. */
+/** The IPC message with which a child asks its supervisor not to restart it, whatever its exit status is. */
 const NO_RESTART = 'no-restart';
 /**
  * Shutdown signals within this many milliseconds are forwarded only once. On Ctrl-C, both the terminal and node-foreman send one,
@@ -56,7 +56,7 @@ export type CommandLine = readonly [program: string, ...args: string[]];
  * Runs a synod command, and starts it again if it crashes. Ends when a signal arrives, or when starting again would not
  * help.
  * @param args the command and its options
- * @param commandLine the process to run for them
+ * @param commandLine the program and arguments that run that command
  * @returns the child's last exit status
  */
 export function supervise(args: readonly string[], commandLine: CommandLine = synod(args)): Promise<number> {
@@ -102,7 +102,7 @@ export class Supervised {
     private readonly part: string,
     private readonly name: string,
     private readonly commandLine: CommandLine,
-    /** Additional exit statuses that prevent a restart, but only on the child's first run. */
+    /** Additional exit statuses that prevent a restart if the child exits with them after its very first start. */
     private readonly finalAtFirst: readonly number[] = [],
     /** Called with the child process at each start and restart. */
     private readonly onStart?: (child: ChildProcess) => void,
@@ -232,7 +232,7 @@ const HEALTHY_AFTER_MS = 10_000;
 export class RestartPause {
   private nextMs = FIRST_PAUSE_MS;
 
-  /** @param ranMs how long the process ran @returns milliseconds */
+  /** Returns the milliseconds to wait before restarting a process that crashed after running for `ranMs`. */
   after(ranMs: number): number {
     const pauseMs = ranMs >= HEALTHY_AFTER_MS ? FIRST_PAUSE_MS : this.nextMs;
     this.nextMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);

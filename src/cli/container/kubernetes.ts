@@ -1,5 +1,5 @@
 /**
- * `synod kubernetes` creates the Secret for ops/kubernetes/synod.yaml, and is its init container. Pods never bootstrap
+ * `synod kubernetes` creates the Secret for ops/kubernetes/synod.yaml, and also runs as the pods' init container. Pods never bootstrap
  * a cluster on their own, because empty volumes may mean that the data were lost (ADR 75).
  */
 import { randomBytes } from 'node:crypto';
@@ -69,8 +69,8 @@ export async function preparePod(flags: ConfigFlags & { secret: string; host: st
   for (;;) {
     const obstacle = await obstacleOf(config, server);
     if (obstacle !== undefined && obstacle !== told) tell(obstacle);
-    // Sleep once more after the obstacle is gone. When this container exits, it kills the operator's command that
-    // removed it.
+    // If the pod was waiting, sleep once more before exiting. The operator's `kubectl exec` command that has just unblocked the pod
+    // may still be running, and would be killed with this container.
     if ((obstacle ?? told) !== undefined) await sleep(POLL_MS);
     if (obstacle === undefined) return;
     told = obstacle;

@@ -71,7 +71,7 @@ export async function refuseSecondChat({ backup, keys }: ClusterConfig): Promise
 }
 
 /**
- * Permits the server of this container or pod to bootstrap a cluster. In containers, only this function does.
+ * Permits the server of this container or pod to bootstrap a cluster. Nothing else grants that permit in a container.
  * @throws ExitError, StorageError
  */
 export async function grantPermit(config: ClusterConfig): Promise<void> {

@@ -58,7 +58,7 @@ export async function recordBackup(
   await requestHealth(config, [server], transport, { ...report, problem: '' });
   const request = { type: 'StatusRequest', backedUp: round } as const;
   const isRecorded = await isRecordedSoon(async (tries) => {
-    // The other servers are tried only later, because a dead one would delay every backup.
+    // Ask only the copied server at first. Asking all servers at once would delay every backup while one of them is down.
     const ids = tries < 2 ? [server] : config.servers.map(({ id }) => id);
     const replies = await requestFrom(config, transport, ids, request, 'StatusReply');
     return replies.some(({ status }) => (status.backup?.round ?? 0) >= round);

@@ -191,7 +191,7 @@ function lockAdvice(lastNumber: number): readonly string[] {
   ];
 }
 
-/** Finds this host's servers: the only one whose secret key is here, or else those whose data folder or address is local. */
+/** Finds this host's servers. If exactly one server has its secret key here, it is that one; else all with a local folder or address. */
 export function serversHere(config: ClusterConfig): readonly ServerConfig[] {
   const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   if (withKey.length === 1) return withKey;

@@ -50,7 +50,7 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
   });
 }
 
-/** @param logIds the log IDs of the running servers. If there are any, the backup must have one of them. */
+/** Restores a backup into a temporary folder. @param logIds the log IDs of the running servers, if any. The backup must match one */
 async function restoreAsTest(destination: Destination, logIds: readonly string[] = []): Promise<string> {
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);

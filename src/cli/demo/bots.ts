@@ -13,9 +13,9 @@ const ADA = 0;
 const LIN = 1;
 const CI = 2;
 const PAUSE_MS = 2500;
-/** The conversation ends after about two hours, which bounds the tally and the log. */
+/** How many made-up builds the bots report. They last about two hours; the limit bounds the demo's memory and disk use. */
 const BUILDS = 600;
-/** How often the bot ci looks for a server that is down. */
+/** How often the demo's bot named `ci` checks whether a server is down. */
 const WATCH_MS = 100;
 const CHANGES = ['the faster search', 'the new login page', 'the fix for time zones', 'the smaller images'];
 
@@ -63,8 +63,8 @@ export async function talk(bots: readonly Chat[], room: string, lines: Iterable<
 }
 
 /**
- * Lets the bot ci act as a monitor: when the first server goes down, it fires an alert that pages the user until that server is back.
- * Later faults fire no alert, because the pages would cover the hints.
+ * Makes the bot named `ci` act as a monitoring system. The first time that a server goes down, it fires an alert that pages the user until
+ * the server is back. Later faults fire no alert, because the paging banner would cover the demo's hints.
  * @param faults a live map of the processes that do not run
  */
 export async function monitor(bots: readonly Chat[], room: string, user: string, faults: ReadonlyMap<string, unknown>) {

@@ -1,4 +1,4 @@
-/** Connects the demo to its window: keys act on the processes, and the cluster pane shows the hints and the tally. */
+/** Connects the demo to its chat window: keys stop and start processes, and the cluster pane shows hints and counts of lost messages. */
 
 import type { OutageEvent } from '../../client/session/events';
 import { deferred } from '../../lib/deferred';
@@ -19,7 +19,8 @@ export class DemoControls implements Demo {
   /** The error that has stopped the bots; '' while they are running. */
   private problem = '';
   /**
-   * Key actions run one after another, so that no other server is killed between a wipe's safety check and the wipe.
+   * Runs the user's key actions one at a time, so that no server can be killed between the safety check for deleting a server's data and
+   * the deletion itself.
    */
   private actions: Promise<unknown>;
   private state: WindowState | undefined;
@@ -27,7 +28,7 @@ export class DemoControls implements Demo {
   private step = 0;
   private showsHints = true;
   private selected: string;
-  /** The process that a hint selected last. Until a hint names another one, the user's own selection stays. */
+  /** The process that the latest hint selected in the cluster pane. The selection is moved only when a hint names a different process. */
   private suggested = '';
   private readonly keys: Readonly<Record<string, () => unknown>> = {
     f5: () => this.processes.kill(this.selected),

@@ -17,7 +17,7 @@ export interface Situation {
   readonly summary: readonly string[];
 }
 
-/** `target` is the process to select for the key that the text names. */
+/** A hint's text, and the process to select so that the key mentioned in the text acts on it. */
 type Hint = readonly [text: string, target?: string | undefined];
 
 /**

@@ -12,8 +12,9 @@ import { requestFrom } from '../common/server-requests';
 import { spawnBound, synod } from '../common/supervise';
 
 /**
- * A shell script that reads lists of process groups until its input closes, then kills the last list and deletes the folder. It runs
- * separately, because the demo may be killed, and a frozen server would not notice. It retries, as a dying server may create a file.
+ * A shell script that cleans up after the demo. Each line of its input lists the demo's current process groups. When the input closes, it
+ * kills those and deletes the demo's folder, retrying because a dying server may still create files. It is a separate process so that it
+ * works even if the demo is killed while a server is frozen, and so cannot exit by itself.
  */
 const CLEANUP = `trap '' HUP INT TERM
 while read -r line; do groups=$line; done

@@ -7,8 +7,8 @@ const MAX_LISTED_PAUSES = 6;
 const seconds = (ms: number) => `${(ms / 1000).toFixed(2)} s`;
 
 /**
- * @param outages the reconnections of the user's window. Losing the majority causes none, and shows only in the bots'
- * waiting time.
+ * @param outages the failovers that the user's chat window went through. Losing the majority causes no failover, so it shows only in
+ * how long the bots had to wait.
  */
 export function summaryOf(actions: readonly string[], outages: readonly OutageEvent[], tally: Tally): string[] {
   const { counts, longestWaitMs } = tally;

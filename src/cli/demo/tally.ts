@@ -18,7 +18,7 @@ export class Tally {
   /** The position of the last message that each bot received. */
   private readonly latest = new Map<string, number>();
 
-  /** Counts a message, unless the chat refuses it. @returns its confirmation; undefined after a refusal */
+  /** Records a sent message for the count, unless the chat refuses it. @returns its confirmation; undefined if it was refused */
   async track<Posted extends { readonly position: number }>(text: string, posting: Promise<Posted>) {
     const sent: Sent = { position: undefined, receivers: [] };
     this.sent.set(text, sent);

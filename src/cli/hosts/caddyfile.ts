@@ -31,8 +31,8 @@ export function forwardsChallenges({ certificates = 'public', balancers }: Clust
 }
 
 /**
- * The sites that a host's Caddy serves: `shared` has the chat's URLs, and `all` adds the host's own. Undefined unless
- * the host has a gateway that expects a local proxy.
+ * The addresses that a host's Caddy serves. `shared` lists the chat's URLs, which all hosts serve, and `all` adds this host's own URL.
+ * Undefined unless the host has a gateway that expects a local proxy.
  */
 export function sitesOf(config: ClusterConfig, host: string) {
   const { url, formerHost, gateway, balancers } = config;

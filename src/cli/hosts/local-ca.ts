@@ -24,8 +24,8 @@ const [CERTIFICATE, KEY] = ROOT_FILES;
 const REQUEST = 'root.cnf';
 const VALID_DAYS = 3650;
 /**
- * A root without any DNS (or IP) constraint would permit all DNS names (or addresses), so each kind gets one unusable
- * entry.
+ * Dummy entries for the root's name constraints. A root with no DNS constraint would be valid for all DNS names, and likewise for IP
+ * addresses, so it always gets one entry of each kind that matches nothing real.
  */
 const UNUSABLE_NAMES = ['invalid', '0.0.0.0'];
 
@@ -42,9 +42,9 @@ export function rootKeyHashOf(config: ClusterConfig): string {
 }
 
 /**
- * Issues the root, unless it permits these names already. A new certificate keeps the key and the subject, so browsers that
- * trust the old one go on accepting the old names.
- * @param names DNS names, which also permit those below them, and IP addresses
+ * Issues the root certificate, unless the existing one already permits these names. A new certificate keeps the key and the subject, so
+ * browsers that trust only the old certificate go on accepting the old names.
+ * @param names IP addresses and DNS names. A DNS name also permits its subdomains
  * @throws ExitError if OpenSSL is missing or fails
  */
 export function issueLocalRoot(config: ClusterConfig, names: readonly string[]): void {

@@ -116,15 +116,15 @@ function deployRestored(config: ClusterConfig, hosts: readonly string[], source:
   refusePartialRestore(config, hosts);
   return withSource(source, readOptionsOf(flags), async (backup) => {
     await backup.load();
-    // A restore point of a continuous backup is already extracted into a temporary folder, so the hosts must not apply
-    // --at again.
+    // If the backup was already extracted into a temporary folder, --at has selected its restore point there, so do not pass --at on to
+    // the hosts.
     const at = backup.folder === source ? flags.at : undefined;
     await deployTo(await forgetMemberChanges(config), hosts, { ...flags, restore: backup.folder, at });
   });
 }
 
 /**
- * Hosts that a restore leaves out must be a stopped minority, or they could continue with the old log.
+ * Refuses to restore only some hosts, unless the others are a stopped minority. Otherwise they could continue with the old log.
  * @throws ExitError
  */
 function refusePartialRestore(config: ClusterConfig, hosts: readonly string[]): void {
@@ -141,7 +141,7 @@ function refusePartialRestore(config: ClusterConfig, hosts: readonly string[]): 
  */
 export async function checkHosts(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   refuseServiceFolder(config);
-  // Only the build is deployed. If this code runs from the source, src/bin.js has found the build out of date.
+  // Deploying copies the built files, so they must be current. If this code runs from the source, src/bin.js has found them outdated.
   if (__filename.endsWith('.ts')) throw new ExitError(EXIT.failure, `${ROOT}: the build is stale; run npm run build`);
   backupFolderOf(config);
   const files = releaseFiles(ROOT);
@@ -170,8 +170,8 @@ function servedNames(config: ClusterConfig, hosts: readonly string[]): readonly 
 }
 
 function refuseServiceFolder(config: ClusterConfig): void {
-  // Never deploy from the service's folder: a compromised service could plant a link or a unit there for root to follow
-  // or install.
+  // Never deploy from the folder that the service can write to. A compromised service could put a symbolic link or a systemd unit
+  // there, which root would then follow or install.
   if (`${realpathSync(config.file)}/`.startsWith(`${HOME}/`))
     throw usageError(
       `${HOME}: belongs to the service, so deploying from it is unsafe; use the folder that synod init made, or copy ${FILE} and ${KEYS} to a new one`,
@@ -307,8 +307,8 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
   for (const shell of [...running.filter((one) => !working.includes(one)), ...working]) {
     await install(config, shell);
     shell.run('systemctl restart synod');
-    // Wait until this server works again. systemd does not, and restarting the next host too early would lose the
-    // majority.
+    // Wait until this host's server works again, because `systemctl restart` returns earlier. Restarting the next host too soon would
+    // leave the cluster without a majority.
     if (working.includes(shell)) await untilSolved([shell], serverProblemOf, flags.timeout);
   }
 }
@@ -360,7 +360,7 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   try {
     shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);
   } catch (error) {
-    // The data may have been installed before a later step failed, such as the installation of Caddy.
+    // Mark the data as sent even after a failure, if they reached the host before a later step such as installing Caddy failed.
     if (shell.attempt(`[ -e ${HOME}/${FILE} ]`).status === 0) dataFolders.forEach(markAsSent);
     throw error;
   }

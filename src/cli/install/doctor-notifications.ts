@@ -42,6 +42,6 @@ async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]>
   const rows = await Promise.race([query, settledWithin(TIMEOUT_MS, query)]);
   session.close();
   await connection.transport.close();
-  // Report nothing if there is no answer, because the checks of the servers and their versions explain that.
+  // If the servers do not answer, report nothing here. The doctor's other checks already report servers that are down or outdated.
   return (rows || []).map(({ text, advice, isProblem }) => (isProblem ? problem : warning)(text, advice));
 }

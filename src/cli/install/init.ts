@@ -50,7 +50,7 @@ export interface InitFlags extends IdentityFlags {
   readonly servers?: number;
   /** One host for each server, comma-separated, by names that the other hosts can resolve. By default all run on this host. */
   readonly hosts?: string;
-  /** The number of balancers on this host, by default one. With `hosts`, each has one. */
+  /** The number of balancers on this host, by default one. With `hosts`, each host gets one balancer. */
   readonly balancers?: number;
   /** The start of the port range. Each process takes two ports: the first balancer, then the servers, then other balancers. */
   readonly basePort: number;

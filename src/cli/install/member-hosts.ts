@@ -1,4 +1,4 @@
-/** Translates whole hosts into servers and balancers for `synod members`. */
+/** Translates the host names given to `synod members` into the servers and balancers to add or remove. */
 import {
   type BalancerConfig,
   type ClusterConfig,
@@ -29,7 +29,7 @@ export function serverWordsOf(
       if (there.length === 0) throw usageError(`${word}: has no server; synod members lists the hosts`);
       return there.map(({ id }) => String(id));
     }
-    // A host that has a server already is part of an unfinished change, which is being resumed.
+    // If the configuration already lists a server on this host, an earlier attempt to add it was interrupted. Reuse that server.
     if (there[0]) return `${there[0].id}=${host}:${new URL(there[0].pub).port}`;
     lastId += 1;
     return `${lastId}=${host}:${firstPortOf(config) + 2}`;
@@ -38,7 +38,7 @@ export function serverWordsOf(
 
 /**
  * Returns the balancers after a change of servers. A new host gets one, and a host that loses its last server loses its balancer.
- * If some server's host has no balancer, the operator has chosen the placement, so none is added unless none would be left.
+ * If a host already runs a server without a balancer, the placement is the operator's own, so a balancer is added only if none remains.
  */
 export function balancersFor(config: ClusterConfig, servers: readonly ServerConfig[]): ClusterConfig['balancers'] {
   const hostsOf = (list: readonly ServerConfig[]) => [...new Set(list.map(({ pub }) => hostOf(pub)))];

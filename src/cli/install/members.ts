@@ -89,7 +89,7 @@ export async function members(
   const all = [...before.servers, ...newcomers.map(({ server }) => server)];
   const withoutLeavers: Edit = (servers) => servers.filter(({ id }) => !leavers.includes(id));
   const future = { ...before, servers: withoutLeavers(all), balancers: balancersFor(before, withoutLeavers(all)) };
-  // A server that leaves but still runs may be the leader, so it must learn of the new ones too.
+  // Update the running servers that are being removed too: one of them may be the leader, which must know the new servers.
   const running = before.servers.filter(({ id }) => newcomers.length > 0 && reports.some((one) => one.id === id));
   const involved = hostsIn({ ...future, servers: [...future.servers, ...running] });
   await requireKnownNames(newcomers.map(({ host }) => host));
@@ -327,7 +327,10 @@ function readRawConfig({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> 
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-/** Returns the configuration with `edit` applied to its servers, and their balancers. Records the `agreed` membership unless the file's is newer. */
+/**
+ * Returns the configuration with `edit` applied to its list of servers, and with the balancers adjusted to match.
+ * @param agreed the membership that the servers have committed. It is recorded too, unless the file already has a newer one
+ */
 function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
   const { founders } = config;
   const now = readRawConfig(config);

@@ -74,7 +74,7 @@ function startProbe(shell: Shell, task: object) {
   return { input, targets, end: () => input.end() && ended };
 }
 
-/** The script is passed as an argument, because a host may have another version of the package, or none. */
+/** The shell command that runs ops/probe.js. It includes the script's text, because the host may have another version of Synod, or none. */
 function probeCommand(task: object): string {
   const script = readFileSync(path.join(ROOT, 'ops/probe.js'), 'utf8');
   return `${NODE} -e ${shellWord(script)} ${shellWord(JSON.stringify(task))}`;

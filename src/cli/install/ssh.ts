@@ -20,7 +20,7 @@ export function withoutUser(word: string): string {
   return word.replace(USER, '');
 }
 
-/** Saves the user of each word of the form `USER@HOST`, for all later commands. */
+/** For each argument of the form `USER@HOST`, saves the ssh user, so that later commands log in to that host as the same user. */
 export function rememberUsers(configFile: string, words: readonly string[]): void {
   const given = words.filter((word) => USER.test(word));
   if (given.length === 0) return;

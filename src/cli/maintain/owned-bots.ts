@@ -29,8 +29,9 @@ export interface HandledBot {
 }
 
 /**
- * Takes over, re-keys or removes each active bot and webhook of `owner`. Changes nothing until the admin has decided on all.
- * @param chosen the choice for all of them; undefined prompts for each at the terminal
+ * Takes over, renews the secret of, or removes each active bot and webhook of `owner`. Nothing changes until the admin has chosen an
+ * action for every one of them.
+ * @param chosen the action to apply to all of them; undefined to ask about each at the terminal
  * @throws ExitError if a prompt is needed and standard input is not a terminal
  */
 export async function handleBotsOf(

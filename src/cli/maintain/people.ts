@@ -232,7 +232,7 @@ export function recover(nick: string, flags: RemovalFlags & { since?: string; dr
   });
 }
 
-/** Prints what a recovery did to the other accounts that a thief of this account may control, and how to undo that. */
+/** Prints what recovering a stolen account did to other accounts that the thief may have gained control of, and how to undo that. */
 async function reportSuspects(user: UserSession, nick: string, since?: number) {
   const answer = await user.inTime(user.session.sendQuery(queryOf('recovery-effect', { nick, since })));
   if (answer.type === 'error') {

@@ -94,8 +94,8 @@ export async function mendFromBackup(
     if (!snapshot) return [];
     return await withSource(from, readOptionsOf(flags), async (backup) => {
       const mended = await mendSegments(storage, snapshot, backup.files);
-      // A backup may hold the damaged messages in differently divided segments. Those are only counted: all servers
-      // must have identical files, so one server cannot write a new segment on its own.
+      // The backup may hold the damaged messages in segment files with other boundaries. Count those messages, but do not restore them:
+      // all servers must have identical segment files, so one server cannot write a new one on its own.
       const left = await countInBackup(storage, snapshot, await sourceOf(backup));
       const what = `cannot restore ${counted(left, 'damaged message')} that the backup has in differently divided files`;
       return [
@@ -118,7 +118,7 @@ function bootstrapEntry({ access }: ClusterConfig): Entry {
   return { type: 'log-id', id: hexOf(thisMachine.randomBytes(8)), version: PROTOCOL_VERSION, access };
 }
 
-/** @throws ExitError if the repair would discard data that a backup, or a newer one than was given, may still have */
+/** Refuses to discard data that may still exist in a backup, or in a newer backup than the one given with --from. @throws ExitError */
 function refuseNeedlessLoss(dataDir: string, plan: Repair, hasBackup: boolean): void {
   const { lost, replayed, dropsHistory, lastBackupMs } = plan;
   if (dropsHistory) {
@@ -167,8 +167,8 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
 }
 
 /**
- * Warns that lost rounds may have undone the removal of people, devices or tokens. Even a later removal may be undone,
- * if the session that sent it, or the thing that it removed, was created in the lost rounds.
+ * Warns that the removal of a person, device or token may have been in the lost log entries, and so be undone. A removal after the gap
+ * may be undone too, if the session that sent it, or the device or token that it removed, was created in the lost entries.
  */
 function accessWarnings({ replayed, keptUntilMs }: Repair): readonly string[] {
   const sinceMs = replayed?.sinceMs ?? keptUntilMs;
@@ -202,8 +202,8 @@ function formatReplayed(replayed: Replayed): string {
 }
 
 /**
- * Names the file that holds the messages that could not be applied, and the room in which the private ones are posted
- * again.
+ * The name for messages that survived but could not be applied after a gap in the log. It is used for the file in which they are saved,
+ * and for the room in which the private ones can be posted again.
  */
 function recoveredName({ untilMs }: Replayed): string {
   return `recovered-${Math.floor(untilMs / 1000)}`;

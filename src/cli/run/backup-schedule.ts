@@ -11,8 +11,8 @@ import { type CommandLine, spawnBound } from '../common/supervise';
 /** How often to check whether a backup is due. Polling picks up an interval that a reload has changed. */
 const POLL_MS = 500;
 /**
- * A backup is killed after this time, as it may hang on a network share. The next run reuses the objects already
- * written.
+ * A backup process is killed after this time, because it may hang on a network share. The next backup reuses the objects that it has
+ * already written.
  */
 const DEADLINE_MS = 3_600_000;
 

@@ -13,7 +13,8 @@ const CHECK_MS = 1000;
 
 /**
  * Applies changes to the list of servers; any other change needs a restart. An invalid file is logged and ignored.
- * @param onChange called once the new servers' keys are loaded. `config`: what is in effect. `loaded`: what the file now says
+ * @param onChange called once the new servers' keys are loaded, with the configuration now in effect (`config`) and the file's content
+ * (`loaded`), which may also have changes that need a restart
  */
 export function followServers(
   first: ClusterConfig,

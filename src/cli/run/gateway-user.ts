@@ -20,7 +20,7 @@ export class GatewayUser {
   private readonly folder = process.env.RUNTIME_DIRECTORY ?? '';
   private readonly uid: number;
   private readonly gid: number;
-  /** The path of each original, by the name of its copy. */
+  /** Maps the name of each file that is copied for the gateway to the path of its original. */
   private readonly originals = new Map<string, string>();
   private readonly copied = new Map<string, string>();
 

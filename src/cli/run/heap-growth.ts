@@ -7,7 +7,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 /** Must equal the value in `NODE_FLAGS` (supervise.ts), or the growth is never limited. */
 const MAX_PERCENT = 300;
 const MIN_PERCENT = 40;
-/** The growth to aim for between two full collections. The resulting percentage is clamped to the bounds above. */
+/** How much the heap should grow between two full garbage collections. V8's growth percentage is derived from this. */
 const GROWTH_BYTES = 96 * 2 ** 20;
 const CHECK_MS = 1000;
 

@@ -105,8 +105,8 @@ class Host {
       for (const part of this.parts.values()) part.checkForHang();
       this.gatewayUser?.refresh();
     });
-    // Report readiness only after `welcome` has finished. `synod deploy` then creates its own invitation for the first
-    // admin, and a later one from this host would invalidate it.
+    // Tell systemd that the service is ready only after the first admin's invitation link has been created here. `synod deploy` creates
+    // its own link once the service is ready, and a link created after that would invalidate it.
     let isWelcomed = false;
     const health = () => (isWelcomed || !this.health().isReady ? this.health() : { isReady: false, state: 'starting' });
     const welcomed = this.welcome().then(() => {
@@ -181,8 +181,8 @@ class Host {
   }
 
   /**
-   * The command line of each part, by its name. If the gateway runs as a separate user, this also copies its files for
-   * it.
+   * The command line of each of this host's servers, balancers and gateway, by name. If the gateway runs as a separate user, this also
+   * copies the files that it needs to where that user can read them.
    */
   private commandsOf(config: ClusterConfig, wanted: readonly HostPart[]): ReadonlyMap<string, readonly string[]> {
     const flagsOf = ({ kind, flags }: HostPart) =>
@@ -243,7 +243,7 @@ class Host {
     await this.until(() => !this.isEnding && this.health().isReady);
     const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
     log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config)}`);
-    // Each new link invalidates the previous one, so in a cluster of several hosts no host prints one.
+    // With several hosts, print no invitation link for the first admin, because each host's link would invalidate the others'.
     if (!hasGateway || config.firstNick === undefined || hostsIn(config).length > 1) return;
     const { inviteFirstAdmin } = await import('./first-admin');
     await inviteFirstAdmin(config, config.firstNick, this.flags.log === 'json', log);

@@ -229,8 +229,8 @@ async function repair(
   }
   const code = damage instanceof StorageError && damage.code;
   const moveData = async () => {
-    // Record the disk event before moving the data. It keeps the next erasure from deleting them, even after a crash in
-    // between.
+    // Record the disk event before moving the data aside. The record protects those data from being deleted the next time that messages
+    // are erased, so it must exist even if this process crashes right after the move.
     if (code === 'differs') await noteFork(disk, id, path.join(dataDir, await nextAside(disk, dataDir)));
     return setAside(disk, dataDir, code !== 'corrupt');
   };

@@ -18,7 +18,7 @@ import { fetchReport, votersOf } from '../maintain/status';
 const SETUP_MS = 3_600_000;
 
 export class ClusterWatch {
-  /** The results of the latest run. */
+  /** The latest results of the health checks. */
   checks: readonly Check[] = [];
   readonly probes = new GatewayProbes();
   private readonly announcer = new Announcer();
@@ -52,7 +52,7 @@ export class ClusterWatch {
     if (report.leader === 0) return;
     const health = healthFacts(votersOf(report).length, report.members.length, report.leader).join('; ');
     const isNew = !status.backup?.round && (status.backup?.ageMs ?? 0) < SETUP_MS;
-    // Leave out disk events, which are announced when the log records them, and the missing backup of a new cluster.
+    // Do not announce disk events here, because recording them in the log already does. Give a new cluster time to set up its backup.
     const announced = this.checks.filter(({ subject, name }) => subject !== 'data' && !(isNew && name === 'backup'));
     const due = this.announcer.onChecks(announced, healthNotices, health);
     if (report.leader !== this.id) return;

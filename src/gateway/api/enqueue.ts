@@ -17,7 +17,7 @@ const MAX_EVENT_BYTES = 512 * 1024;
 const ROUTING_KEY = /^"routing_key"\s*:\s*"([^"]*)"/;
 const NO_KEY = "send a JSON object with a webhook's secret as 'routing_key'";
 
-/** @throws HttpError, SchemaError */
+/** Handles one PagerDuty event by posting it as an alert. @throws HttpError, SchemaError */
 export async function enqueue(request: PendingRequest, callers: Callers): Promise<Response> {
   const { headers } = request.http.incoming;
   const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details');
@@ -38,7 +38,7 @@ export async function enqueue(request: PendingRequest, callers: Callers): Promis
   });
 }
 
-/** Finds `routing_key` without the cost of parsing the JSON. Only a top-level field counts, because a label may have the same name. */
+/** Finds `routing_key` without the cost of parsing the JSON. Only a top-level field counts: a nested alert label may have that name. */
 function routingKeyIn(json: string): string | undefined {
   let depth = 0;
   let isInString = false;

@@ -117,7 +117,7 @@ async function stream(request: PendingRequest, caller: Caller, after: number | u
   }
 }
 
-/** The position after which a stream starts: `Last-Event-ID`, or else the saved position of the consumer named in the query. */
+/** The log position after which a stream starts: `Last-Event-ID`, or else that of the query's `consumer` (a saved cursor in the log). */
 async function startOf(request: PendingRequest, { session }: Caller): Promise<number | undefined> {
   const { consumer } = fromQuery(EVENTS_FIELDS, queryOf(request));
   const lastId = request.http.incoming.headers['last-event-id']?.toString() ?? '';

@@ -1,6 +1,6 @@
 /**
- * The table of API operations, from which the OpenAPI document is also generated. The commands and queries of chat features
- * become operations without any code here, and so do the queries of the `--json` client.
+ * The table of API operations, from which the OpenAPI document is also generated. Each command and query that a chat feature declares
+ * becomes an operation automatically, as does each query of `synod chat --json`.
  */
 
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../chat/api/commands';
@@ -47,7 +47,7 @@ export interface Operation {
   readonly fields: Fields;
   /** Request fields that `fields` cannot describe, as JSON Schema. They are accepted unchecked, so `run` must validate them. */
   readonly more?: Readonly<Record<string, JsonSchema>>;
-  /** The query parameter for which a GET also accepts the alias `name`. */
+  /** The name of the query parameter that says what a GET is about. A request may also pass that parameter as `name`. */
   readonly subject?: string | undefined;
   readonly takesKey?: true;
   readonly result: JsonSchema;
@@ -81,7 +81,7 @@ function commandOf(action: Action): PlainCommand {
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-/** The room must not be empty. In `--json`, '' means the client's current room, but an HTTP request has no current room. */
+/** The API rejects an empty room name. For `synod chat --json` it means the current room, but an HTTP request has no current room. */
 const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
 const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
 

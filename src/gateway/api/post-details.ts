@@ -1,6 +1,6 @@
 /**
- * The extra fields in the responses to `post` and `acknowledge`, such as who cannot be reached. They are queried after the command is
- * committed, so a failure here must not fail the request.
+ * Computes the extra fields in the responses to `post` and `acknowledge`, such as the list of recipients who cannot be reached. The fields
+ * are queried after the command is committed, so a failed query must not fail the request.
  */
 
 import { type Card, textOfCards } from '../../chat/values/cards';
@@ -10,7 +10,7 @@ import { phrasesIn, sendableNames } from '../../client/session/mention-queries';
 import { settledWithin } from '../../lib/machine';
 import type { Caller } from '../http/callers';
 
-/** How long a response waits for these fields. A server that fails after the commit must not make the request time out. */
+/** How long a response waits for its extra fields. If a server fails after the commit, the response is sent without them. */
 export const DETAILS_MS = 2000;
 
 type Values = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 /**
- * The JSON that the API returns, for the OpenAPI document. The details of events come from the features. The other fields are those
- * of client/session/events.ts, and the compiler fails if one is missing here.
+ * The JSON Schemas of the API's responses, for the OpenAPI document. Each chat feature declares the fields of its own events. The other
+ * fields mirror the types in client/session/events.ts, and the compiler reports any that is missing here.
  */
 
 import { KINDS } from '../../chat/api/event-kinds';

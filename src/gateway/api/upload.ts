@@ -39,7 +39,7 @@ export async function upload(request: PendingRequest, caller: Caller, url: strin
     const posted = key ? await fileAt(position, room, caller) : { id, name };
     return json({ position, url: posted && urlOfFile(url, posted) });
   } finally {
-    // Release the file's storage quota in case no message was posted for it. The servers ignore this for a posted file.
+    // Cancel the upload, so that the file stops counting against the quota if posting failed. The servers ignore this for a posted file.
     if (!isRetry) void session.post({ type: 'cancel-upload', file: id });
   }
 }
@@ -71,8 +71,8 @@ async function sourceOf(
 }
 
 /**
- * Whether the idempotency key was used before. Tests it by sharing a nonexistent file: that fails with `key-reused` if the key
- * was used, and otherwise fails without consuming the key. @throws HttpError
+ * Whether the idempotency key was used before. To find out, this posts a message with a nonexistent file under that key. The servers
+ * answer `key-reused` if the key was used, and otherwise refuse the message without recording the key. @throws HttpError
  */
 async function isUsed(key: string, request: PendingRequest, caller: Caller) {
   const command = { type: 'share', room: '', file: NONE, name: '', text: '' } as const;
@@ -82,7 +82,7 @@ async function isUsed(key: string, request: PendingRequest, caller: Caller) {
   throw new HttpError(outcome);
 }
 
-/** Reads and discards the body of a retried upload. Reading feeds the hash that checks that the retry has the same file. */
+/** Reads a retried upload without storing it. The bytes must still be hashed, to check that the retry has the same file. */
 async function discard({ bytes, read }: FileContent, request: PendingRequest): Promise<string> {
   for (let offset = 0; offset < bytes; offset += READ_BYTES) {
     request.setTimeout(STALL_MS, STALLED);

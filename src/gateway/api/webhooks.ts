@@ -47,7 +47,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const message = await caller.parseInSteps(request, converted(read));
   if (!message) return new Response(null, { status: 204 });
   const { text } = message;
-  // GitHub's delivery ID serves as an idempotency key, because a redelivery keeps it. Gitea's changes, and GitLab sends a real key.
+  // GitHub's delivery ID stays the same on redelivery, so it serves as an idempotency key. Gitea's does not; GitLab sends its own key.
   const delivery = sender.event?.host === 'github' && headers['x-github-delivery'];
   const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
@@ -74,8 +74,8 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
 }
 
 /**
- * Parses a webhook request, and builds the commands that post it without its files; none if the message is empty. Both happen in one
- * queued job, because parsed requests that waited for a second job would fill the memory.
+ * Parses a webhook request, and builds the commands that post its content other than files (no commands if it is empty). Parsing and
+ * building are one job in the CPU queue. As two jobs, many parsed requests could wait between them and fill the memory.
  */
 function* converted(
   read: () => WebhookMessage | undefined,
@@ -100,10 +100,11 @@ async function postHeartbeat(request: PendingRequest, { session }: Caller): Prom
 }
 
 /**
- * Posts the commands of one request. A request with files becomes one command per file, or a single text-only command (`isVariant`) if
- * storing the files failed. The two forms have different request hashes, so that a retry in one form adds nothing to an earlier
- * attempt in the other.
- * @returns the outcome of the first command @throws HttpError if a later one fails
+ * Posts the commands of one webhook request. A request with files is normally posted as one message per file. If storing the files
+ * failed, it is posted as a single text-only message instead (`isVariant`). A retry may take the other path than the first attempt, so
+ * the two paths use different request hashes: the servers then refuse the retry's first command, and nothing is posted twice.
+ * @returns the outcome of the first command
+ * @throws HttpError if a later command fails
  */
 async function postAll(
   request: PendingRequest,
@@ -121,7 +122,7 @@ async function postAll(
   // The session keeps commands in order, so the next request may proceed as soon as this request's last command is submitted.
   if (commands.length === 1) caller.leaveLine(request);
   const first = await posted;
-  // `key-reused` may mean that an earlier attempt posted the other form. Retry with that form's hash to get its acknowledgement.
+  // `key-reused` may mean that an earlier attempt took the other path (with or without files). Use its hash to get its acknowledgement.
   if (first.type === 'error') return first.code === 'key-reused' ? postFirst(!isVariant) : first;
   const outcomes = commands
     .slice(1)
@@ -137,8 +138,10 @@ function say(text: string, kind: WebhookMessage['kind'] = 'message'): PlainComma
 }
 
 /**
+ * Stores the files of a webhook request.
  * @param stored receives a `share` command for each file that was stored
- * @returns one message per file, the first with the text. If an upload fails or times out, only the text with a note about it
+ * @returns the commands to post: one per file, of which the first carries the text. If an upload fails or times out, a single command
+ * with the text and a note that the files were left out
  */
 async function storeFiles(
   request: PendingRequest,
@@ -149,7 +152,7 @@ async function storeFiles(
 ): Promise<readonly PlainCommand[]> {
   const { limits, machine } = caller.connection;
   const timeout = new AbortController();
-  // If storing the files is slow, give up and post only the text. If there is no text, keep storing, but let later requests overtake.
+  // On a timeout, post only the text. A request without text keeps storing its files, but no longer holds up the webhook's later requests.
   const cancelTimeout = machine.timers.after(FILES_MS, () => (text ? timeout.abort() : caller.leaveLine(request)));
   try {
     for (const { name: wanted, content } of files) {

@@ -31,9 +31,9 @@ import { tooMany } from './responses';
 export const REQUEST_BYTES = 16 * 1024;
 /** The memory limit for all authenticated requests together. `Caller.mayHold` decides how much of it one token may use. */
 const TOTAL_BYTES = 80 * 1024 * 1024;
-/** A budget owner's requests must leave this many times their own size free, so one owner gets at most a quarter of the memory. */
+/** A request is accepted only if this many times its budget owner's memory use stays free. So one owner gets at most a quarter. */
 const RESERVE_FACTOR = 3;
-/** The most memory that the limits above allow one token: about 1,000 small requests. Also the limit for all unauthenticated ones. */
+/** The most memory that one token's requests can get (about 1,000 small ones). All unauthenticated requests share a limit of this size. */
 const TOKEN_BYTES = 16 * 1024 * 1024;
 /** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;
@@ -41,7 +41,7 @@ const MAX_CALLERS = 5000;
 const IDLE_MS = 600_000;
 /** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
-/** How long a refusal is cached if the account is suspended or unconfirmed. It is short, because that can be lifted at any time. */
+/** How long the refusal of a suspended or unconfirmed account's token is cached. It is short, as the account may be enabled any time. */
 const SUSPENDED_MS = 5000;
 const SUSPENDED_CODES = ['suspended', 'account-unconfirmed'];
 /** The error codes that mean the token itself is invalid. */
@@ -100,7 +100,7 @@ export class Callers {
     }
   }
 
-  /** Sets the bytes charged to a request whose token is not known yet; 0 releases it. It may be evicted, now or later. */
+  /** Sets the bytes charged to a request whose token is not known yet; 0 releases them. If memory runs short, the request is aborted. */
   holdWithoutToken(request: PendingRequest, bytes: number): void {
     this.budgets.unauthenticated.set(request.http.address, request, bytes);
   }
@@ -161,7 +161,10 @@ export class Caller {
   private readonly idle: Timer;
   private usedMs = 0;
 
-  /** @param isValid whether the servers have accepted the token before @param onEnd called when the caller stops taking requests */
+  /**
+   * @param isValid whether the servers have accepted the token before
+   * @param onEnd called when the caller stops taking requests
+   */
   constructor(
     private readonly secret: string,
     readonly connection: ClusterConnection,
@@ -197,7 +200,7 @@ export class Caller {
     return ticketForAllFiles(signer.key, signer.sign(ticketBytes()));
   }
 
-  /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */
+  /** Sets the bytes charged to a request. If memory runs short later, an unauthenticated request may be aborted. @throws HttpError 429 */
   hold(request: PendingRequest, bytes: number): void {
     const { budgets } = this;
     const more = bytes - (this.requests.get(request) ?? 0);
@@ -288,8 +291,8 @@ export class Caller {
   }
 
   /**
-   * Starts the request's timeout, and waits until the token is known to be `valid`, until the session is `open`, which is enough for
-   * reading, or until it is `writable` at a server with a majority.
+   * Starts the request's timeout, and waits until the session has reached `state`. `valid`: the servers have accepted the token. `open`: the
+   * session can run queries. `writable`: it can also post commands, because its server is in contact with a majority.
    * @throws HttpError if the request times out, or the session ends
    */
   async until(state: 'valid' | 'open' | 'writable', request: PendingRequest): Promise<void> {

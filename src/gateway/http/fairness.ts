@@ -14,7 +14,7 @@ export class FairBudget<Holder> {
     private readonly evict: (holder: Holder) => void,
   ) {}
 
-  /** Sets the bytes used by a request or response (`holder`); 0 removes it. Over the limit, even this one may be evicted. */
+  /** Sets the bytes used by a request or response (`holder`); 0 removes it. If the total exceeds the limit, `holder` itself may be evicted. */
   set(owner: string, holder: Holder, bytes: number): void {
     const share = this.owners.get(owner) ?? { bytes: 0, holders: new Map<Holder, number>() };
     const change = bytes - (share.holders.get(holder) ?? 0);
@@ -44,7 +44,7 @@ export class FairQueue {
     return this.freeSlots > 1;
   }
 
-  /** @returns the result of the task, and a function that withdraws it unless it has started */
+  /** Queues a task. @returns the task's result, and a function that removes the task from the queue if it has not started yet */
   add<Result>(group: string, owner: string, task: () => Promise<Result>): [Promise<Result>, () => void] {
     const owners = this.groups.get(group) ?? new Map<string, Set<() => void>>();
     const { promise: turn, resolve: start } = deferred();
@@ -77,7 +77,7 @@ export class FairQueue {
   }
 }
 
-/** Lets `take` remove an item from the first queue, and moves that queue to the end unless it is empty. */
+/** One step of a round-robin: `take` removes an item from the first queue, which then moves to the end, or is deleted if it is empty. */
 function rotate<Queue extends { readonly size: number }>(queues: Map<string, Queue>, take: (from: Queue) => void) {
   const [key, queue] = queues.entries().next().value as [string, Queue];
   take(queue);

@@ -41,7 +41,7 @@ export const ANY_ORIGIN = {
 };
 const HEADERS = {
   ...ANY_ORIGIN,
-  // Without `allow-same-origin`, Chromium plays no sound or video in a tab of its own. No script runs either way.
+  // Without `allow-same-origin`, Chromium does not play an audio or video file that is opened in its own tab. Scripts stay blocked.
   'content-security-policy':
     "sandbox allow-same-origin; default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'",
   // A deleted file must not remain in a browser's cache.
@@ -94,7 +94,7 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
       const token = bearerOf(headers);
       if (token === undefined) throw new HttpError(NO_LOGIN);
       return callers.serve(token, request, async (caller) => {
-        // Wait for the token's first session, which registers the token's key as a device. The servers refuse its ticket before that.
+        // Wait until the token has opened a session. Its first login registers its key, and until then the servers refuse its download ticket.
         await caller.until('valid', request);
         return downloads.send(request, { ...file, ticket: caller.ticket() });
       });
@@ -113,7 +113,7 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
     );
 }
 
-/** Reads the download ticket from the cookie for the request's port, or else for any port, because a proxy may hide the port. */
+/** Reads the download ticket from the cookie named after the request's port. A proxy may hide that port, so any port's cookie will do. */
 function ticketInCookies({ cookie = '', host = '' }: IncomingHttpHeaders): string {
   const ofPort = (port: string) => new RegExp(`(?:^|; )${TICKET_COOKIE}${port}=([^;]*)`).exec(cookie)?.[1];
   return ofPort(/:(\d{1,5})$/.exec(host)?.[1] ?? '') ?? ofPort('\\d*') ?? '';
@@ -121,7 +121,7 @@ function ticketInCookies({ cookie = '', host = '' }: IncomingHttpHeaders): strin
 
 interface RequestedFile {
   readonly id: string;
-  /** Undefined for a person's photo. */
+  /** The file's name; undefined for a person's photo. */
   readonly name: string | undefined;
   readonly ticket: string;
   readonly isPreview: boolean;
@@ -130,8 +130,9 @@ interface RequestedFile {
 }
 
 /**
- * Serves all downloads through one cluster client; the servers check the ticket of each read. Reads are scheduled round-robin by
- * file, then by client address. Metadata lookups together count as one file, so that made-up links cannot starve real downloads.
+ * Serves all downloads through one cluster client; the servers check the download ticket of each read. Reads are scheduled round-robin by
+ * file, then by client address. All lookups of a file's size and type share a single turn in that rotation, so that requests for
+ * made-up links cannot starve real downloads.
  */
 export class Downloads {
   private readonly queue: FairQueue;
@@ -256,7 +257,7 @@ async function receive(request: PendingRequest, token: string, { sessionOf }: Fi
 
 /**
  * Uploads a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
- * The caller must start the request's timeout. Progress on any of the session's uploads restarts it, since they run in turn.
+ * The caller must start the request's timeout. A session uploads one file at a time, so progress on any of its files restarts the timeout.
  * @param cancel cancels only the upload; the request continues
  * @returns the file's ID, for the command `share` or `cancel-upload` @throws HttpError
  */

@@ -45,7 +45,11 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
   return /\?(.*)/.exec(incoming.url ?? '')?.[1] ?? '';
 }
 
-/** Parses and validates a query string. A list repeats its parameter. @param subject the field with the alias `name` @throws SchemaError */
+/**
+ * Parses and validates a query string. A list is given by repeating its parameter.
+ * @param subject the field that a parameter called `name` sets
+ * @throws SchemaError
+ */
 export function fromQuery<Given extends Fields>(
   fields: Given,
   query: string | URLSearchParams,
@@ -109,8 +113,8 @@ export async function readBody(
 }
 
 /**
- * Reads a small body that contains the API token. Its memory is charged to the budget of unauthenticated requests. No budget owner
- * can be charged for CPU time yet, so the caller should only scan the body for the token, and not parse it.
+ * Reads a small body that contains the API token. Its memory is charged to the budget of unauthenticated requests. Until the token is
+ * known, nobody can be charged for CPU time, so only scan the result for the token, and parse it later.
  * @param advice added to the error for a body that is too large @throws HttpError 408, 413, 429
  */
 export async function readBodyWithToken(
@@ -132,7 +136,7 @@ export async function readBodyWithToken(
   }
 }
 
-/** @param hold called with the size whenever the body grows beyond `declared`; it throws to reject the body */
+/** Buffers the request body. @param hold called with the new size whenever the body grows beyond `declared`; throws to reject it */
 function receive({ http: { incoming, outgoing } }: PendingRequest, declared: number, hold: (bytes: number) => void) {
   return new Promise<Buffer>((resolve, reject) => {
     let body: Buffer = Buffer.alloc(0);
@@ -158,7 +162,7 @@ function receive({ http: { incoming, outgoing } }: PendingRequest, declared: num
   });
 }
 
-/** @returns undefined: the result has more than `maxOutputLength` bytes @throws HttpError 415, SchemaError */
+/** Decompresses a body. @returns undefined if the result would exceed `maxOutputLength` bytes @throws HttpError 415, SchemaError */
 function decompress(body: Buffer, encoding: string, maxOutputLength: number): Buffer | undefined {
   // Some clients send `deflate` without the zlib header.
   const deflate = (body[0] ?? 0) % 16 === 8 ? inflateSync : inflateRawSync;

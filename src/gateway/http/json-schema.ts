@@ -73,7 +73,7 @@ export function ref(name: string): { readonly $ref: string } {
   return { $ref: `#/components/schemas/${name}` };
 }
 
-/** The fields of a record; none for any other schema. */
+/** The fields of a `record` schema. Any other kind of schema has no fields. */
 export function fieldsOf({ holds }: Schema<unknown>): Fields {
   return holds.kind === 'record' ? holds.fields : {};
 }

@@ -1,7 +1,7 @@
 /**
  * Shares the CPU time for parsing and converting requests fairly among budget owners (ADR 94). The cost of a byte varies a hundredfold
- * with its content, so the work is timed instead of estimated. Each job reserves ("books") a multiple of the time that it took, and the
- * owner's next job waits while the reservation reaches too far into the future. Work is delayed, and never refused.
+ * with its content, so the work is timed instead of estimated. Each owner has a "booked until" time, which each job moves forward by a
+ * multiple of its own duration. The owner's next job waits while that time is too far in the future. Work is delayed, never refused.
  */
 import { setBounded } from '../../lib/bounded-map';
 import { type Clock, type Machine, pause } from '../../lib/machine';

@@ -28,7 +28,7 @@ const MAYBE_DONE = 'the request may or may not take effect; with an Idempotency-
 
 /** Formats an error as an HTTP response. */
 type Format = (why: Problem) => Response;
-/** @returns undefined if the handler wrote to `http.outgoing` itself @throws HttpError, or SchemaError for 400 */
+/** Handles a request. Returns undefined if it has written the response itself. @throws HttpError; SchemaError, which becomes a 400 */
 type Handler = (request: PendingRequest) => Promise<Response | undefined>;
 
 export class PendingRequest {

@@ -126,8 +126,8 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     for (const [name, value] of HEADERS) outgoing.setHeader(name, value);
     await dispatch(incoming, outgoing);
     if (outgoing.writableLength === 0 || !connection.open.has(outgoing)) return;
-    // When unsent responses use too much memory, those of the owner with the most are dropped. All unauthenticated clients share
-    // the owner '', so that their responses tend to be dropped first.
+    // When unsent responses use too much memory, the client address with the most loses its responses. All unauthenticated clients
+    // count as the single address '', so that their responses tend to be dropped first.
     const owner = connection.isAuthenticated ? clientAddresses.addressOf(socket, headers) : '';
     outgoing.on('close', () => unread.set(owner, outgoing, 0));
     unread.set(owner, outgoing, outgoing.writableLength);

@@ -64,7 +64,7 @@ export class Connection implements Handler, Recipient {
    * irssi close the room's window, which would lose the missed messages shown in it.
    */
   isIrssi = false;
-  /** The name with which the person has logged in; '' for none. */
+  /** The account name with which the user has logged in; '' if they have not. */
   account = '';
   /** The user's numeric ID, under which this connection is listed in `gateway.byPerson`. */
   person = 0;
@@ -74,7 +74,7 @@ export class Connection implements Handler, Recipient {
   openBatch: OpenBatch | undefined;
   /** The start of the registration timeout (`LOGIN_MS`). */
   sinceMs: number;
-  /** When the client disconnected, or when one of its queued commands last finished after that. Undefined while connected. */
+  /** Undefined while connected. Afterwards, the time of the disconnect, or of the last queued command that has finished since. */
   closedMs: number | undefined;
 
   readonly registration: Registration = new Registration(this);
@@ -296,7 +296,7 @@ export class Connection implements Handler, Recipient {
     if (this.commands.hasUnfinished)
       this.notice('your last messages were not confirmed; check whether they have arrived');
     if (!this.isGone) this.disconnect(RESTARTING);
-    // Do not close the session. The user is expected to reconnect, and `Upstream.stop` ends all anonymous sessions with one log entry.
+    // Do not close the session here: a logged-in user will reconnect, and `Upstream.stop` ends all anonymous sessions in one log entry.
     if (this.account !== '') await this.endSession((chat) => chat.marked);
   }
 
@@ -333,7 +333,7 @@ export class Connection implements Handler, Recipient {
     const { chat, gateway } = this;
     if (chat) {
       await gateway.limiter.pass('out', () => {
-        // Closing the session of an anonymous user deletes their markers.
+        // Skip the read markers of an anonymous user, because closing their session deletes them anyway.
         if (this.account !== '') this.receipts.mark();
         return end(chat);
       });

@@ -69,7 +69,7 @@ export class Delivery {
     const missed = events.filter((event) => event.position < end && !this.isHidden(event));
     for (const line of linesOfMissed(connection, room, missed)) connection.write(line);
     const messages = missed.filter((event) => event.type === 'message');
-    // Send one highlight notice per reason (mention, reply, keyword). That marks the room, however many messages were missed.
+    // Send only one highlight notice per reason (mention, reply, keyword). One is enough for the client to flag the room.
     const latestByReason = new Map(messages.map((message) => [message.notifies, message]));
     for (const message of latestByReason.values()) this.highlight(message);
     for (const message of messages) this.onSent(message);
@@ -79,7 +79,10 @@ export class Delivery {
     for (const event of held) this.onEvent(event);
   }
 
-  /** Posts a command, and sends the resulting event as its reply. @param kind the kind of that event; `tags` for any TAGMSG */
+  /**
+   * Posts a command, and sends the resulting chat event as the reply to the IRC command.
+   * @param kind the kind of event to wait for; `tags` matches any event that is sent as a TAGMSG
+   */
   async postExpecting(command: Command, reply: Reply, kind: string = command.type) {
     const seen = deferred();
     const expected = { kind, reply, onSeen: seen.resolve };
@@ -128,7 +131,7 @@ export class Delivery {
     }
   }
 
-  /** Whether an ignored person wrote this event. Their joins and nick changes are not hidden, because the client tracks the members. */
+  /** Whether to hide an event because the user ignores its author. Joins and nick changes stay visible, to keep member lists right. */
   private isHidden(event: ClientEvent): boolean {
     const ignored = this.connection.chat?.settings.ignored;
     if (!ignored?.length) return false;
@@ -139,7 +142,7 @@ export class Delivery {
     return isWritten && isIgnored(ignored, event);
   }
 
-  /** Sends another user's message or join in a room, from lines formatted once for all clients. @returns false for other events */
+  /** Sends another user's message or join as cached lines that all clients share. @returns false if the event needs its own formatting */
   private tryFastPath(event: LoggedEvent): boolean {
     const { connection } = this;
     const { gateway, capabilities, output } = connection;
@@ -173,7 +176,7 @@ export class Delivery {
     this.onSent(message);
   }
 
-  /** IRC clients highlight only lines with the user's nick. If a message notifies the user without it, this sends a notice that has it. */
+  /** IRC clients highlight only lines that contain the user's nick. For a notifying message without it, sends a notice with the nick. */
   private highlight(message: MessageEvent): void {
     const { connection } = this;
     const { room, nick, text, notifies, everyone, mentions, groups = [], urgent, urgency } = message;

@@ -20,7 +20,7 @@ export interface Range {
 
 /**
  * Reads the latest messages of a range, with the room events between them, paging backwards.
- * @returns nothing if the person may not read the room. `more`: the range has earlier messages
+ * @returns no events if the user may not read the room. `more` is true if the range has messages before those returned
  */
 export async function readEvents(session: ChatSession, room: string, { after, before = 0, limit }: Range) {
   let events: readonly LoggedEvent[] = [];

@@ -8,7 +8,7 @@ import { fold, isConversation } from '../../chat/values/names';
 import type { RoomRef } from '../../chat/values/room-address';
 import type { RoomEvent } from '../../client/session/events';
 
-/** A location in a room's history. A message has `position` 0. A room event has its log position and the preceding message's index. */
+/** A place in a room's history. For a message: its index, and `position` 0. For a room event: the previous index, and its log position. */
 export interface HistoryLocation {
   readonly index: number;
   readonly position: number;
@@ -34,8 +34,8 @@ export function parseId(id: string): HistoryLocation | undefined {
 /** The message index in a `msgid`; undefined if the ID belongs to another room or to a room event. */
 export function indexOfId(room: string, id: string): number | undefined {
   const { index = 0, position } = parseId(id) ?? {};
-  // A msgid starts with a 16-digit hash of the room name or, for direct messages, with a shorter conversation ID. The expected
-  // conversation ID is not available here, so any shorter prefix is accepted.
+  // In a room, a msgid starts with a 16-digit hash of the room's name, so the whole ID can be verified. In a direct conversation, it
+  // starts with the conversation's numeric ID, which is not known here. So only check that this first part has fewer than 16 characters.
   const isHere = isConversation(room) ? id.indexOf('-') < 16 : id === idOfMessage({ room }, index);
   return isHere && position === 0 && index > 0 ? index : undefined;
 }

@@ -20,8 +20,8 @@ export function ircMessage(push: DuePush, server: string): PushMessage {
   if (message) return { payload: payloadOf(message, nick), ended: ended.map(({ position }) => position) };
   const isReportable = ({ why }: EndedNotification) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
   const last = ended.findLast(isReportable);
-  // Select the notifications that this push dismisses. A push holds only one IRC line (a REDACT for one message, or a MARKREAD
-  // for one room), so notifications that need another line wait for a later push.
+  // Select the ended notifications that count as handled by this push. A push holds only one IRC line: a REDACT for one deleted message,
+  // or a MARKREAD for one room. A notification that would need a second line is left for a later push.
   const isCovered = (one: EndedNotification) =>
     !isReportable(one) || one === last || (one.why === 'read' && last?.why === 'read' && one.room === last.room);
   const positions = ended.filter(isCovered).map(({ position }) => position);

@@ -1,7 +1,7 @@
 /**
  * Tracks which messages a client has received, so that the rest can be replayed when it reconnects. A PONG confirms all messages
- * sent before its PING. Markers are written to the log when the client leaves, and otherwise only periodically. An IRC client may run
- * unattended, so messages are marked only as delivered. They count as read once the user has written in the same room.
+ * sent before its PING. The progress is saved as read markers in the replicated log, periodically and when the client leaves. An IRC client
+ * may run unattended, so messages are marked only as delivered. They count as read once the user has written in the same room.
  *
  * A PING is sent together with a message if possible. A client that closes before reading a lone PING causes a TCP reset, after
  * which the gateway cannot tell what the client has read.
@@ -27,7 +27,7 @@ const MARK_PER_CLIENT_MS = 30;
 type Indexes = Map<WhichRoom, number>;
 
 export class Receipts {
-  /** Whether markers are written on a timer. An anonymous user ends with this gateway, so needs them only after a lost connection. */
+  /** Whether read markers are saved periodically. False for anonymous users, who exist only as long as this gateway runs. */
   marksPeriodically = true;
   /** Messages that the client has confirmed, but that are not yet marked in the log. */
   private readonly confirmed: Indexes = new Map();

@@ -94,7 +94,7 @@ export class Registration {
     connection.end(message);
   }
 
-  /** Logs in with PASS, as `name:password` or as the nick's password. A failure disconnects, and does not fall back to anonymous. */
+  /** Logs in with the argument of PASS, `name:password` or just a password. On failure the client is disconnected, not made anonymous. */
   private async logInByPass(): Promise<void> {
     const { connection, password: argument } = this;
     const reply = connection.unlabeled;
@@ -142,7 +142,7 @@ export class Registration {
     return undefined;
   }
 
-  /** Switches to the session of a successful login. An already registered client rejoins its rooms as the new user, if allowed. */
+  /** Switches to the session of a successful login. A client that was already registered rejoins those of its rooms that the account may. */
   private async switchSession(session: ChatSession, account: string, confirmLogin: () => void): Promise<void> {
     const { connection } = this;
     const { chat: previous, isRegistered, presence } = connection;

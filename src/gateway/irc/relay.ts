@@ -25,7 +25,7 @@ export interface Recipient {
   readonly recent: RecentMessages;
 }
 
-/** If a message's tags exceed this length, only its first IRC line carries them. Repeating them could add a megabyte. */
+/** If a message's tags are longer than this, only the first of its IRC lines carries them. On every line they could add a megabyte. */
 const REPEATED_CHARS = 128;
 const LEFT_OUT = '[… too many lines: the terminal client and the web app show all of them]';
 /** How much of the new text an edit notice shows, in UTF-16 units. This much fits into one IRC line. */
@@ -58,8 +58,9 @@ function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipie
 
 /**
  * Guesses whether a client understands the reply tag, since no capability announces that. `message-tags` is not enough: WeeChat and
- * senpai request it, but ignore this tag. A client with chat history must also support deletion, which shows that it finds messages by
- * ID. A client without history must support labeled responses: it is then probably a bot, and a quotation would hide its commands.
+ * senpai request it, but ignore the reply tag. So a second sign is required. For a client with chat history, it is support for deleting
+ * messages, which shows that the client finds messages by ID. For any other client, it is labeled responses: such a client is probably a
+ * bot, which would not recognize a command if the gateway put a quotation in front of it.
  */
 function showsReplies(capabilities: ReadonlySet<string>): boolean {
   const sign = capabilities.has('draft/chathistory') ? 'draft/message-redaction' : 'labeled-response';
@@ -226,7 +227,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       if (!capabilities.has('draft/message-redaction')) return [asText(`${nick} deleted a message`)];
       return [line('REDACT', addresseeOf(event, recipient), idOfMessage(event, event.target ?? 0))];
     case 'urgency': {
-      // "Unanswered" and "resolved" are also posted as replies, so skip them. An escalation step is shown only to the people it pages.
+      // Skip the states `unanswered` and `resolved`, which are also posted as replies. Show an escalation step only to the people it pages.
       if (event.state === 'unanswered' || event.state === 'resolved') return [];
       if (event.state === 'waiting' && !event.called?.includes(me.author ?? 0)) return [];
       const quoted = quotationFor(event, recipient);

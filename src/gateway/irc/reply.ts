@@ -13,7 +13,7 @@ export class Reply {
   /** The ID of the labeled batch; '' until there are several responses. */
   private batch = '';
 
-  /** @param label the command's `label` tag, cleared when the reply ends. Without a label, responses are not buffered */
+  /** @param label the command's IRCv3 `label` tag, which is cleared when the reply ends. Without a label, responses are sent at once */
   constructor(
     private readonly client: Connection,
     private label = '',
@@ -73,7 +73,7 @@ export class Reply {
   }
 }
 
-/** The response's own tags win, so that a line of an inner batch stays in that batch. */
+/** Adds tags to a response without overwriting its own, so that a line of a nested batch keeps its `batch` tag. */
 function tagged(response: OutgoingMessage, tags: Tags): OutgoingMessage {
   return { ...response, tags: { ...tags, ...response.tags } };
 }

@@ -19,7 +19,7 @@ interface Shared {
   readonly lines: (readonly string[] | undefined)[];
 }
 
-/** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
+/** Whether a room message is formatted identically for every client with these capabilities, apart from the author's own client. */
 export function isSameForAllClients(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
   // These parts differ per client: a reply's quotation comes from the client's own cache, the highlight notice after a notifying
   // message contains the client's nick, and a file's link contains the reader's ticket.

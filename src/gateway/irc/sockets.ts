@@ -20,7 +20,7 @@ export function listenForIrc(
 /** Reads lines from a stream on demand, without reading ahead. Lines are truncated to `IRC_LINE_BYTES`. */
 export class LineReader {
   private line = '';
-  /** What is left of the last chunk. */
+  /** The unread part of the last chunk that was taken from the stream. */
   private rest: Buffer | null = null;
 
   constructor(private readonly stream: Pick<Socket, 'read' | 'readableLength'>) {}
@@ -106,7 +106,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   });
 }
 
-/** Checks the first line. Rejects a PROXY header from an untrusted proxy, whose clients would all share one rate limit. */
+/** Checks a connection's first line, and rejects a PROXY header from an unconfigured proxy: all its clients would share one rate limit. */
 function beginsIrc(line: string, socket: Socket, clientAddresses: ClientAddresses): boolean {
   if (!line.startsWith('PROXY ')) return true;
   clientAddresses.onUnknownProxy(socket);

@@ -17,11 +17,11 @@ const MIN_WAITING = 4;
 /** The memory that a waiting message takes besides its payload. */
 const MESSAGE_BYTES = 512;
 
-/** Copies a payload for queueing. The original is a view that would keep the whole received batch, for all clients, in memory. */
+/** Copies a payload before it is queued. The original is a view into a large received batch, and would keep all of that in memory. */
 const copyOf = memoizeLast((payload: Uint8Array) => Buffer.from(payload));
 
 export class Channel {
-  /** The channel's number at the server, which the client sees as its assignment; 0 if it has none. */
+  /** The number by which the server knows this channel; 0 if it has none. The client is given it in place of a balancer's assignment ID. */
   number = 0;
   /** The sequence number of the last payload for the client. */
   sent = 0;

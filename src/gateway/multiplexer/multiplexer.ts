@@ -15,12 +15,12 @@ import type { ToGateway } from '../../protocol/wire/relay';
 import { Channel } from './channel';
 import { Upstream, type UpstreamOptions } from './upstream';
 
-/** Clients are told of an outage or a move in batches of this size, because each may then resubscribe and fetch missed events. */
+/** After an outage or a failover, clients are notified this many at a time, because each may then resubscribe and fetch missed events. */
 const NOTICES_AT_ONCE = 50;
 const NOTICE_INTERVAL_MS = 25;
-/** After a move, clients whose requests may have been lost are notified first, up to this many at once. */
+/** After a failover, up to this many clients are notified at once if they had a request in flight, which may have been lost. */
 const URGENT_NOTICES = 1000;
-/** A request that was sent this long before an outage may still have been unanswered. */
+/** A request counts as possibly lost if it was sent at most this long before an outage began. */
 const IN_FLIGHT_MS = 500;
 
 export class Multiplexer implements SharedConnection {
@@ -116,7 +116,11 @@ export class Multiplexer implements SharedConnection {
     channel.deliver(payload);
   }
 
-  /** @param first the payload of `hello`. It is relayed first, because a client in this process answers `assigned` at once */
+  /**
+   * Gives a channel its number, and sends the client the `assigned` frame.
+   * @param first the request that came with `hello`. It is relayed before `assigned` is sent, because an in-process client reacts
+   * synchronously, and its next request would overtake this one
+   */
   private assign(channel: Channel, first: Uint8Array): void {
     const { cluster } = this.options;
     const { server } = this.upstream;
@@ -143,7 +147,7 @@ export class Multiplexer implements SharedConnection {
     channel.hasGap = false;
   }
 
-  /** Tells the server that a channel is closed. Skipped without a server, as `onAttached` closes stale channels at the next one. */
+  /** Tells the server that a channel is closed. During an outage this does nothing: `onAttached` reports it to the next server. */
   private reportGone(channel: number): void {
     if (this.upstream.server === 0 || this.closing.has(channel)) return;
     this.closing.add(channel);
@@ -191,7 +195,7 @@ export class Multiplexer implements SharedConnection {
   private notify(count: number): void {
     const { server, lastOutage, hasMajority, codec } = this.upstream;
     const waiting = server === 0 ? this.awaitingOutageNotice : this.awaitingMoveNotice;
-    // Hold back `moved` while the new server has no majority, because clients take it to mean that the cluster works again.
+    // Delay the failover notice (`moved`) while the new server has no majority, because clients would conclude that the cluster works.
     let left = server === 0 || hasMajority ? count : 0;
     for (const channel of waiting) {
       if (left === 0) return this.noticeTimer.within(NOTICE_INTERVAL_MS);

@@ -40,7 +40,7 @@ const BATCH_BYTES = 64 * 1024;
 /** Clients are told of an outage only if it lasts longer than an election and a move take. */
 const OUTAGE_NOTICE_MS = 2000;
 const UNREACHABLE = 'this gateway cannot reach the cluster; your messages will be sent when it can';
-/** After this many unanswered `attach` requests the gateway attaches without a cursor, because the replay may be what keeps failing. */
+/** After this many unanswered `attach` requests, the gateway stops asking for a replay of missed events, which may be the cause. */
 const MAX_ATTACHES = 4;
 /** How often a refused gateway key is tried before giving up. A new leader may not have applied the configuration with that key yet. */
 const MAX_REFUSALS = 3;
@@ -78,10 +78,10 @@ export class Upstream {
   private readonly attachRetry: Retry;
   private readonly stopHeartbeats: Cancel;
   private assignment = 0;
-  /** The sequence number of the last payload under this assignment. */
+  /** The sequence number of the last payload received since the balancer assigned the current server. */
   private received = 0;
   private cursor: Cursor | undefined;
-  /** The latest log position that any client may have seen. It can be ahead of the cursor, and is kept when the cursor is dropped. */
+  /** The latest log position that any client may have seen. Unlike `cursor`, it is kept when the gateway gives up on a replay. */
   private seen = { position: 0, epoch: '' };
   private readonly outgoing: FromGateway[] = [];
   private attaches = 0;
@@ -89,7 +89,7 @@ export class Upstream {
   /** The last status of the gateway's own session. */
   private status = { state: 'connecting', reason: '' };
   private lastItemMs = 0;
-  /** After a stall, `problem` reports "nothing is confirmed" until this time. */
+  /** After requests have gone unanswered (`onStall`), `problem` reports "nothing is confirmed" until this time. */
   private stalledUntilMs = 0;
   /** Since when the gateway has been waiting for a response, to a request or to the next heartbeat. It gives the length of an outage. */
   private awaitedSinceMs = Number.POSITIVE_INFINITY;
@@ -125,7 +125,7 @@ export class Upstream {
     return this.nowMs < this.stalledUntilMs ? 'nothing is confirmed' : '';
   }
 
-  /** Sends an item with the next batch. Without a server it is dropped: clients repeat their requests when they are told of the move. */
+  /** Queues an item for the next batch to the server. During an outage it is dropped: clients repeat their requests after the failover. */
   send(item: FromGateway): void {
     if (this.server === 0 || this.outgoing.push(item) > 1) return;
     this.options.machine.timers.soon(() => {
@@ -134,7 +134,7 @@ export class Upstream {
     });
   }
 
-  /** Called when a client gets no responses. That may be its own fault, so the gateway fails over only if no client receives anything. */
+  /** Called when one client gets no responses. That client may be at fault, so the gateway fails over only if all its clients get none. */
   onStall(): void {
     const { pingMs, stallMs, resendMaxMs } = this.options.limits;
     if (this.server === 0 || this.nowMs - this.lastItemMs < stallMs - pingMs) return;
@@ -169,7 +169,7 @@ export class Upstream {
     );
   }
 
-  /** Reconnects, starting at this host's balancer. A simulated `unknown` makes the session ask for a server, and report a move. */
+  /** Reconnects to this host's balancer. Feeding the session an `unknown` frame makes it request a new server, as after a failover. */
   private returnHome(): void {
     this.options.log.info('returning to the balancer and the server of this host');
     this.dealer.close();
@@ -276,7 +276,8 @@ export class Upstream {
       if (effect.request?.type === 'greet') this.detach();
       this.sendFrame(effect.frame, effect.request);
     }
-    // Handle events after all sends, so that the session's `read` precedes `attach`, and an outage is measured before it is reported.
+    // Handle the events only after sending all frames, because a handler may send `attach`, which must follow the session's `read` request.
+    // It also ensures that the length of an outage is measured before the outage is reported.
     for (const effect of effects) if (effect.type === 'event') this.onEvent(effect.event);
     if (!this.session.ended) this.timer.within(this.session.tickMs);
   }

@@ -4,7 +4,7 @@ import { isIP, type Socket, SocketAddress } from 'node:net';
 import { familyOf, inNetworks } from '../../lib/networks';
 import { readProxyHeader } from './proxy-header';
 
-/** The idle timeout. Proxies must time out first: if the gateway closes just as a proxy sends a POST, that request is lost. */
+/** How long an idle HTTP connection stays open. It exceeds proxies' timeouts: a POST sent just as the gateway closes would be lost. */
 export const KEEP_ALIVE_MS = 620_000;
 /** Stands in for the client's address when a proxy does not forward it. All such clients then share one rate limit. */
 const UNKNOWN_CLIENT = '127.0.0.1';
@@ -15,7 +15,7 @@ const isPrivate = inNetworks(PRIVATE_NETWORKS);
 
 export class ClientAddresses {
   private readonly isProxy: (address: string) => boolean;
-  /** The client addresses from PROXY headers, by `peerOf`. */
+  /** The client address from each connection's PROXY header. The key identifies the connection (`peerOf`). */
   private readonly proxiedClients = new Map<string, string>();
   private readonly warned = new Set<string>();
 
@@ -68,7 +68,7 @@ export class ClientAddresses {
     this.warned.add(subject);
   }
 
-  /** Reads an optional PROXY header. HTTP proxies send none. */
+  /** Consumes the PROXY protocol header if the connection starts with one. HTTP proxies use X-Forwarded-For instead. */
   private readHeader(socket: Socket, hasTls: boolean, accept: () => void): void {
     const peer = peerOf(socket);
     const giveUp = () => socket.destroy();

@@ -17,12 +17,15 @@ export interface ClientSocket {
   readonly needsLogin?: boolean;
   /** The `first` parameter of a WebSocket's URL, which names the frame that the client will send first (protocol/wire/greeting.ts). */
   readonly first?: string | undefined;
-  /** @param lines without line endings @param onWritten called when the kernel has accepted them; never if the connection breaks first */
+  /**
+   * @param lines without line endings
+   * @param onWritten called once the kernel has accepted the lines. It is not called if the connection breaks first
+   */
   send(lines: readonly string[], onWritten?: () => void): void;
   /** Stops reading from the client until `resume` is called. */
   pause(): void;
   resume(): void;
-  /** Exempts the connection from eviction by new ones. Set when the client has logged in, or its login awaits the cluster. */
+  /** An admitted connection is never closed to make room for new ones. Set once the client has logged in, or its login is pending. */
   setAdmitted(isAdmitted: boolean): void;
   /** Closes after everything is sent. */
   close(): void;

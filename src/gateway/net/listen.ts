@@ -20,7 +20,7 @@ export interface ListenAddress {
 /** Creates the handlers for a new client's socket. */
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
-/** The maximum number of connections that have not logged in. A new one is not evicted until at least 4,096 more have arrived. */
+/** The maximum number of connections that have not logged in. Beyond it, each new connection evicts an older one (see `evict`). */
 export const MAX_UNAUTHENTICATED = 6144;
 /** This many of the oldest unauthenticated connections are not evicted before `LOGIN_GRACE_MS`. */
 const PROTECTED_OLDEST = 2048;
@@ -42,7 +42,7 @@ export class Listener {
   /** The bound port, set by `open`. */
   port = 0;
   private readonly sockets = new Set<Socket>();
-  /** Unauthenticated connections, by `peerOf`, oldest first. */
+  /** The connections that have not logged in, oldest first, keyed by their addresses and port (`peerOf`). */
   private readonly unauthenticated = new Map<string, Unauthenticated>();
   /** Accepted connections that `startTogether` has not passed on yet. */
   private readonly arrived: Socket[] = [];
@@ -94,9 +94,9 @@ export class Listener {
   }
 
   /**
-   * Closes an unauthenticated connection: the oldest if it is idle, or else the oldest unprotected one. Closing the newest
-   * would let idle connections lock others out. Always closing the oldest would livelock in a mass reconnect, because each
-   * evicted client returns and evicts the one whose login is closest to finishing.
+   * Closes one unauthenticated connection to make room: the oldest if it has exceeded `LOGIN_GRACE_MS`, or else the first after the
+   * `PROTECTED_OLDEST`. Closing the newest would let idle connections lock others out. Always closing the oldest would livelock in a mass
+   * reconnect, because each evicted client returns and evicts the one whose login is closest to finishing.
    */
   private evict(): void {
     const byAge = [...this.unauthenticated.values()];

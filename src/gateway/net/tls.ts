@@ -20,7 +20,7 @@ interface Pems {
 /** How often the files are checked for a change. */
 const POLL_MS = 5000;
 
-/** @throws ExitError that names the file */
+/** Reads and validates the certificate and its key. @throws ExitError that names the faulty file */
 export function readTls(files: TlsFiles): Pems {
   const cert = readPem(files.cert, 'a certificate', (pem) => createSecureContext({ cert: pem }));
   const key = readPem(files.key, 'a private key without a passphrase', (pem) => createPrivateKey(pem));
@@ -49,7 +49,7 @@ export class GatewayTls {
   pems: Pems;
   private readonly listeners: ((pems: Pems) => void)[] = [];
 
-  /** @throws ExitError that names the file */
+  /** @throws ExitError if the certificate or key is unusable; the message names the file */
   constructor(
     readonly files: TlsFiles,
     private readonly warn: (text: string) => void,

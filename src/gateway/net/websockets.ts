@@ -78,7 +78,7 @@ function serve(
   const handlers = onClient({
     address,
     protocol,
-    // Otherwise any website that is open in a browser on this host could read a loopback-only chat as an anonymous user.
+    // Require a login from pages of other origins. Otherwise any website open on this host could join a loopback-only chat anonymously.
     needsLogin: isLoopback(address) && headers.origin !== undefined && !LOCAL_ORIGIN.test(headers.origin),
     first: /\?first=([a-z-]+)$/.exec(url)?.[1],
     send: (lines, onWritten) => {

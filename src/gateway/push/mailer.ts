@@ -36,12 +36,12 @@ export interface MailerOptions {
 
 const CHECK_MS = { working: 5 * MINUTE_MS, failing: MINUTE_MS };
 /**
- * How long a gateway reports itself as failing after the mail server refused it, unless a later mail gets another answer. The state
- * must expire by time: the periodic check only logs in, so it cannot see such a refusal, and a gateway that another one has replaced
- * sends no further mail. The time is long enough for four other gateways to each try an urgent mail.
+ * How long a gateway reports its mail as failing after the mail server has refused this host or its sender address. The next mail's result
+ * replaces that state, but there may be no next mail, because another gateway takes over. The periodic check only logs in, so it cannot
+ * detect such a refusal either. Hence this timeout. It is long enough for four other gateways to each try an urgent mail.
  */
 const REFUSED_MS = 2 * MINUTE_MS;
-/** An ID that no mail or mail address has, for a report that is about the gateway itself. */
+/** A placeholder mail ID, used to report a problem of the gateway itself and not of a particular mail or recipient. */
 const NO_MAIL_ID = 0;
 
 export class Mailer {
@@ -68,8 +68,8 @@ export class Mailer {
   }
 
   /**
-   * Handles the answer to a poll: starts to send the mails that are due. It also posts `send-mail`, to report a change in the mail server's
-   * state or to take over from a gateway that cannot send mail. No poll is scheduled here, because any resulting change triggers one.
+   * Handles the servers' answer to a poll for mail: starts to send the mails that are due. It also posts the command `send-mail` if the mail
+   * server's state has changed, or to take over from a gateway that cannot send mail. The servers then trigger the next poll themselves.
    */
   onAnswer(session: ChatSession, { sender, hasMailer, problem: reported, mails }: MailsAnswer): void {
     const { problem } = this;
@@ -117,8 +117,8 @@ export class Mailer {
     const { isGatewayRefused, ...sent } = await server.send(message);
     this.refusal = { problem: isGatewayRefused ? sent.problem : '', untilMs: machine.clock.monotonicMs() + REFUSED_MS };
     this.setProblem(sent.result === 'unreachable' ? sent.problem : this.refusal.problem);
-    // Admins must see a refusal even after later checks pass, but the servers do not record why a mail was `unreachable`. So report the
-    // refusal separately, and without the mail's ID, which would mark the recipient's address as failing.
+    // The mail server has refused this gateway. The servers store no reason for the result `unreachable`, so send a second report that
+    // admins can see. It has no mail ID, because with one it would mark the recipient's address as failing.
     if (isGatewayRefused && sent.result === 'unreachable')
       void session.post({ type: 'mailed', id: NO_MAIL_ID, ended: [], result: 'refused', problem: sent.problem });
     if (sent.problem !== this.problem && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)

@@ -24,10 +24,10 @@ export interface PushMessage {
   readonly ended: readonly number[];
 }
 
-/** `refused`: do not retry this push. `gone`: the subscription is permanently invalid. `why`: the text for a warning. */
+/** The result of a push. `refused`: do not retry it. `gone`: the device's subscription has ended for good. `why`: text for the log. */
 export type Delivery = { readonly result: 'taken' | 'failed' | 'refused' | 'gone'; readonly why: string };
 
-/** @param topic a push that still waits at the service is replaced by a later one with the same topic */
+/** Sends one push. @param topic if the push service still holds an undelivered push with this topic, the new one replaces it */
 export type Deliver = (to: DuePush, payload: string, topic: number) => Promise<Delivery>;
 
 export interface SenderOptions {
@@ -44,7 +44,7 @@ export interface SenderOptions {
 
 /** The minimum interval between polls, so that the events of a busy chat are handled in batches. */
 const MIN_POLL_INTERVAL_MS = 50;
-/** After this many events that notify nobody, the gateway saves its log position, so that the next sender need not rescan them. */
+/** After this many events that notify nobody, the gateway saves its log position, so that a gateway taking over need not rescan them. */
 const UNSAVED_EVENTS = 2000;
 const ERROR_RETRY_MS = 5000;
 const CLOSE_TIMEOUT_MS = 1000;
@@ -146,7 +146,7 @@ export class PushSender {
     else if (againMs !== undefined) this.querySoon(againMs);
   }
 
-  /** @returns the delay before the next poll, in milliseconds; undefined: wait for `onPushesDue` */
+  /** Handles the answer to a poll. @returns milliseconds until the next poll; undefined to poll only when `onPushesDue` is called */
   private async onAnswer(session: ChatSession, answer: PushesAnswer | MailsAnswer): Promise<number | undefined> {
     const { sender, notifications, through, saved, pushes } = answer;
     const { vapid, log } = this.options;

@@ -20,8 +20,9 @@ const GATEWAY_REFUSALS = [
   /^550 Sender verify failed$/m,
 ];
 /**
- * Matches the replies with which Postfix, Exim, Sendmail and Exchange deny relaying to the recipient's domain. The cause may be this host
- * or the address. Only an urgent mail blames the host: its address is verified, and it must not be dropped if another host could send it.
+ * Matches the replies with which Postfix, Exim, Sendmail and Exchange deny relaying. Either this host is not allowed to relay, or the
+ * recipient's address is wrong. For an urgent mail, the host is assumed to be at fault, so that another gateway tries: its address was
+ * verified earlier, and the mail must not be dropped. For any other mail, the address is assumed to be at fault.
  */
 const RELAY_DENIED =
   /^\d{3} ([\d.]+ )?(<\S*>(:|\.{3}) |SMTP; )?(Relay access denied|relay not permitted|Relaying denied|Unable to relay)/;

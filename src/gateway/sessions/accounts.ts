@@ -29,7 +29,7 @@ export async function keyOfPassword(secret: Uint8Array, name: string, password: 
   const isMade = isMadePassword(password);
   if (isMade && password.length > OLD_PASSWORD_CHARS)
     return keyOfSeed(createHmac('sha256', secret).update(`password ${password}`).digest());
-  // Passwords that people chose, and those that 0.3.0 generated, are hashed with scrypt. The latter must keep their existing keys.
+  // Hash user-chosen passwords with scrypt. Do the same for passwords that version 0.3.0 generated, so that their keys do not change.
   const salt = Buffer.concat([secret, Buffer.from(isMade ? '' : fold(name))]);
   const hash = () =>
     new Promise<Buffer>((resolve, reject) => {

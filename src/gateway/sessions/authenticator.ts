@@ -15,7 +15,7 @@ export interface Credentials {
   /** The secret key (lib/secret-keys.ts). */
   readonly key: string;
   readonly anonymous: boolean;
-  /** A token's sealed secret, or a generated password. It doubles as the invitation code that registers the key at its first use. */
+  /** The secret of an API token, or a generated password. At the first login it serves as the invitation code that registers `key`. */
   readonly code?: string | undefined;
   readonly tokenSecret?: string;
 }

@@ -7,7 +7,7 @@ import { TokenBucket } from '../../lib/rate';
 
 const WORK_BYTES_PER_SEC = 4 * 1024 * 1024;
 const WORK_BYTES_AT_ONCE = 32 * 1024 * 1024;
-/** The number of buckets above which the full ones are evicted. */
+/** Once there are more token buckets than this, those that have refilled completely are deleted to save memory. */
 const FEW_BUCKETS = 1024;
 
 export class WorkBudgets {

@@ -24,7 +24,8 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
   const claim = await session.post({ type: 'claim-checks', issuer, batch });
   if (claim.type === 'error') warn(`the servers refuse this gateway: ${claim.message}`);
   const rows = (claim.type === 'ack' && (await session.query('claimed-checks', { batch }))) || [];
-  // Skip the checks if half of the lease is over. Another gateway may then use the same tokens, and providers may revoke a reused token.
+  // Skip the checks if half of their lease has passed. If it expired, another gateway would use the same refresh tokens, and a
+  // provider may revoke a refresh token that is used twice.
   const isLate = clock.monotonicMs() - startMs > CHECK_LEASE_MS / 2;
   const checks = rows.map(async ({ id, token }) => {
     const stored = sealer.open<Grant>(id, token);

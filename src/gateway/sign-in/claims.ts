@@ -6,10 +6,10 @@ import type { OidcConfig } from '../../config/schema';
 
 export type Claims = Readonly<Record<string, unknown>>;
 
-/** The size of the bit set of groups. Any further groups reuse these bits, so that the set stays a positive 32-bit integer. */
+/** A person's groups are stored as a bit set of this size, which fits a positive 32-bit integer. Any further groups share these bits. */
 const GROUP_BITS = 31;
 
-/** `groups` has one bit for each configured group that the person is in. */
+/** Reads a person's group memberships from the claims. The result's `groups` has one bit for each configured group that they are in. */
 export function groupsIn({ groupsClaim, groups = [], adminGroup }: OidcConfig, claims: Claims) {
   const isIn = (group?: string) => group !== undefined && [claims[groupsClaim]].flat().includes(group);
   const bits = [adminGroup, ...groups].map((group, at) => (isIn(group) ? 1 << (at % GROUP_BITS) : 0));

@@ -31,13 +31,13 @@ export interface Checked {
   readonly grant?: Grant;
   readonly groups?: number;
   readonly inAdminGroup?: boolean | undefined;
-  /** For the log: why the provider could not be asked. */
+  /** Why the request to the provider failed, as text for the log. */
   readonly problem?: string;
 }
 
 type Tokens = client.TokenEndpointResponse & client.TokenEndpointResponseHelpers;
 
-/** The methods throw the errors of openid-client, which may contain tokens: show them only with `describeError`. */
+/** A client of one identity provider. Its methods throw errors that may contain tokens, so show them only with `describeError`. */
 export class Provider {
   private constructor(
     private readonly config: OidcConfig,
@@ -108,7 +108,8 @@ export class Provider {
       if (status === 0 || (status >= 500 && status !== 503)) return { result: 'lost', problem: describeError(error) };
       if (status === 400 && expiresAt !== undefined && expiresAt - EXPIRY_MARGIN_MS < this.clock.wallMs())
         return { result: 'expired' };
-      // Treat a nonstandard refusal as `expired`, because the token may never work again. `failed` would leave the person unchecked.
+      // Report a nonstandard refusal as `expired`, because the refresh token may never work again. With `failed`, the person would keep
+      // their access without ever being checked.
       const isRefused = error instanceof client.ResponseBodyError && [400, 403].includes(status);
       if (!isRefusalOfGrant(error))
         return { result: isRefused && !isRefusalOfClient(error) ? 'expired' : 'failed', problem: describeError(error) };
@@ -173,7 +174,7 @@ function isRefusalOfClient(thrown: unknown): boolean {
   return error === 'invalid_client' || error === 'unauthorized_client' || statusOf(thrown) === 401;
 }
 
-/** Whether userinfo has refused an access token that was just issued. Gitea does so with a web page and status 200. */
+/** Whether the provider's userinfo endpoint has refused a fresh access token. Gitea refuses with an HTML page and status 200. */
 function isRefusalOfPerson(error: unknown): boolean {
   const { cause } = error as { cause?: Partial<Response> };
   const isPage = cause?.status === 200 && cause.headers?.get('content-type')?.startsWith('text/html');
@@ -187,7 +188,7 @@ function statusOf(error: unknown): number {
   return found >= 300 ? found : 0;
 }
 
-/** One line without tokens or secrets. The provider's description and JSON syntax errors are left out, because they may quote them. */
+/** Formats an error as one line. The provider's own description and JSON syntax errors are left out, because they may quote a token. */
 export function describeError(thrown: unknown): string {
   const { message, error, cause } = thrown as Error & { error?: unknown };
   const { attribute, body } = (cause ?? {}) as { attribute?: string; body?: Claims };

@@ -169,13 +169,16 @@ export class SingleSignOn {
     this.refuse(person.mayJoin ? `an account that it may use (${outcome.code})` : lack, outcome.message, outcome.code);
   }
 
-  /** Refuses a sign-in. @param lack what was missing. The servers store it for `synod doctor`, so it must contain no personal data */
+  /**
+   * Refuses a sign-in by throwing.
+   * @param lack the requirement that was not met. The servers store it for `synod doctor`, so it must contain no personal data
+   */
   private refuse(lack: string, message: string, code = 'not-allowed'): never {
     void this.options.gatewaySession.get().post({ type: 'report-refusal', lack: clipped(lack, MAX_LACK_UNITS) });
     fail(code, message);
   }
 
-  /** Asks the servers whether this attempt can still be used. @throws HttpError if they would refuse it, whoever signs in */
+  /** Asks the servers whether a sign-in attempt is still valid. @throws HttpError if it cannot succeed for any user */
   private async requireUnused(key: string, attempt: string): Promise<RowOf<'may-vouch'>> {
     const { gatewaySession, rules } = this.options;
     if (this.unanswered >= MAX_UNANSWERED) throw tooMany('too many people are signing in');
@@ -195,7 +198,7 @@ export class SingleSignOn {
     return attempt;
   }
 
-  /** Derives the nonce and PKCE verifier from the state. That contains the device's key, so the provider's code works for no other key. */
+  /** Derives the nonce and PKCE verifier from the OAuth state. The state contains the device's key, which ties the sign-in to that device. */
   private bindingOf(state: string): Binding {
     const derive = (name: string) => this.sealer.derive(`${name} ${state}`).toString('base64url');
     return { state, nonce: derive('nonce'), verifier: derive('verifier') };

@@ -23,7 +23,7 @@ import { Lookup, whichRoom } from './lookup';
 /** The maximum number of different users, groups and channels that one message names. Each costs a query. */
 const MAX_REFERENCES = 500;
 
-/** What a short-lived URL permits without a token: opening a WebSocket, or uploading the file with this secret and size. */
+/** The kinds of short-lived URL that work without a token. `socket` opens a WebSocket. `upload` accepts one file of the given size. */
 export interface Grants {
   readonly socket: object;
   readonly upload: { readonly secret: string; readonly bytes: number };
@@ -45,7 +45,10 @@ export class Call extends Lookup {
     super(caller, url);
   }
 
-  /** A text argument; '' if it is missing. A list is joined with commas. @param isChunk keeps half a surrogate pair, for streamed text */
+  /**
+   * Reads a text argument; '' if it is missing. A list is joined with commas.
+   * @param isChunk true for a chunk of streamed text, which may begin or end with half a surrogate pair that must be kept
+   */
   text(name: string, isChunk = false): string {
     const text = [this.args[name]].flat().map(stringOf).join();
     return isChunk ? text : text.toWellFormed();
@@ -125,7 +128,7 @@ export class Call extends Lookup {
     };
   }
 
-  /** Checks the size of a message in Slack's format, and looks up the names for its IDs. */
+  /** Checks the size of a message in Slack's format, and looks up the names of the users, groups and channels that it refers to by ID. */
   private async resolved(sent: Fields) {
     const { value, isCut } = await this.parse(() => truncateJson(sent, []));
     const ids = new Set(JSON.stringify(value).match(/(?<=<[@#]|<!subteam\^|_id":")[UCS]0[\dA-Z]{9,11}/g));
@@ -152,7 +155,7 @@ export class Call extends Lookup {
     return isKnown ? NO_MENTION + text : text;
   }
 
-  /** Submits a command. Do all lookups first: if one failed afterwards, the client would repeat a call that has already taken effect. */
+  /** Submits a command. Call it after all lookups: a later failure would make the bot repeat an API call that has already taken effect. */
   async submit(command: Command): Promise<void> {
     this.request.markSubmitted();
     orThrow(await this.caller.session.post(command));

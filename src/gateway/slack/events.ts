@@ -31,7 +31,7 @@ export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: L
     const isMention = channel_type !== 'im' && event.mentions?.some(({ person }) => person === lookup.self);
     return isMention ? [message, { ...message, type: 'app_mention', subtype: undefined }] : [message];
   }
-  // All events of a round have the same time, so the log position is appended to tell their timestamps apart.
+  // Events committed in the same consensus round have the same time, so append the log position to make each timestamp unique.
   const event_ts = (event.time / 1000).toFixed(3) + String(event.position % 1000).padStart(3, '0');
   if (event.event === 'join' || event.event === 'leave') {
     const type = event.event === 'join' ? 'member_joined_channel' : 'member_left_channel';

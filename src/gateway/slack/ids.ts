@@ -7,9 +7,9 @@ import type { MessageEvent } from '../../client/session/events';
 export type RoomRow = RowOf<'own-rooms'>;
 
 export const TEAM_ID = 'T0000000001';
-/** The consumer that records which events a bot has received. */
+/** The name of the consumer (a saved cursor in the event log) that records which events a Slack bot has received. */
 export const CONSUMER = 'slack';
-/** The six decimals of a message's `ts` (Slack's timestamp and ID) count the room's messages, so they wrap around after this many. */
+/** Slack identifies a message by its timestamp `ts`. Its six decimals encode the message's index, which wraps around at this number. */
 export const TS_INDEXES = 1_000_000;
 
 /** Encodes a number in base 36. The padding always leaves a leading zero, which distinguishes an ID from a name in capital letters. */
@@ -33,7 +33,7 @@ export function groupOf(id: string): number {
   return /^S0[\dA-Z]{9}$/.test(id) ? decoded(id.slice(1)) : 0;
 }
 
-/** The Slack ID of a room. That of a conversation lists its other members, because it has no room ID before its first message. */
+/** The Slack channel ID of a room. A direct conversation has no room ID before its first message, so its members' IDs are used. */
 export function channelId({ id, people }: RoomRow): string {
   if (people.length === 0) return `C${encoded(id, 12)}`;
   return (people.length === 1 ? 'D' : 'G') + people.map((one) => encoded(one)).join('');
@@ -53,8 +53,9 @@ export function roomQueryOf(channel: string): ArgsOf<'own-rooms'> {
 }
 
 /**
- * The value at which the decimals of a room's `ts` start. Some bots identify messages by `ts` alone, so each room starts elsewhere; the
- * factor, from the golden ratio, spreads the rooms evenly. Offsets stay in the lower half, so that a new room does not wrap around soon.
+ * A per-room offset that is added to a message's index to form the decimals of its `ts`. Some bots identify messages by `ts` alone, so
+ * equal indexes in different rooms should give different decimals. The factor comes from the golden ratio, and spreads the offsets evenly.
+ * Offsets stay below half of the range, so that the decimals of a new room do not wrap around soon.
  */
 const tsOffset = (roomId = 0) => ((roomId % TS_INDEXES) * 309_017) % (TS_INDEXES / 2);
 
@@ -71,7 +72,7 @@ export function parseTs(ts: string, room: RoomRow) {
   return seconds ? { seconds: Number(seconds), fraction, lowestIndex } : undefined;
 }
 
-/** The event at a position of the log has at most this many Socket Mode envelopes. */
+/** One event of the log is sent to a bot as at most this many Socket Mode messages, which Slack calls envelopes. */
 const MAX_ENVELOPES = 3;
 /** The ID of an envelope for the event at a log position. @param following how many more envelopes of the same event follow */
 export const envelopeId = (position: number, following: number) => MAX_ENVELOPES * position - following;

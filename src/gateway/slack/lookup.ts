@@ -57,7 +57,7 @@ export class Lookup {
     return { messages: messages.filter((one) => one.type === 'message'), more };
   }
 
-  /** @returns the message or its tombstone; undefined if the room does not keep it */
+  /** Fetches a message by its index. A deleted one is returned as a tombstone. @returns undefined if it has expired or never existed */
   async messageAt(room: RoomRow, index = 0): Promise<MessageEvent | undefined> {
     return index ? (await this.history(room, index + 1, 1)).messages.find((one) => one.index === index) : undefined;
   }
@@ -78,7 +78,7 @@ export class Lookup {
     return fail(error, 'the room has no message with this timestamp');
   }
 
-  /** Converts the argument `oldest` or `latest` to message indexes. The two results differ only if a message has exactly this `ts`. */
+  /** Finds the indexes of the first message at or after a Slack timestamp, and of the first one strictly after it. */
   async boundsOf(room: RoomRow, ts: string, error: string): Promise<{ firstAtOrAfter: number; firstAfter: number }> {
     const { seconds, fraction, lowestIndex } =
       parseTs(ts, room) ?? fail(error, 'a timestamp is a number of seconds since 1970');
@@ -89,7 +89,7 @@ export class Lookup {
     const first = await firstFrom(0);
     const end = await firstFrom(1000);
     const index = lowestIndex + TS_INDEXES * Math.round((first - lowestIndex) / TS_INDEXES);
-    // Some bots add or subtract a microsecond to include or exclude a message.
+    // Accept an index just outside this second, because some bots add or subtract a microsecond from a `ts` to include or skip a message.
     const isIndex = index >= first - 1 && index <= end;
     const firstAtOrAfter = isIndex ? Math.max(index, first) : await firstFrom(Math.floor(fraction / 1000));
     return { firstAtOrAfter, firstAfter: isIndex ? Math.min(index + 1, end) : firstAtOrAfter };

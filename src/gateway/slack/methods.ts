@@ -41,7 +41,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'api.test': async (call) => call.text('error') && { ok: false, error: call.text('error') },
   'auth.test': async ({ self, url, caller }) => {
     const ids = { team_id: TEAM_ID, user_id: userId(self), bot_id: userId(self, 'B'), is_enterprise_install: false };
-    // Some programs send their further calls to `url` plus `api/`.
+    // Some bots build the address of their later calls by appending `api/` to this `url`.
     return { url: `${url}slack/`, team: caller.connection.cluster, user: caller.session.nick, ...ids };
   },
   'team.info': async (call) => {
@@ -171,7 +171,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'usergroups.users.list': async (call) => ({ users: groupObject(await call.group(call.text('usergroup'))).users }),
   'usergroups.users.update': async (call) => {
     const group = await call.group(call.text('usergroup'));
-    // Slack's JavaScript client sends a list as JSON. As at Slack, this cannot leave a group empty.
+    // Extract the IDs from either a comma-separated list or a JSON array. An empty list is refused, as it is by Slack.
     const ids = call.text('users').match(/[^\s,"[\]]+/g) ?? fail('no_users_provided', 'users has to list user IDs');
     const nicks = [...new Set(ids.map((id) => personOf(id) || fail('invalid_users', 'users has to list user IDs')))];
     await call.submit({ type: 'set-group', group: group.name, nicks });
@@ -211,7 +211,7 @@ async function contentOf(call: Call): Promise<Content> {
   return { text: await textOf(call), cards: isLaidOut ? await call.cards() : undefined };
 }
 
-/** The first message of the thread that `thread_ts` refers to, if given. If that message has expired, the reply with this `ts`. */
+/** The first message of the thread that the argument `thread_ts` names. If it has expired, the message with that `ts` is used instead. */
 async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undefined> {
   if (call.text('thread_ts') === '') return undefined;
   const named = await call.message(room, call.text('thread_ts'), 'thread_not_found');
@@ -285,7 +285,7 @@ async function rangeOf(call: Call, room: RoomRow) {
   return { after, before, isForward: Boolean(oldest && !latest), cursor: call.count('cursor', 'invalid_cursor') };
 }
 
-/** @param cursor 0 on the last page */
+/** Builds the response for one page of messages. @param cursor where the next page starts; 0 if this is the last page */
 async function messagePage(call: Call, room: RoomRow, messages: readonly MessageEvent[], cursor: number) {
   const response_metadata = { next_cursor: String(cursor || '') };
   return { messages: await call.toSlackMessages(room, messages), has_more: cursor > 0, response_metadata };

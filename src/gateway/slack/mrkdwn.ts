@@ -13,10 +13,10 @@ const SKIN_TONES = [...'🏻🏼🏽🏾🏿'];
 /** Matches the placeholder for a mention while the text around it is converted. No message can contain these control characters. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
 const MENTION = /\u0003([^\u0004]*)\u0004/g;
-/** Matches `NO_MENTION`, except before `(` or `/`. There it disables a monitor's link (ADR 95), so it stays until links are converted. */
+/** Matches the invisible character `NO_MENTION`, except before `(` or `/`, where it is still needed to disable a link (ADR 95). */
 const MARK_OUTSIDE_LINK = new RegExp(`${NO_MENTION}(?![(/])`, 'g');
 const LABELLED_LINK = /\[([^[\]<>\n]+)\]\(<([^<>|]+)>\)/g;
-/** Captures the mark and the text of `**bold**`, `*italics*` and `~~strikethrough~~`. The first alternative skips links. */
+/** Captures the delimiter and the text of `**bold**`, `*italics*` and `~~strikethrough~~`. The first alternative skips links. */
 const STYLED = new RegExp(String.raw`${MARKED.source}|(?<![*~])(\*\*?|~~)(?!\s)([^*~\n]+)(?<!\s)\2(?![\w*~])`, 'g');
 const MARKS: Readonly<Record<string, string>> = { '**': '*', '*': '_', '~~': '~' };
 

@@ -27,7 +27,7 @@ import { REFUSAL_MS, SlackSocket } from './socket';
 
 /** How long the URL of a WebSocket or an upload is valid. */
 export const TICKET_MS = 300_000;
-/** A bot's further calls wait, to stay below its session's query limit. They are not refused, since Bolt for Python never retries a 429. */
+/** A bot's API calls beyond this number wait, as its session limits pending queries. A 429 would not do: Bolt for Python never retries. */
 export const MAX_RUNNING_CALLS = 64;
 const TOKEN_FIELD = /(?:^|&)token=[^&]*/;
 
@@ -118,7 +118,7 @@ export class SlackService {
         await caller.until('writable', request);
       }
       const body = form ?? (await readBody(request, caller));
-      // Methods split and compare their arguments outside of `Caller.parse`. That work is proportional to their size.
+      // Charge the body's size to the bot's work budget, because the API methods do some work on their arguments that is not timed.
       await request.wait(caller.waitForBudget(body.length));
       const args = await argumentsOf(request, caller, body);
       const queue = this.queues.get(caller) ?? new FairQueue(MAX_RUNNING_CALLS);
@@ -131,12 +131,12 @@ export class SlackService {
     });
   }
 
-  /** The base URL for the links sent to a bot that called the URL `direct`. A bot that uses one host's name stays with that host. */
+  /** The base URL for the links in responses to a bot. It keeps the host name that the bot has used for its request (`direct`). */
   private urlFor(direct: URL, isProxied: boolean): string {
     const configured = [baseUrlOf(this.options.url), ...this.options.view.addresses().gateways].map(
       (one) => new URL(one),
     );
-    // Prefer a configured URL, since only that has the proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
+    // Prefer a configured URL, which has the proxy's scheme and path. But a bot that has bypassed the proxy gets its own URL back.
     return (configured.find(({ host }) => host === direct.host) ?? (isProxied ? (configured[0] as URL) : direct)).href;
   }
 

@@ -23,7 +23,7 @@ import { userObject } from './objects';
 export const PING_MS = 3000;
 /** A connection is closed after this many pings without a pong or an acknowledgement. */
 export const SILENT_PINGS = 20;
-/** A waiting connection takes over if an event is pending and the consumer does not advance for this many pings. */
+/** A standby connection takes over sending if an event is pending and the bot's cursor has not advanced for this many pings. */
 export const STALLED_PINGS = 5;
 /** Reading from the cluster pauses while this many events wait to be sent. */
 const MAX_QUEUED = 64;
@@ -32,10 +32,10 @@ const WINDOW_CHARS = 64 * 1024;
 const WINDOW_PING = 'read';
 /** The delay before a lookup for an event is repeated. */
 const RETRY_MS = 50;
-/** While a bot has this many calls in progress, each event is delayed. An asynchronous bot would start on its whole backlog at once. */
+/** While a bot has this many API calls in progress, each event is delayed. Otherwise it could start on its whole backlog at once. */
 const BUSY_CALLS = 32;
 export const BUSY_PAUSE_MS = 500;
-/** How many people a connection remembers having announced to the bot (`translate`). Others are announced again. */
+/** A bot gets a person's details before their first event. A connection remembers this for this many people, and repeats it for others. */
 const MAX_INTRODUCED = 1000;
 const MARKER = `${CONSUMER}-socket.`;
 /** Captures the ID in an acknowledgement. It is not parsed as JSON, because a bot could then use CPU time that no budget covers. */
@@ -43,7 +43,7 @@ const ENVELOPE_ID = /"envelope_id"\s*:\s*"?(\d+)/;
 /** A connection that cannot be served stays open for this long, because some clients reconnect without a pause. */
 export const REFUSAL_MS = 900;
 
-/** @throws HttpError unless the bot may add the consumer and the marker of a connection */
+/** Checks that the bot may add the two consumers that a connection needs (see the head of this file). @throws HttpError */
 export async function checkConsumers(lookup: Lookup): Promise<void> {
   const others = (await lookup.rows('consumers'))?.filter(({ name }) => name !== CONSUMER && !name.startsWith(MARKER));
   if (others && others.length + 2 > MAX_CONSUMERS)
@@ -67,7 +67,7 @@ export class SlackSocket {
   private wasRead = deferred();
   private isSaving = false;
   private pings = 0;
-  /** The value of `pings` at the last acknowledgement, and at the last sign of life. */
+  /** The number of pings that had been sent when the bot last acknowledged an event, and when it last responded in any way. */
   private lastAckPing = -1;
   private lastHeardPing = 0;
 
@@ -136,7 +136,8 @@ export class SlackSocket {
       this.drained = deferred();
     }
     const last = events.at(-1) as LoggedEvent;
-    // Lookups use another session, whose server may lag. Wait until it has the last event: it then also has any marker added before.
+    // Lookups use another session, whose server may lag. Wait until that server has applied the last event, so that `waitForTurn`
+    // sees every connection that had taken over sending by then.
     await this.roomOf(last);
     const position = await this.waitForTurn(last.position);
     const rooms = new Map<number | undefined, RoomRow | undefined>();
@@ -166,7 +167,7 @@ export class SlackSocket {
   }
 
   /**
-   * The event may come from a server that is ahead of the one for lookups. The query fails until that has caught up, and is retried.
+   * Looks up the room of an event. The server that answers may lag behind the one that sent the event, so this retries until it catches up.
    * @returns undefined if the bot is no longer in the event's room
    */
   private async roomOf(event: LoggedEvent): Promise<RoomRow | undefined> {
@@ -212,7 +213,10 @@ export class SlackSocket {
     orThrow(await this.caller.session.post({ type: 'add-consumer', name: this.marker }));
   }
 
-  /** Waits until this connection may send, or another has delivered the events up to `through`. @returns the consumer's position */
+  /**
+   * Waits until this connection is the bot's sending one, or another connection has delivered all events up to position `through`.
+   * @returns the log position up to which the bot has received events
+   */
   private async waitForTurn(through: number): Promise<number> {
     for (let [before, lastProgressPing] = ['', 0]; ; await this.lookup.pause()) {
       const { position, markers } = await this.consumers();
@@ -235,8 +239,9 @@ export class SlackSocket {
   }
 
   /**
-   * Pings the bot. The ping carries the position that had been sent one interval ago, so its pong confirms events that the bot never
-   * acknowledged. Bolt for Python answers pings before its queued events, so the ping carries 0 while acknowledgements still arrive.
+   * Pings the bot. The ping's payload is the log position that had been sent one interval ago. The pong echoes it, and so confirms events
+   * that the bot never acknowledged. While acknowledgements are still arriving, the payload is 0 instead, because Bolt for Python answers
+   * pings before it handles its queued events.
    */
   private ping(): void {
     this.caller.touch();
@@ -252,7 +257,7 @@ export class SlackSocket {
     else void this.onReceived(Number(data));
   }
 
-  /** Advances the consumer: at once the first time, then a few times a second, because each save counts against the bot's rate limit. */
+  /** Records that the bot has received events up to `position`. Saves that only a few times a second, as saves count against its rate limit. */
   private async onReceived(position: number): Promise<void> {
     if (Number.isInteger(position) && position <= this.sent) this.received = Math.max(this.received, position);
     if (this.isSaving) return;
@@ -261,7 +266,7 @@ export class SlackSocket {
     this.isSaving = false;
   }
 
-  /** Saves the received position. Reads the consumer only after a conflict, because a busy bot can exhaust its session's query limit. */
+  /** Saves the bot's position in its consumer. The stored value is queried only if saving fails, as a busy bot has few queries to spare. */
   private async save(): Promise<void> {
     const { session } = this.caller;
     const from = this.saved;

@@ -13,7 +13,7 @@ import { sourceOf, splitAtOpenCode } from './mrkdwn';
 
 /** The least time between two edits of a stream. Each sends the whole text to every reader. */
 export const APPEND_MS = 250;
-/** How often a call starts over because the message was changed through another gateway. */
+/** How many times an append is retried because another gateway has edited the message in the meantime. */
 const MAX_CONFLICTS = 8;
 
 /** A chunk may end in half a surrogate pair. Until the next chunk, that half is stored as an invisible character from U+E0400 on. */

@@ -3,7 +3,7 @@ import { MAX_PICTURE_BYTES, NO_BRANDING } from '../../chat/features/files/pictur
 import type { Client } from '../../client/session/client';
 import { type Machine, settledWithin } from '../../lib/machine';
 
-/** Requests wait for a refresh of the cache for at most this long after it began. Then they get the old values. */
+/** A request waits for a running refresh of the cache until the refresh is this old. After that it gets the previous name and icon. */
 const WAIT_MS = 300;
 /** The minimum interval between refreshes. */
 const FRESH_MS = 1000;

@@ -1,7 +1,8 @@
 /**
- * The connection of the web app (src/web), or of a terminal that reaches no balancer. Both are full clients, so the gateway relays
- * their frames and answers their probes. It marks their logins as relayed, because they use the gateway's cluster key, and only
- * registered or invited devices may do that. docs/reference/protocol.md describes the protocol.
+ * The WebSocket connection of the web app (src/web), or of a terminal client that cannot reach a balancer. Both speak the cluster's own
+ * protocol (docs/reference/protocol.md), so the gateway only relays their frames and answers their status probes. These clients have not
+ * proved that they hold the cluster's client key, so the gateway marks their logins as relayed. The servers accept a relayed login only
+ * from a registered or invited device.
  */
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
@@ -62,7 +63,7 @@ export class WebConnection implements Handler {
   /** The device's public key, from its first `open` request. */
   private key = '';
   private isOpening = false;
-  /** How many repeats of the unanswered login have counted against the rate limit. Guesses at a code or passkey are not repeats. */
+  /** How many times the client has resent its unanswered login, at the cost of its rate limit. A new code or passkey is not a resend. */
   private retries = 0;
   /** After `bad-proof`, a 0.5.0 client retries its login without signing the URL. One such retry per connection is not rate-limited. */
   private freeRetry: 'unused' | 'due' | 'used' = 'unused';
@@ -140,7 +141,11 @@ export class WebConnection implements Handler {
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
-  /** @param hasPrelogin whether `hello` had a payload. A fresh `prelogin` is sent in its place, so no request bypasses `filterRequest` */
+  /**
+   * Handles the client's `hello` frame, which opens a channel.
+   * @param hasPrelogin whether the frame carried a request. The gateway sends its own `prelogin` request instead, so that nothing from
+   * the client bypasses `filterRequest`
+   */
   private onHello(hello: Extract<ClientFrame, { readonly type: 'hello' }>, hasPrelogin: boolean): void {
     const { cluster, codec, machine } = this.gateway;
     const isAnswered = this.isHelloAnswered;
@@ -223,14 +228,14 @@ export class WebConnection implements Handler {
     this.retryThrottled();
     this.silentTicks += 1;
     this.problemTicks = this.gateway.view.problem() === '' ? 0 : this.problemTicks + 1;
-    // Report a lasting problem unasked. A web app that only listens sends no probes, but must still fail over to another gateway.
+    // Report a lasting outage without being asked. An idle web app sends no status probes, but must still fail over to another gateway.
     if (this.problemTicks > 1 || this.isWaiting) this.onProbe();
     const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
     if (isSilent || this.gateway.machine.clock.monotonicMs() - this.lastActiveMs > IDLE_TIMEOUT_MS) this.onClose();
     else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');
   }
 
-  /** The web app resumes its session by itself. Closing its channel would tell the servers that the user has left. */
+  /** Leaves the chat session open, because the web app resumes it after reconnecting. Closing it would show the user as having left. */
   async shutdown(): Promise<void> {
     this.isGone = true;
     this.output.close();

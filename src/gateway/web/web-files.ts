@@ -24,7 +24,7 @@ const CACHE_MS = 1000;
 
 let cache: { names: Promise<string[]>; files: Map<string, ReturnType<typeof read>> } | undefined;
 
-/** The chat's own name and icon replace the built-in ones, under the same URLs. */
+/** Serves the web app's files. If the chat has its own name and icon, they replace the built-in ones under the same URLs. */
 export function webAppFiles(branding: Pick<BrandingCache, 'get'>, view: Pick<ClusterView, 'addresses'>) {
   return new Hono()
     .get('/', async (context) => sendIndex(context, await branding.get(), view.addresses().gateways))

@@ -216,7 +216,7 @@ function cardOf(name: string, alerts: readonly Alert[], payload: Fields, textByt
   return alertCard(card, textBytes, isCut);
 }
 
-/** The different values that alerts have for one annotation, one on each line. */
+/** Lists the first few distinct values of an annotation across a card's alerts, one per line. */
 function firstOf(values: readonly string[]): string {
   const different = [...new Set(values)];
   const more = different.length - MAX_LISTED_ALERTS;
@@ -233,9 +233,9 @@ function silenceOf(labels: Texts, { externalURL }: Fields): string {
 }
 
 /**
- * A pseudo-alert that represents the alerts that Alertmanager's `max_alerts` has cut off. A line on the card would not do, because a
- * report that only repeats its alerts does not update the card. If nothing is cut off, the pseudo-alert is reported as resolved, which
- * the servers ignore unless it was firing.
+ * A pseudo-alert that says how many alerts Alertmanager has omitted because of its `max_alerts`. The count cannot simply be text on the
+ * card, because the servers update a card only when one of its alerts changes. If nothing was omitted, the pseudo-alert is reported as
+ * resolved, which the servers ignore unless it was firing.
  */
 function truncationOf(cardKey: string, alerts: readonly AlertEvent[], count: number): AlertEvent {
   const { state, severity } = alerts[0] as AlertEvent;
@@ -245,7 +245,7 @@ function truncationOf(cardKey: string, alerts: readonly AlertEvent[], count: num
   return { key, state: 'resolved', severity, label: 'the monitor leaves out no more alerts' };
 }
 
-/** Splits a report into commands with at most half a message's size of alerts each, so that each fits a request, even with its card. */
+/** Splits a large report into several. Each has at most half the message size limit in alerts, so that it fits a request with its card. */
 function split(report: AlertReport, textBytes: number): readonly AlertReport[] {
   const parts: AlertEvent[][] = [];
   let freeBytes = 0;

@@ -49,7 +49,8 @@ export function lineOf(value: unknown): string {
 /**
  * Escapes a card's text (`inert`), and fits the card into the size limit. If it is too large, long texts are shortened first, then fields
  * are dropped, then buttons, and at last the title is cut.
- * @param sent its title must have passed `lineOf` @param isCut whether the report was already truncated, which the footer then says
+ * @param sent the card, with a title that `lineOf` has already reduced to one line
+ * @param isCut whether the report was already truncated, which the footer then says
  */
 export function alertCard(sent: Card, textBytes: number, isCut: boolean): Card {
   const maxBytes = Math.floor(CARD_SHARE * maxCardBytes({ textBytes }));

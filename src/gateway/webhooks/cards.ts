@@ -49,12 +49,12 @@ export function colorOf(value: unknown): CardColor | undefined {
   return hue < 15 ? 'red' : hue < 70 ? 'yellow' : 'green';
 }
 
-/** Whether a card has more than a text. */
+/** Whether a card has anything besides its text: a colour, title, link, footer, field or button. */
 export function hasFrame({ color, title, url, fields = [], buttons = [], footer }: Card): boolean {
   return Boolean(color || title || url || footer) || fields.length + buttons.length > 0;
 }
 
-/** Sanitizes cards, and drops what is blank. A title or a button that a card cannot have, as with an `ftp` link, becomes text. */
+/** Cleans up the text of cards, and drops blank parts. A title or button that is not allowed, such as an `ftp` link, becomes plain text. */
 export function tidied(cards: readonly Card[]): readonly Card[] {
   return cards.flatMap((sent) => {
     const {
@@ -100,8 +100,9 @@ export function withoutLeadingName(cards: readonly Card[]): readonly Card[] {
 }
 
 /**
- * Finishes cards that have passed `tidied`: removes the invisible escape marks that are not needed (plain-text.ts), and checks the limits.
- * @returns undefined if the message must be posted as text, because the cards have only text or exceed a limit
+ * The last step in building cards, after the function `tidied` has cleaned them up. Removes those invisible escape characters
+ * (plain-text.ts) that turned out to be unnecessary, and checks the size limits.
+ * @returns undefined if the message must be posted as plain text, because the cards have only text or exceed a limit
  */
 export function finished(marked: readonly Card[], textBytes: number, trim = trimMarks): readonly Card[] | undefined {
   const isTooFull = ({ fields = [], buttons = [] }: Card) =>
@@ -112,8 +113,8 @@ export function finished(marked: readonly Card[], textBytes: number, trim = trim
 }
 
 /**
- * Whether joining the cards' parts into one text changes what counts as code or quotation, as a stray backtick can. Escape marks were
- * removed part by part, so text that was harmless as code could then become prose and notify somebody.
+ * Whether text that is code or a quotation within its own part of a card becomes ordinary text when all parts are joined, as after a stray
+ * backtick. That is unsafe: mentions inside code are left unescaped, so they would then notify somebody.
  */
 function movesCode(cards: readonly Card[]): boolean {
   const together = proseOf(textOfCards(cards));
@@ -121,7 +122,7 @@ function movesCode(cards: readonly Card[]): boolean {
   return Array.from(apart.matchAll(/[\0\u2063]/g)).some(({ index }) => together[index] !== apart[index]);
 }
 
-/** Shortens the longest texts, fields and footers, to at most `units`, until the cards fit, if they can. Titles and links stay. */
+/** Truncates the cards' texts, fields and footers to `units`, and lowers that limit until `areShort` is true. Titles and links are kept. */
 export function shortened(
   cards: readonly Card[],
   units: number,

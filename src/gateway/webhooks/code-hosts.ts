@@ -1,6 +1,6 @@
 /**
- * Summarizes the events of GitHub, Gitea and GitLab. Pure. These hosts report one action in several events, such as a failed job
- * and then its failed run, so only one kind of event is posted for each action. All text from a payload passes through `literal`.
+ * Summarizes the events of GitHub, Gitea and GitLab. Pure. These hosts report one action in several events, such as a failed job and then
+ * its failed workflow, so only one kind of event is posted for each action. All text from a payload is escaped with `literal`.
  */
 import type { Card, CardColor } from '../../chat/values/cards';
 import { plainOf } from '../../client/text/markdown';
@@ -44,7 +44,7 @@ export function hostEventOf(headers: Fields): CodeHostEvent | undefined {
   return host && { host, name: stringOf(headers[`x-${host}-event`]) };
 }
 
-/** Whether a payload is in the host's own format. Gitea's Slack and Discord formats and GitLab's templates have the same headers. */
+/** Whether a payload is in the code host's native format. The headers do not tell: they are the same when it sends Slack's format. */
 export function isHostPayload({ host }: CodeHostEvent, body: Fields): boolean {
   const texts = TEXT_FIELDS.filter((key) => key in body);
   if (host !== 'gitlab') return texts.length === 0;
@@ -63,7 +63,7 @@ export function hostEventCard(event: CodeHostEvent, body: Fields): Card | undefi
 /** Reads an event of GitHub, or of Gitea, which follows GitHub's format. */
 function fromGitHub({ host, name }: CodeHostEvent, body: Fields): Card | undefined {
   const actor = literal(fieldsOf(body.sender).login ?? fieldsOf(body.pusher).login ?? fieldsOf(body.pusher).name);
-  // Both hosts report a deletion as `delete`. GitHub always sends a push as well, but Gitea does so only for tags.
+  // Post a deleted branch or tag only once. For GitHub its `push` event is used. Gitea sends none for branches, so its `delete` is used.
   if (name === 'push' && host === 'github') return push(actor, body, body.compare, 'releases/tag');
   if (name === 'push' && !NO_COMMIT.test(stringOf(body.after))) return push(actor, body, body.compare_url, 'src/tag');
   if (name === 'delete' && host === 'gitea')
@@ -96,7 +96,7 @@ function fromGitHub({ host, name }: CodeHostEvent, body: Fields): Card | undefin
   );
 }
 
-/** The card for a failed build. Check suites and statuses count only for other CI services: for Actions they repeat `workflow_run`. */
+/** The card for a failed build. GitHub Actions reports it as `workflow_run`, so check suites and statuses are used only for other CI. */
 function gitHubBuild(name: string, body: Fields): Card | undefined {
   const run = fieldsOf(body[name]);
   const app = fieldsOf(run.app);
@@ -115,7 +115,7 @@ function fromGitLab({ name }: CodeHostEvent, body: Fields): Card | undefined {
   const user = fieldsOf(body.user);
   const kind = body.object_kind ?? body.event_name;
   const item = kind === 'note' ? fieldsOf(body.merge_request ?? body.issue ?? body.snippet ?? body.commit) : object;
-  // The room may have readers from whom GitLab hides confidential issues and internal notes.
+  // Do not post confidential issues or internal notes, because the room may have members who are not allowed to see them in GitLab.
   if (/confidential/i.test(name + stringOf(body.event_type)) || item.confidential || object.internal) return undefined;
   const actor = literal(body.user_username ?? body.user_name ?? user.username ?? user.name);
   const subject = `${kind === 'merge_request' || body.merge_request ? 'merge request !' : 'issue #'}${literal(item.iid)}`;
@@ -141,7 +141,11 @@ function fromGitLab({ name }: CodeHostEvent, body: Fields): Card | undefined {
   return kind === 'release' && body.action === 'create' ? release(body) : undefined;
 }
 
-/** @param url shows the pushed commits @param tagPath leads from the repository's URL to the pages of its tags */
+/**
+ * Builds the card for a push.
+ * @param url the page that shows the pushed commits
+ * @param tagPath the path of the pages for tags, relative to the repository's URL
+ */
 function push(actor: string, body: Fields, url: unknown, tagPath: string): Card {
   const name = stringOf(body.ref).replace(/^refs\/(?:heads|tags)\//, '');
   const isTag = stringOf(body.ref).startsWith('refs/tags/');
@@ -170,7 +174,7 @@ function failure(build: unknown, ref: unknown, title: unknown, url: unknown): Ca
   return summary(`${literal(build) || 'A build'} failed on ${literal(ref)}`, title, url, '', 'red');
 }
 
-/** `headline` and `details` have passed `literal`. `title` and `url` are unchecked values from the payload. */
+/** Builds an event's card. `headline` and `details` must be escaped already. `title` and `url` are raw values from the payload. */
 function summary(headline: string, title: unknown, url: unknown, details = '', color?: CardColor): Card {
   return { color, title: named(headline, literal(title)), url: literalUrl(url), text: details };
 }

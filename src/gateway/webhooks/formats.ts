@@ -54,12 +54,12 @@ export function isForSlack(fields: Fields): boolean {
   return hasBlocks || PARSING_FIELDS.some((key) => key in fields);
 }
 
-/** Whether a payload asks for an urgent message. Without a known text field, `urgent` is assumed to be the sender's own data. */
+/** Whether a payload asks for an urgent message. In a payload of unknown format, a field `urgent` is treated as ordinary data. */
 export function isUrgent(fields: Fields): boolean {
   return /^(?:1|true)$/i.test(stringOf(fields.urgent)) && TEXT_FIELDS.some((key) => key in fields);
 }
 
-/** Converts a JSON body to raw cards, with escape marks and not yet `tidied`. If the body matches several formats, all are shown. */
+/** Converts a JSON body to cards that still need cleaning up (cards.ts). A body that matches several formats yields the cards of each. */
 export function jsonCards(json: unknown): readonly Card[] {
   const fields = fieldsOf(json);
   const likeText = (text: string) => (isForSlack(fields) ? marked(text, levelOf(fields)) : text);
@@ -67,7 +67,7 @@ export function jsonCards(json: unknown): readonly Card[] {
   const known: Readonly<Record<string, readonly Card[]>> = {
     message: [{ text: likeText(stringOf(fields.message)) }],
     text: slackCards({ link_names: !isForSlack(fields), ...fields }),
-    // Discord's Markdown differs only in its times.
+    // Discord's Markdown is the same as ours, except for its timestamp syntax.
     content: [{ text: likeText(withDiscordTimes(stringOf(fields.content))) }],
     embeds: listOf(fields.embeds).map(fieldsOf).map(embedCard).map(fromDiscord),
     components: [fromDiscord({ buttons: linkButtonsOf(fields.components) })],
@@ -97,7 +97,7 @@ function isSetting(key: string, value: unknown): boolean {
   );
 }
 
-/** Reads `cards` in Synod's own format. Google Chat also sends `cards`, with other keys; those are left to `unknownText`. */
+/** Reads the field `cards` in Synod's own format. Google Chat's field of that name has other keys, and is shown as unknown data. */
 function ownCards(value: unknown): readonly Card[] {
   const cards = listOf(value);
   const isOurs = (one: unknown) =>
@@ -140,7 +140,7 @@ function embedCard({ color, author, title, url, description, fields, image, foot
   };
 }
 
-/** Converts Discord's `components` to buttons, if all of them are links. Otherwise they are left to `unknownText`. */
+/** Converts Discord's `components` to buttons, if all of them are links. Otherwise they are shown as unknown data. */
 function linkButtonsOf(rows: unknown) {
   const ofRow = (row: unknown) => listOf(fieldsOf(row).components ?? row);
   const buttons = listOf(rows).flatMap(ofRow).map(buttonOf);

@@ -18,7 +18,7 @@ export function cleanText(text: string): string {
   return sanitized.slice(sanitized.lastIndexOf('\n', sanitized.search(/\S/)) + 1);
 }
 
-/** Shortens a value to one line. Our Markdown has no general escape (ADR 38), so words that could have an effect become code. */
+/** Shortens a value to one escaped line. Our Markdown has no escape character (ADR 38), so words with special characters become code. */
 export function literal(value: unknown): string {
   const line = sanitize(stringOf(value).slice(0, READ_UNITS)).replace(/\s+/g, ' ').trim();
   return clipped(line, MAX_UNITS).replace(/(?:`[^`]+`|\S)+/g, (word) =>

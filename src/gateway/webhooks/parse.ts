@@ -21,13 +21,13 @@ import { inert } from './inert';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 import { slackCards } from './slack-cards';
 
-/** Matches a truncated line with inline code, and captures the text before it. Code that lost its closing backtick could mention people. */
+/** Matches inline code in the last line of a truncated text. It is removed: without its closing backtick, an `@` in it would notify. */
 const CODE_IN_CUT_LINE = /(?<![^\n])([^`\n]*)`[^\n]*(?=\n\[.*\]$)/;
 /** Matches a body that starts like JSON, but not text such as `[ERROR] x` or `{web1} is up`. */
 const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
 /** Matches a body meant as a JSON array: it starts with a string or object, is unclosed, or has only numbers. Not `[1] done`. */
 const JSON_LIST = /^\s*\[(?:[\s[]*["{]|[^\]]*$|[\s\d.,[\]-]*$)/;
-/** What is left of JSON when a shell has removed its quotes. */
+/** Matches JSON whose quotes a shell has removed, such as `{text: hi}`. */
 const UNQUOTED_JSON = /^\{\s*\w+\s*:/;
 /** Matches the start of a form whose `payload` is JSON without URL encoding, as from `curl -d`. It must not be split at `&`. */
 const RAW_PAYLOAD = /^(?:\w+=[^&\s]*&){0,16}payload(?:_json)?=(?=\{)/;
@@ -44,7 +44,7 @@ const MISDIRECTED_EVENT = "This is an event of PagerDuty's Events API. Send it t
 const BAD_TYPE = 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.';
 
 export interface WebhookMessage {
-  /** '' if the request has alerts, or no content. If there are `cards`, it is their text form, which is posted if there are files too. */
+  /** The message text; '' for alerts or an empty request. With `cards`, it is their plain-text form, used if the request has files too. */
   readonly text: string;
   readonly kind: 'message' | 'urgent';
   readonly cards?: readonly Card[] | undefined;
@@ -54,7 +54,7 @@ export interface WebhookMessage {
 
 /** What a request's headers say about the program that has sent it. */
 interface Sender {
-  /** Set if it is a code host. */
+  /** The event's name and origin, if the sender is GitHub, Gitea or GitLab. */
   readonly event?: CodeHostEvent | undefined;
   /** Whether the sender is Alertmanager or Grafana. Their messages contain untrusted alert labels in any format, and are escaped. */
   readonly isMonitor?: boolean;
@@ -148,7 +148,7 @@ function urlEncodedForm(source: string, contentType: string): Record<string, str
 /** URL-decodes a value, unless a space or non-ASCII text shows that it was never encoded (`curl -d 'text=C++ is at 99%'`). */
 function unescaped(value: string, contentType: string): string {
   if (/[^!-~]/.test(value)) return value;
-  // Unlike `decodeURIComponent`, `unescape` yields bytes and tolerates a stray `%`. Its `%uXXXX` is no part of a form.
+  // Unlike `decodeURIComponent`, `unescape` yields bytes and tolerates a stray `%`. It would also decode `%uXXXX`, so escape that first.
   const latin1 = unescape(value.replaceAll('+', ' ').replaceAll('%u', '%25u'));
   return decodeText(Buffer.from(latin1, 'latin1'), contentType);
 }
@@ -163,7 +163,7 @@ function messageOf(content: unknown, format: 'text' | 'json' | 'monitor', maxByt
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
   const cardsOf = format === 'monitor' ? monitorCards : jsonCards;
   const sent = tidied(format === 'text' ? [{ text: value as string }] : cardsOf(value));
-  // Keep all escape marks in a monitor's text, because they also disable links and formatting.
+  // Keep the invisible escape characters in text from a monitoring system, because there they also disable links and formatting.
   const trim = format === 'monitor' ? (text: string) => text : trimMarks;
   const addressed = mayAddressByName(fields) ? sent : withoutLeadingName(sent);
   const cards = addressed.map((card) => mapCard(card, (text) => markDisallowed(text, fields)));
@@ -182,13 +182,13 @@ export function monitorCards(json: unknown, workspace?: Workspace): readonly Car
   const pretexts = slackCards({ link_names: fields.link_names, attachments: onlyPretexts }, workspace);
   const rest =
     attachments.length > 0 ? { ...fields, attachments: attachments.map((one) => ({ ...one, pretext: '' })) } : json;
-  // Remove the `**` of bold words, which most templates have and `inert` would show. That can leave blank lines, so tidy again.
+  // Remove the `**` around bold words, which most alert templates have and which escaping would make visible. Then clean up again.
   const unbolded = tidied(jsonCards(rest)).map((card) => mapCard(card, (text) => trimMarks(text).replaceAll('**', '')));
   const templated = tidied(unbolded).map((card) => mapCard(card, inert));
   return withoutLeadingName([...tidied(pretexts).map((card) => mapCard(card, trimMarks)), ...templated]);
 }
 
-/** Whether a leading `name:` is a mention, as on IRC. It is not in messages for Slack or Discord, nor in a title or a link's label. */
+/** Whether a leading `name:` mentions that person, as on IRC. Not in Slack's or Discord's format, nor in a title or a link's label. */
 function mayAddressByName(fields: Fields): boolean {
   const { text, content, attachments, embeds, allowed_mentions } = fields;
   const isTitleOrLabel = text || content ? stringOf(text).trimStart().startsWith('<') : attachments || embeds;
@@ -205,7 +205,7 @@ function markDisallowed(text: string, { allowed_mentions: allowed }: Fields): st
   return text.replace(/[@＠]/g, (sign, at) => (isAllowed(at) ? sign : NO_MENTION + sign));
 }
 
-/** Appends a note to a finished text, and truncates it. Any `@` in the note or in code is escaped, as truncation may break the code. */
+/** Appends a note to a text, and truncates the result. An `@` in the note or in code is escaped, as truncation could make it a mention. */
 export function withNote(text: string, note: string, maxBytes: number): string {
   const prose = proseOf(text);
   const whole = `${text}\n${note}`.replace(/[@＠]/g, (sign, at) => (prose[at] === sign ? sign : NO_MENTION + sign));

@@ -9,7 +9,7 @@ import { mapProse, NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/values/me
 import { type Fields, stringOf } from '../../client/text/slack/json';
 import { BROADCAST } from '../../client/text/slack/slack-message';
 
-/** What may notify people in a text. Each level adds to the one before: keywords, references such as `<!here>`, a bare `@here`. */
+/** What in a text may notify people. Each level includes the previous ones. `references`: `<!here>` and the like. `all`: `@here` too. */
 type Level = 'nothing' | 'keywords' | 'references' | 'all';
 
 /** The fields of a message that say how Slack parses its text. */
@@ -18,7 +18,7 @@ export const PARSING_FIELDS = ['link_names', 'parse', 'mrkdwn'];
 const ANY_SIGN = /[@＠]|(?<=<)[!#]/g;
 /** Captures the kind, target and label of a reference or a link. The other alternative is a bare `@`. */
 const REFERENCE_OR_SIGN = /<(!date|[@#!]|[a-z][a-z\d+.-]*:)([^<>|]+)(?:\|[@#]?([^<>]*))?>|[@＠]/gi;
-/** Matches where `<@U1>` or `<!subteam^S1>` touches a word or mention. A space goes there, or the converted `@name` would run into it. */
+/** Matches where a Slack mention such as `<@U1>` touches a word or another mention. A space is inserted, so that `@name` stays separate. */
 const BESIDE_USER =
   /(?<=[\p{Cased}\d])(?=<@U|<!subteam)|(?<=<(?:@U|!subteam)[^<>]{1,99}>)(?=[\p{Cased}\d]|<@U|<!subteam)/gu;
 /** Matches the `@` of a mention of the whole room. */
@@ -26,7 +26,7 @@ export const BROADCAST_SIGN = /[@＠](?=(?:channel|all|everyone|room|here)(?![-.
 const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#<])`);
 /** Matches the two characters before the `@` of an e-mail address. */
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
-/** Matches the code, list bullets and emphasis at the start of a line. An escape mark must go after them, or it would break them. */
+/** Matches the code, list bullets and emphasis at the start of a line. An invisible escape character before them would disable them. */
 const LEADING_MARKUP = /^(?:[\s\0*_~+-]|\d+[.)] )*/;
 /** Matches a `*`, `_` or `~` that can open emphasis and occurs again later. A star before U+FE0F is an emoji. */
 const OPENING_MARK = /(?<![a-zA-Z\d/\\.])([*_~])(?<![\p{L}_]_)(?!\ufe0f)(?=\S.*?\1)/su;
@@ -81,7 +81,7 @@ export function marked(text: string, level: Level): string {
   });
 }
 
-/** Removes the marks from code, URLs and e-mail addresses, which people copy. The text must not be changed afterwards. */
+/** Removes the invisible escape characters from code, URLs and e-mail addresses, which people copy. It must be the text's last change. */
 export function trimMarks(text: string): string {
   const trimmed = trimMentionMarks(text.replaceAll(NO_KEYWORDS, ''));
   if (!text.includes(NO_KEYWORDS)) return trimmed;

@@ -12,14 +12,14 @@ const NAMED_FIELD = /^\*\*([^*\n]+?):?\*\*(?::?\n|: |(?<=:\*\*) )(.+)$/s;
 
 /**
  * The cards for a message of Slack's Web API. They mention only those whom the message would mention at Slack.
- * @param sent has `text`, `blocks`, `attachments` and the `PARSING_FIELDS`, and has passed `truncateJson`
+ * @param sent the message's `text`, `blocks`, `attachments` and `PARSING_FIELDS`, already limited in size by `truncateJson`
  * @returns undefined if the message is to be posted as text
  */
 export function cardsOfSlack(sent: Fields, textBytes: number, workspace?: Workspace): readonly Card[] | undefined {
   return finished(withoutLeadingName(tidied(slackCards(sent, workspace))), textBytes);
 }
 
-/** Converts a message in Slack's format to raw cards, with escape marks (plain-text.ts) and not yet `tidied`. */
+/** Converts a message in Slack's format to cards that still need cleaning up (cards.ts). Text that must not notify is already escaped. */
 export function slackCards(sent: Fields, workspace: Workspace = {}): readonly Card[] {
   const { text, blocks, attachments } = markPlain(sent);
   const reader = new MessageReader(workspace);
@@ -29,7 +29,7 @@ export function slackCards(sent: Fields, workspace: Workspace = {}): readonly Ca
   return [...body, ...attached].map((card) => mapCard(card, withoutTokens, withoutTokens));
 }
 
-/** A text beside blocks is usually their summary for notifications. It is shown only if it says something that they do not. */
+/** Converts a message's blocks. Its `text` usually just summarizes them for notifications, so it is shown only if it adds something. */
 function bodyOf(reader: MessageReader, mrkdwn: unknown, blocks: unknown): readonly Card[] {
   const text = reader.textBeside(mrkdwn, blocks);
   const parts = listOf(blocks).map((block) => partOf(reader, block));
@@ -64,7 +64,7 @@ function fieldOf(text: string) {
   return { name, value };
 }
 
-/** @param context the text of the message itself */
+/** Converts one Slack attachment to cards. @param context the text of the message that has the attachment */
 function attachmentOf(reader: MessageReader, one: Fields, context: string): readonly Card[] {
   // Forwarded messages and previews of links are quoted or left out.
   if (one.is_share || one.is_msg_unfurl || one.from_url || one.original_url || one.app_unfurl_url)

@@ -104,7 +104,7 @@ async function select(
   [one, other]: readonly (HistoryAnchor | undefined)[],
   limit: number,
 ): Promise<readonly Entry[]> {
-  // Leave out edit events, because messages already have their latest text. Also leave out pages, which may have ended long ago.
+  // Leave out edit events, because messages already have their latest text. Leave out events that page somebody too: they may be stale.
   const isOutdated = (one: RoomEvent) => one.event === 'edit' || (one.event === 'urgency' && one.state === 'waiting');
   const isIncluded = (one: RoomEvent) => connection.capabilities.has('draft/event-playback') && !isOutdated(one);
   const read = async (range: Range) =>
@@ -246,7 +246,7 @@ async function markRead(connection: Connection, { params: [target, anchor], repl
   await sendReadMarker(connection, target, reply);
 }
 
-/** Sends MARKREAD with the time of the last message that the person has read, or with a later time that a client has set. */
+/** Sends MARKREAD for a room. The timestamp is the one that a client last set, if still current, or else that of the last read message. */
 export async function sendReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
   const { cache, session } = connection;
   const room = roomOrNickIn(target);

@@ -105,7 +105,7 @@ function post(
     const say = (sent: Command) =>
       connection.session.say(sent, (posted, { resends }) => connection.delivery.echo(posted, reply, resends));
     let outcome = await say(command);
-    // An announcements room accepts only replies that stay in their thread. IRC clients cannot ask for that, so retry it for them.
+    // An announcements room accepts a reply only if it is shown in its thread alone. IRC cannot express that, so resend a refused reply so.
     if (outcome.type === 'error' && outcome.code === 'announcements' && message.target)
       outcome = await say({ ...command, inRoom: false });
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);
@@ -118,7 +118,7 @@ function post(
   connection.commands.onPosted(reply, outcomes);
 }
 
-/** Finds the first link to an uploaded file in a text. The servers keep an upload only if its owner posts it in a message. */
+/** Finds the first link to an uploaded file in a text. The servers delete an upload unless the uploader posts it in a message. */
 function uploadIn(text: string): { readonly file: string; readonly name: string } | undefined {
   const [, file, name = ''] = /\/files\/([0-9a-f]{32})\/([\w.%~-]+)/.exec(text) ?? [];
   return file === undefined ? undefined : { file, name: safeName(new URLSearchParams(`n=${name}`).get('n') ?? '') };

@@ -81,7 +81,7 @@ async function inbox(connection: Connection): Promise<void> {
   connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, ignored) : [answer.message]));
 }
 
-/** Acknowledges an urgent message; the room event confirms it. One that is already acknowledged or resolved gets a notice instead. */
+/** Acknowledges an urgent message. The resulting room event is the reply. If the message needs no acknowledgement, a notice says so. */
 async function acknowledge(connection: Connection, { params: [target = '', number = ''] }: Call): Promise<void> {
   if (!/^[1-9]\d{0,14}$/.test(number)) return connection.notice('Usage: ACKNOWLEDGE #room|nick number');
   const room = roomOrNickIn(target);
@@ -101,7 +101,7 @@ async function level(connection: Connection, { params: [target, word], reply }: 
   return outcome.type === 'error' ? refuse(reply, outcome, target) : showQuery(connection, 'levels');
 }
 
-/** Runs the slash command with this name, and then shows the person's settings. */
+/** Returns an IRC handler that runs the chat's slash command `name`, and then shows the user's settings. */
 function setting(name: string) {
   return async (connection: Connection, { params }: Call): Promise<void> => {
     const action = parseInput(`/${name} ${params.join(' ')}`, '', 'plain');

@@ -55,7 +55,10 @@ async function who(connection: Connection, { params: [mask = '*', requested = ''
   reply.numeric(RPL.ENDOFWHO, mask, 'End of WHO');
 }
 
-/** Queries the display names of these people, keyed by user ID. @param room set if they are that room's members, to save queries */
+/**
+ * Queries the display names of these people, keyed by user ID.
+ * @param room a room of which they are all members, if there is one. A single query for that room is then enough
+ */
 async function displayNames({ session }: Connection, people: readonly Pick<PersonRow, 'name'>[], room?: string) {
   const nicks = people.map(({ name }) => name);
   const queries: ArgsOf<'profiles'>[] = [];
@@ -149,7 +152,7 @@ async function setName(connection: Connection, { params: [name = ''], reply }: C
     if (other === connection || !other.accepts('setname')) continue;
     if ([...other.rooms.keys()].some((room) => !isConversation(room) && connection.rooms.has(room)))
       other.write(answer);
-    // A client may monitor any nick, so only the servers know whether it may see this person.
+    // A client can put any nick on its MONITOR list, so ask the servers whether its user may see this person before sending the name.
     else if (other.presence.follows(nick)) void findOnline(other, nick).then((found) => found && other.write(answer));
   }
 }

@@ -184,7 +184,7 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
 async function list(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
   const found = (await queryList(connection, reply, 'LIST', 'rooms')) ?? [];
   const filters = targetsIn(reply, wanted, MAX_ROOMS).map(maskOf);
-  // In the worst case, each character of each filter is compared with each character of each name.
+  // Estimate the cost of filtering. At worst, each character of each filter is compared with each character of each room name.
   const steps = filters.join('').length * found.reduce((units, { name }) => units + name.length, 0);
   await connection.gateway.budgets.wait(connection.session.state.budgetOwner, steps);
   for (const { name, topic: text, members: count } of found) {
