@@ -1,6 +1,6 @@
 /**
- * Bundles the web app (src/web) into a folder, with a compressed copy of each file. Usage: `node scripts/build-web.js
- * FOLDER`
+ * Bundles the web app (src/web) into a folder, with a compressed copy of each file.
+ * Usage: `node scripts/build-web.js FOLDER`
  *
  * The web app's first load has a size limit. Most of this file consists of esbuild plugins that remove code which the
  * browser never runs: unused parts of libraries, and the servers' parts of the modules that it shares with them.
@@ -92,7 +92,7 @@ const withoutUnused = {
 const SCHEMA_CALL =
   /(?<=[=:, ] |\()(union|flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault|rebuilt|converted|countTo|countFrom)\(/g;
 
-/** Matches all kinds of log entry but the first. A client encodes only that one, its groups of commands. */
+/** Matches the schemas of the log entries that only servers write. Clients encode only the first kind, `Group` (a batch of commands). */
 const ENTRIES_OF_SERVERS = /(?<=const Entry = union\(\s+Group,).*?(?=\n\);)/s;
 
 /**
@@ -161,8 +161,8 @@ const SERVER_CONSTANTS = [
 ];
 
 /**
- * Returns the source text that replaces a removed expression. A command's fields must stay an object, even if a
- * constant supplied them.
+ * Returns the source text that replaces a removed server-only expression: usually `undefined`. An object literal, and the fields of a
+ * gateway command in any form, are replaced with `{}`, because the remaining code expects an object.
  */
 function replacementOf(rule) {
   if (isGatewayQuery(rule.parent)) return '{ row: {}, isForGateways: true }';
@@ -199,8 +199,8 @@ function rulesIn(node) {
 }
 
 /**
- * Makes each lazily loaded module import the entry point. Then all code of the first load is shared by the same modules, so
- * esbuild puts it into one file, which compresses better than several.
+ * An esbuild plugin that makes each lazily loaded module import the entry point. Without it, esbuild would split the code of the first page
+ * load into several chunks, by which lazy modules share it. With it, all that code is in one file, which compresses better.
  */
 const oneFirstPart = {
   name: 'one part for the first load',
@@ -217,7 +217,7 @@ const oneFirstPart = {
   },
 };
 
-/** A script gets a style sheet as its minified text, so that the styles of a lazily loaded part are loaded with it. */
+/** An esbuild plugin that imports a style sheet as its minified text, so that a lazily loaded module carries its own styles. */
 const stylesAsText = {
   name: 'styles as text',
   setup: (build) =>

@@ -38,7 +38,7 @@ function newest(name) {
 }
 
 /**
- * Writes a package.json for `dist`. Node takes `imports` from the nearest package.json, and the root's point to `src`.
+ * Writes a package.json into `dist`. Node resolves `#` imports by the nearest package.json, and the one in the root maps them to `src`.
  */
 function writeImports(folder) {
   const built = ([name, files]) => [name, files.default.replace(/^\.\/src(.*)\.ts$/, '.$1.js')];

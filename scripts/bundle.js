@@ -15,8 +15,8 @@ const root = path.join(__dirname, '..');
 const INCLUDED = ['commander', 'zod'];
 
 /**
- * The entry points. The search worker must be beside the main program, which looks for it there. The two libraries
- * overwrite the compiler's output.
+ * The entry points, by output path. The search worker must be beside the main program, which looks for it there. The bundles of the
+ * client library and the Paxos library replace the unbundled files that the compiler has written at the same paths.
  */
 const ENTRIES = {
   'program/main': 'src/main.ts',
@@ -63,7 +63,7 @@ function bundle(outdir) {
   writeFileSync(path.join(outdir, 'program/LICENSES.txt'), INCLUDED.map(licenceOf).join('\n'));
 }
 
-/** Turns the export list of a shared file into an object. esbuild would define two getters for each name, at every start. */
+/** Rewrites a shared chunk's export list as a plain object. Otherwise esbuild would define two getters per name, which slows startup. */
 function exportValues(file) {
   const toObject = (list) => list.replace('export', 'module.exports =').replace(/([\w$]+) as ([\w$]+)/g, '$2: $1');
   writeFileSync(file, readFileSync(file, 'utf8').replace(/^export \{[^}]*\};$/m, toObject));

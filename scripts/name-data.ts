@@ -89,8 +89,8 @@ for (let size = 0; size !== names.size; ) {
   names = new Set([...names].filter((one) => [...caseless(one)].every((part) => names.has(part))));
 }
 /**
- * The decomposed parts of allowed characters. They identify the input, such as ligatures, that normalizes to a valid
- * name.
+ * The code points into which the allowed characters decompose (NFD). They are used to find characters, such as ligatures, that are not
+ * allowed themselves but normalize to allowed ones.
  */
 const parts = new Set([...names].flatMap((one) => [...one.normalize('NFD')]));
 const read = old.filter(
@@ -138,7 +138,8 @@ function unite(one: string, other: string): boolean {
 
 const single = (text: string) => points(text).length === 1;
 /**
- * All characters of names, capitals first. If two resemblances conflict, the first wins, and capitals are more alike.
+ * All characters that names may contain. Capitals come first: if two look-alike rules conflict, the earlier one wins, and capitals are
+ * the more easily confused.
  */
 const all = [...new Set([...names].flatMap((one) => [...decomposed(one)]))].sort(
   (a, b) =>
@@ -242,28 +243,28 @@ process.stdout.write(`/**
  * https://www.unicode.org/license.txt.
  */
 
-/** By ISO 15924 code: the code points that are written in the script, some of them in others too. Hexadecimal. */
+/** The code points allowed in names, in hexadecimal, by the ISO 15924 code of their script. Some belong to several scripts. */
 export const SCRIPTS: { readonly [Code: string]: string } = {
 ${ofScripts.map(([code, list = '']) => `  ${code}:\n${wrapped(list).replaceAll(/^/gm, '  ')},`).join('\n')}
 };
 
-/** Those that go with every script. */
+/** The code points that a name may combine with any script. */
 export const COMMON =
 ${wrapped(ranges(common))};
 
-/** Not in names, but composed or replaced by normalisation (NFKC) these may make one. */
+/** Code points that names cannot contain, but that are accepted as input because normalisation (NFKC) may turn them into valid ones. */
 export const READ =
 ${wrapped(ranges(read))};
 
-/** The zeros of the decimal systems. */
+/** The code point of the digit zero in each decimal numbering system. */
 export const ZEROS =
 ${wrapped(zeros.map((point) => point.toString(16)).join(' '))};
 
-/** What it looks like, and what looks like it in one case or the other: \`code+code=code+code+code\`. */
+/** Groups of look-alikes: a text, and the characters that resemble it in upper or lower case. Format: \`code+code=code+code+code\`. */
 export const LOOKS =
 ${wrapped(groups(looks).join(' '))};
 
-/** What looks like something else in the case in which it is shown only. */
+/** Further groups of look-alikes, which apply only to the exact character and not to its other case. */
 export const LOOKS_AS_SHOWN =
 ${wrapped(groups(shown).join(' '))};
 `);

@@ -1,4 +1,7 @@
-/** `npm run release [FOLDER]`: packs the program with its locked libraries into synod-VERSION.tar.gz, which needs only Node. Needs GNU tar. */
+/**
+ * `npm run release [FOLDER]`: packs the program with its locked libraries into synod-VERSION.tar.gz. This script needs GNU tar; the
+ * packed program needs only Node.
+ */
 'use strict';
 const { execFileSync } = require('node:child_process');
 const { mkdirSync, renameSync, rmSync } = require('node:fs');

@@ -15,7 +15,7 @@ import { shootWebApp } from './web-pictures';
 
 const FOLDER = path.join(__dirname, '..', 'docs', 'screens');
 const TYPING_MS = 300;
-/** Long enough for a read marker to reach the servers, and for the counts to follow. */
+/** How long to wait for a read marker to reach the servers, and for the unread counts on screen to be updated. */
 const READ_MS = 1500;
 const ESCAPE = '\u001b';
 const SIZE = { columns: 110, rows: 26 };

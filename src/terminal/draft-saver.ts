@@ -1,4 +1,4 @@
-/** Saves unsent drafts for the next run of the terminal client, shortly after each change and at exit. */
+/** Saves unsent drafts shortly after each change and at exit, so that the terminal client can restore them at its next start. */
 
 import { draftsOf } from '../ui/drafts';
 import type { Drafts } from '../ui/model';

@@ -83,7 +83,7 @@ export class ExternalEditor {
       child.on('error', ({ message }) => settle(message));
       child.on('exit', (status, signal) => {
         const problem = status === 0 ? '' : `ended with ${signal ?? `status ${status}`}`;
-        // The editor may die of Ctrl-C before this process gets its own SIGINT. Wait for that signal, or it would close the chat.
+        // Ctrl-C may kill the editor before this process gets its own SIGINT. Wait for it here, so that it does not close the chat.
         if (signal) setTimeout(settle, SAME_SIGNAL_MS, problem);
         else settle(problem);
       });

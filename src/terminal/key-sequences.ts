@@ -6,7 +6,7 @@
 import type { Key } from './state/keys';
 
 const ESC = '\u001b';
-/** The bits of a sequence's modifier parameter, which is their sum plus one. */
+/** The bits for Shift, Alt and Ctrl. An escape sequence encodes its modifiers as the sum of these bits plus one. */
 const SHIFT = 1;
 const ALT = 2;
 const CTRL = 4;
@@ -23,7 +23,7 @@ const NAMED_KEYS = byCode({
   ...{ f6: '17', f7: '18', f8: '19', f9: '20', f12: '24', tab: 'Z' },
 });
 /**
- * The kitty terminal numbers the keypad's keys from this code on. `KEYPAD` lists what the equivalent main keys send.
+ * The kitty terminal's code for the first key of the numeric keypad. `KEYPAD` lists, in order, the ordinary key that each one stands for.
  */
 const FIRST_KEYPAD_CODE = 57399;
 const KEYPAD = [...'0123456789./*-+\r=,', ...'D C A B 5~ 6~ H F 2~ 3~'.split(' ').map((end) => `${ESC}[${end}`)];
@@ -59,12 +59,12 @@ function characterKey(sequence: string): Key {
 
 function namedKey(sequence: string, { code = '', modifiers = '1' }: Record<string, string>): Key | undefined {
   const name = NAMED_KEYS.get(code.toUpperCase());
-  // rxvt has no modifier parameter: it changes the last character, and for arrows with Ctrl also the second.
+  // rxvt encodes modifiers by changing the sequence's last character. For Ctrl with an arrow key, it also changes `[` to `O`.
   if (/^\u001bO[a-d]$|\^$/.test(sequence)) return modified(name ? { name } : undefined, CTRL);
   return modified(name ? { name } : undefined, /[a-dZ$]$/.test(sequence) ? SHIFT : Number(modifiers) - 1);
 }
 
-/** Decodes a key from its code point as the key that a traditional terminal would report, except for Shift-Enter. */
+/** Decodes a key that xterm or kitty reports by code point. The result is the same as in a traditional terminal, except for Shift-Enter. */
 function extendedKey({ code, shifted, latin, modifiers = '1' }: Record<string, string>): Key | undefined {
   const bits = Number(modifiers) - 1;
   // On a Cyrillic or Greek layout, use the Latin letter of the same physical key, so that shortcuts like Ctrl-C work.

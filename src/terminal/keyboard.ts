@@ -42,14 +42,14 @@ const PART = anyOf(
   /\u001b(?:\]\d|P[!>\d]|_G)[ -\u00ff]*(?:\u0007|\u001b\\)/,
   // A mouse report in the X10 encoding, and the Linux console's function keys.
   /\u001b\[(?:M[^\u001b]{3}|\[[A-E])/,
-  // The sequences that rxvt sends for keys with Shift or Alt. In other cases, an ESC before a sequence is the Esc key.
+  // rxvt's sequences for keys with Shift or Alt. Only these may start with two ESC bytes; otherwise the first one is the Esc key.
   /\u001b\[\d\$|\u001b\u001b(?:[[O][A-D]|\[\d~)/,
   // Any other control sequence, including one that a control character cuts short.
   /\u001b(?:\[[ -?]*[@-~]?|O[0-?]*[@-~]?)/,
   // A character, with or without Alt.
   /\u001b?(?:[\u00c2-\u00f4][\u0080-\u00bf]{0,3}|[^\u001b])|\u001b/,
 );
-/** Input that is either a whole key (Esc, Alt-_) or the start of a sequence. */
+/** Matches input that could be either a complete key press (Esc or Alt-_) or the start of a longer escape sequence. */
 const AMBIGUOUS = /^\u001b[\u001b_]?$/;
 /** Matches input that ends in the middle of an escape sequence of `PART`, so that the rest must be waited for. */
 const UNFINISHED = anyOf(
@@ -150,8 +150,8 @@ export class Keyboard {
   };
 
   private readonly onSilence = () => {
-    // The wait has timed out. Up to two bytes are Esc or a key with Alt. More are a truncated sequence, which is
-    // dropped.
+    // The rest of the escape sequence did not arrive in time. Treat one or two bytes as Esc or as a key with Alt. Drop anything
+    // longer, because it is a truncated sequence.
     if (this.unread.length > 2) this.unread = '';
     this.wasEscape = this.unread.endsWith('\u001b');
     while (this.unread !== '') this.readPart();

@@ -45,7 +45,8 @@ const isFolderAt = async (place: string) => (await stat(place).catch(() => undef
 
 /**
  * Prepares a file for upload. Each read reopens it, so the caller has nothing to close.
- * @param keepsLocation whether a photo keeps its location data @throws Error with a user-facing message
+ * @param keepsLocation whether a photo keeps its location data
+ * @throws Error with a user-facing message
  */
 export async function fileAt(
   file: string,
@@ -79,7 +80,8 @@ export async function fileAt(
 /**
  * Saves a download. Never overwrites a file, and deletes the partial file after a failure.
  * @param place a folder or a new file's path; '' for the Downloads folder if it exists, else the working directory
- * @returns the path of the saved file @throws Error with a user-facing message
+ * @returns the path of the saved file
+ * @throws Error with a user-facing message
  */
 export async function saveFile(place: string, name: string, content: AsyncIterable<Uint8Array>): Promise<string> {
   const downloads = process.env.XDG_DOWNLOAD_DIR || path.join(homedir(), 'Downloads');

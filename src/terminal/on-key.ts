@@ -47,8 +47,8 @@ export interface EditedDraft {
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const chord = chordOf(key);
-  // Without mouse reports, terminals send Up and Down for the wheel, and VTE terminals add Ctrl or Alt if that is held.
-  // So with the mouse off, these keys only scroll, and have their usual effect only after the prefix Ctrl-X.
+  // While mouse reporting is off, terminals send the wheel as Up and Down (in VTE terminals, also with Ctrl or Alt). So these keys
+  // then only scroll. The user can press Ctrl-X first to get their usual effect.
   const mayBeWheel = state.chat.preferences.mouse === 'off' && (key.name === 'up' || key.name === 'down') && !key.shift;
   if (state.isPrefixed) {
     const ready = { ...state, isPrefixed: false };
@@ -275,7 +275,7 @@ function roomsAfterCurrent(chat: ChatModel): readonly RoomModel[] {
   return [...rooms.slice(next), ...rooms.slice(0, next)];
 }
 
-/** Alt-A: shows the next room with a mention, or else a followed thread with unread replies, or else a room with unread messages. */
+/** Handles Alt-A: goes to the next room with a mention, else to a followed thread with new replies, else to a room with new messages. */
 function showNextUnread(state: WindowState): WindowUpdated {
   const rooms = roomsAfterCurrent(state.chat).filter((room) => countsOf(room).unread + countsOf(room).mentions > 0);
   const mentioned = rooms.find((room) => hasUnread(room) && countsOf(room).mentions > room.unreadSet.replyMentions);

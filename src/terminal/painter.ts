@@ -1,6 +1,6 @@
 /**
- * Paints a view on the terminal. Of neo-blessed, only the screen buffer and the drawing of changed cells are used. Its input,
- * layout, tags and wrapping count UTF-16 units instead of cells, so one message could misalign all rows after it.
+ * Paints a view on the terminal. It uses the library neo-blessed only for its screen buffer and for drawing the changed cells. The
+ * library's layout and wrapping count UTF-16 units instead of terminal cells, so one message could misalign all rows after it.
  */
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: escape sequences consist of control characters
 import { PassThrough, type Writable } from 'node:stream';
@@ -42,7 +42,7 @@ const MODES = [
   ['\u001b[?2004h\u001b[?1004h\u001b[22;2t', '\u001b[?2004l\u001b[?1004l\u001b[23;2t'],
   // Put the keypad back in numeric mode, in which it types characters. Blessed switches it to application mode.
   ['\u001b>', ''],
-  // Make xterm send Alt as an ESC prefix. The old mode is saved and restored, because other terminals have it on.
+  // Make xterm send Alt as an ESC prefix. At exit the previous setting is restored, not turned off, as other terminals default to on.
   ['\u001b[?1036s\u001b[?1036h', '\u001b[?1036r'],
   // Turn on xterm's modifyOtherKeys and kitty's keyboard protocol, which distinguish Shift-Enter from Enter. Old
   // terminals mistake the first sequence for a text style, so a style reset follows it.
@@ -66,8 +66,8 @@ const PLAIN = (0x1ff << 9) | 0x1ff;
 const CLEAR = '\u001b[m\u001b[H\u001b[2J';
 const CURSOR_MOVE_BYTES = 4;
 /**
- * Blessed has no hyperlinks, so each cell of a link stores the link's number and its character between these marks. A changed
- * link thus redraws the cell. `replaceCodes` turns the marks into OSC 8 sequences.
+ * Blessed does not support hyperlinks. So in its buffer, each cell of a link holds the link's number as well as the character, delimited by
+ * these control characters. That makes blessed redraw the cell when its link changes. `replaceCodes` converts them to OSC 8 hyperlinks.
  */
 const LINK_NUMBER = '\u0001';
 const LINK_TEXT = '\u0002';
@@ -144,7 +144,7 @@ export class Painter {
   /** Asks for the colour of the background (OSC 11). The answer arrives as input, so the terminal must be in raw mode. */
   askBackground(): void {
     const question = `\u001b]11;?${BELL}`;
-    // GNU screen does not answer, but passes the content of a DCS on to its terminal.
+    // GNU screen does not answer this query, so wrap it in a DCS sequence, which screen passes on to the real terminal.
     if (terminalName() !== 'linux') this.write(process.env.STY ? `\u001bP${question}\u001b\\` : question);
   }
 
@@ -468,8 +468,8 @@ export function clipboardSequence(text: string): string {
 const BELL = '\u0007';
 
 /**
- * The escape sequence for a notification: the bell, and for `desktop` also OSC 777 for terminals that support
- * only that, or else OSC 9. Sending both would show two notifications in some terminals.
+ * The escape sequence for a notification. It always rings the bell. With the setting `desktop`, it also requests a desktop notification:
+ * by OSC 777 in terminals that support nothing else, and otherwise by OSC 9. Sending both would show two notifications in some terminals.
  * @param environment used to identify the terminal
  */
 export function notificationSequence({ how, title, text }: Notification, environment: NodeJS.ProcessEnv): string {

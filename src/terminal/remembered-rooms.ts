@@ -1,4 +1,4 @@
-/** The user's name and rooms from the last run, which the window shows until the servers answer (ADR 89). Pure. */
+/** The user's name and rooms as saved by the previous chat window. They are shown at startup until the servers answer (ADR 89). Pure. */
 
 import { isConversation } from '../chat/values/names';
 import { MAX_NAME_UNITS } from '../config/client-limits';
@@ -24,8 +24,8 @@ export function toRemember(model: ChatModel): Remembered {
 }
 
 /**
- * Adds the rooms from the last run to a new model. If the user did not ask for a room and was not a member of the
- * default room, the first remembered room is shown instead.
+ * Adds the rooms that the previous chat window saved to a new model. If the user did not ask for a room and was not a member of the
+ * default room, the first saved room is shown instead.
  */
 export function withRemembered(model: ChatModel, { nick, rooms }: Remembered): ChatModel {
   let next = { ...model, nick };

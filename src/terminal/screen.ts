@@ -53,8 +53,8 @@ export interface View {
   /** The style of a link, besides its underline. */
   readonly linkStyle: string;
   /**
-   * Whether the terminal has reported its background colour. mosh never does, so this shows that the window is not
-   * running in mosh. Only then are composite emoji drawn joined (ADR 88).
+   * Whether the terminal has reported its background colour. mosh never does, so a report proves that the window is not running in mosh,
+   * which misaligns composite emoji. Without a report, such emoji are drawn as their separate parts (ADR 88).
    */
   readonly hasReportedBackground: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */

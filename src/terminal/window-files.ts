@@ -1,5 +1,5 @@
 /**
- * The files that a chat window saves in the user's state folder for its next run: the drafts, and the outbox, which holds the
+ * The files that a chat window saves in the user's state folder for its next start: the drafts, and the outbox, which holds the
  * session and its unconfirmed posts.
  *
  * A file's name identifies the process that writes it. After that process has exited, the next window claims the file by renaming
@@ -7,8 +7,8 @@
  * each other's processes. Each window therefore touches its files as a heartbeat, and a stale file may be claimed too.
  *
  * Files are replaced atomically, so the process may be killed at any moment. They are not fsynced, so after a power loss a file
- * may be outdated or missing, and unsent posts of the last seconds may be lost. No post is duplicated: the log then has more of
- * the session's commands than the file does, and the session ends.
+ * may be outdated or missing, and unsent posts of the last seconds may be lost. An outdated file never causes a duplicate post: if the
+ * log has more of the session's commands than the file does, the session is ended instead of resumed.
  */
 
 import { createHash } from 'node:crypto';
@@ -322,7 +322,7 @@ function markIn(file: string, name: string): string | undefined {
   return /^([0-9a-f]+-\d+-\d+)\.json(?:\.next)?$/.exec(file.slice(name.length + 1))?.[1];
 }
 
-/** Whether this window may take over a file: the writer is this process, has exited, or cannot be checked and looks idle. */
+/** Whether this window may take over a file: its writer is this process or has exited, or cannot be checked and the file is stale. */
 function isAbandoned(file: string, mark: string): boolean {
   if (mark === processMark(process.pid)) return true;
   const state = stateOfProcess(mark);

@@ -86,7 +86,7 @@ const CLOSE_MS = 3000;
 const COPIED = 'copied, if your terminal allows that (tmux: set -g set-clipboard on); F3 lets you select it';
 /** How long to wait for the session to close after a signal. */
 const SIGNAL_MS = 500;
-/** Delay before the window resumes after Ctrl-Z, in case the process was not actually suspended. */
+/** If Ctrl-Z has not suspended the process after this long, as without a job-control shell, the window is reopened. */
 const STOPPED_MS = 100;
 /** How often times on the screen are updated, milliseconds. */
 const TICK_MS = 1000;

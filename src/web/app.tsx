@@ -46,8 +46,8 @@ const PasskeyOffer = lazy(async () => (await import('./sign-in/offer')).PasskeyO
 /** A connection problem gets a banner only after it has lasted this long. */
 const BANNER_DELAY_MS = 3000;
 /**
- * The delay before the banner that says saved messages are being shown. Without it, the banner would flash at each
- * start.
+ * The delay before a banner tells the user that the messages on screen are an offline copy. Without the delay, the banner would flash
+ * at each start.
  */
 const SAVED_DELAY_MS = 1000;
 /** The `keyCode` of a key event that an input method (IME) has consumed. */
@@ -68,8 +68,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
     if (!chat.model.connecting || chat.model.current.entries.length > 0) preload();
   });
 
-  // Take the presence dots and avatar colours from the members of the first room, which usually has the whole team.
-  // That way a person has the same colour in every room.
+  // Use the members of the first room for the online indicators and avatar colours, because that room usually has the whole team.
+  // Using one list for all rooms gives a person the same colour everywhere.
   const team = roomsOf(chat.model)[0] ?? chat.model.current;
   const icon = chatIcon(chat.model);
   useEffect(() => document.querySelector('[rel=icon]')?.setAttribute('href', icon), [icon]);

@@ -24,8 +24,8 @@ const wasHere = [GREETING, 'greeting'].some((name) => load(name) !== undefined);
 
 let redraw: () => void = () => gateway.isBlocked && render(<Waiting text={NO_WEBSOCKETS} />, document.body);
 /**
- * Created before the chat starts, so that a cached invitation page is also reloaded if the network serves something
- * else, such as a proxy's login page.
+ * Detects a new version of the web app and blocked WebSockets. It is created before the chat starts, so that it also reloads a cached
+ * invitation page when the network would serve something else, such as a proxy's login page.
  */
 const gateway = new GatewayCheck(() => redraw());
 

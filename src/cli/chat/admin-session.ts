@@ -14,7 +14,7 @@ import { rescue } from '../common/rescue';
 import { type Target, targetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
-/** A list cursor that sorts after every nick. Listing accounts from here returns no rows, so it cheaply tests whether the user is an admin. */
+/** A list cursor that sorts after every nick. Only admins may list accounts, so listing from here tests that role cheaply. */
 const AFTER_ALL_NICKS = '\uffff';
 
 type Work = (user: UserSession) => Promise<void>;

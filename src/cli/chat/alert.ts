@@ -19,7 +19,11 @@ export interface AlertFlags {
   readonly urgent?: boolean;
 }
 
-/** @returns the alert's key, which is undefined for an ordinary post, and the words of the text @throws ExitError */
+/**
+ * Splits the arguments of `synod post` into an alert's key and its text.
+ * @returns the alert's key, which is undefined for an ordinary post, and the words of the text
+ * @throws ExitError
+ */
 export function keyAndWords(words: readonly string[], { alert, resolve, severity }: AlertFlags) {
   const [key, ...rest] = resolve && alert === undefined ? words : [alert, ...words];
   if (key === undefined && (resolve || severity))

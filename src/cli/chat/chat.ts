@@ -219,7 +219,11 @@ function plainOptions(preferences: Preferences): Pick<HeadlessOptions, 'format' 
   return { format, notify: preferences.notify === 'off' ? undefined : ring, ring };
 }
 
-/** Validates the flags, and derives the mode, rooms and nicks from them. @param key the user's public key @throws ExitError */
+/**
+ * Validates the flags, and derives the mode, rooms and nicks from them.
+ * @param key the user's public key
+ * @throws ExitError
+ */
 export function settingsOf(flags: ChatFlags, limits: Limits, key = '') {
   const mode = modeOf(flags);
   const { link } = flags;

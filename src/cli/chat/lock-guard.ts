@@ -69,7 +69,10 @@ export class Guard {
     });
   }
 
-  /** Tells the guard when to stop the command, in `systemClock` time. @param pid the command's process, once it has started */
+  /**
+   * Tells the guard when to stop the command, in `systemClock` time.
+   * @param pid the command's process, once it has started
+   */
   watch({ termMs, killMs }: Deadline, pid = this.pid): void {
     // Read the shared clock first, so that a pause between the two readings can only stop the command early, never late.
     const aheadMs = sharedNowMs() - systemClock.monotonicMs();
@@ -133,7 +136,10 @@ class ProcessTree {
     return this.known.size === 0;
   }
 
-  /** Sends SIGTERM, then SIGKILL after a grace period. @param killMs the latest time for SIGKILL, in `sharedNowMs` time */
+  /**
+   * Sends SIGTERM, then SIGKILL after a grace period.
+   * @param killMs the latest time for SIGKILL, in `sharedNowMs` time
+   */
   async stop(killMs: number): Promise<void> {
     const graceEndMs = Math.min(killMs, sharedNowMs() + GRACE_MS);
     // SIGCONT is needed because a suspended process handles SIGTERM only after it is resumed.

@@ -36,7 +36,7 @@ const NOT_FOUND = 127;
 /** Signals that are forwarded to the command, in addition to SIGINT, SIGTERM and SIGHUP. */
 const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 
-/** @returns the exit status */
+/** Acquires the lock, runs the command, and releases the lock. @returns the exit status */
 export async function lock(name: string, command: readonly string[], flags: LockFlags): Promise<number> {
   const target = chatTargetOf(flags);
   if (command[0] === '') throw usageError('the command is empty; give it after --');

@@ -32,7 +32,10 @@ const KEPT_UNITS = 1024 * 1024;
 const STALLED_S = 60;
 const NOT_UTF8 = 'the text is not UTF-8, so nothing was posted; convert it with iconv, or send it with --file';
 
-/** @param args the text; without any, it is read from standard input */
+/**
+ * Runs `synod post`.
+ * @param args the text; without any, it is read from standard input
+ */
 export async function post(args: readonly string[], flags: PostFlags): Promise<void> {
   // Node has already replaced invalid UTF-8 in the arguments with U+FFFD, so look for that character.
   if (args.some((word) => word.includes('\ufffd'))) throw new ExitError(EXIT.data, NOT_UTF8);

@@ -34,7 +34,8 @@ interface Progress {
 
 /**
  * Signs this device in, unless it already is.
- * @returns the client key, and the username if the device has just been added @throws ExitError
+ * @returns the client key, and the username if the device has just been added
+ * @throws ExitError
  */
 export async function signIn(given: string, flags: SessionFlags): Promise<{ key: KeyFile | undefined; nick?: string }> {
   if (!isWebAppUrl(given))
@@ -59,7 +60,8 @@ function hasAccount(target: Target, flags: SessionFlags): Promise<boolean> {
 /**
  * Call this before redeeming an invitation link. A device key that has no account in this chat may have been revoked or copied, so it is
  * replaced with a new key, for this chat only. A key that has an account is kept, so that opening the wrong link signs nobody out.
- * @returns the key files that were replaced @throws ExitError
+ * @returns the key files that were replaced
+ * @throws ExitError
  */
 export async function prepareKeys(target: Target, flags: SessionFlags, code: string): Promise<readonly string[]> {
   const replaced: string[] = [];

@@ -141,7 +141,10 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   };
 }
 
-/** Builds the target from a client key file alone. @param from the key's origin, for error messages */
+/**
+ * Builds the target from a client key file alone.
+ * @param from the key's origin, for error messages
+ */
 function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: readonly string[]): Target {
   const target = targetOfKey(from, key);
   const addresses = knownAddresses({ url: key.url, balancers: target.endpoints, gateways: [] }, target);
@@ -170,7 +173,11 @@ export function connectionTo(target: Target, onName: OnName = () => {}) {
   return { ...where, cluster, limits: limits.client, transport, machine: thisMachine };
 }
 
-/** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */
+/**
+ * Validates and normalizes a room's name.
+ * @param source the argument that the error names
+ * @throws ExitError
+ */
 export function roomOf(name: string, { chat }: Limits, source = `--room ${name}`): string {
   const room = roomName(name, chat);
   if (room === undefined) throw usageError(`${source}: ${explain(badRoom(name, chat)).message}`);

@@ -35,7 +35,7 @@ export async function hasRestorePoints({ file, to, settings }: Omit<Recovery, 'i
   return (await RestorePoints.open(isBucket(to) ? await bucket() : new FolderDestination(to))).all.length > 0;
 }
 
-/** @throws ExitError, ConfigError */
+/** Opens the backup storage that `source` names: a folder, or the bucket of a recovery file. @throws ExitError, ConfigError */
 export async function destinationAt(source: string): Promise<Destination> {
   if (isBucket(source))
     throw usageError(`${source}: the bucket is encrypted; name its recovery file instead, a copy of keys/recovery.key`);

@@ -104,7 +104,10 @@ export async function requestMembers(config: ClusterConfig, ids: readonly number
   return replies.map(({ report }) => report);
 }
 
-/** Asks servers for their disk events and backup results. @param report a backup's result, which each server records */
+/**
+ * Asks servers for their disk events and backup results.
+ * @param report a backup's result, which each server records
+ */
 export function requestHealth(
   config: ClusterConfig,
   ids: readonly number[],

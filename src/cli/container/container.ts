@@ -23,7 +23,11 @@ import { addKeys, containerConfiguration, grantPermit, proxiesIn, refuseSecondCh
  */
 const UNFINISHED = `unfinished-${FILE}`;
 
-/** @returns the exit status @throws ConfigError, ExitError, StorageError */
+/**
+ * Runs `synod container`.
+ * @returns the exit status
+ * @throws ConfigError, ExitError, StorageError
+ */
 export async function container(flags: HostFlags): Promise<number> {
   const folder = flags.config ?? (process.env.SYNOD_CONFIG || HOME);
   const { SYNOD_URL, SYNOD_BACKUP, SYNOD_PROXIES } = process.env;
@@ -34,7 +38,8 @@ export async function container(flags: HostFlags): Promise<number> {
 
 /**
  * Bootstraps a cluster for `url` if the volume is unused. Otherwise checks that the volume's cluster has that URL.
- * @param to the destination of the continuous backup @throws ConfigError, ExitError
+ * @param to the destination of the continuous backup
+ * @throws ConfigError, ExitError
  */
 export async function prepareVolume(
   folder: string,

@@ -28,7 +28,11 @@ import { addKeys, containerConfiguration, grantPermit, proxiesIn, refuseSecondCh
 const HOSTS = ['synod-0.synod', 'synod-1.synod', 'synod-2.synod'];
 const POLL_MS = 1000;
 
-/** Writes the content of the Secret into a folder. @returns what to tell the user @throws ExitError */
+/**
+ * Writes the content of the Secret into a folder.
+ * @returns what to tell the user
+ * @throws ExitError
+ */
 export async function initPods({ url, out, proxy }: { url: string; out: string; proxy?: string }): Promise<string> {
   if (!isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);
   const usual = containerConfiguration(url, HOSTS, proxiesIn(proxy, '--proxy'));

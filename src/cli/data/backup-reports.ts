@@ -33,7 +33,10 @@ export async function withServers<Result>(config: ClusterConfig, use: (transport
 
 export type Health = Awaited<ReturnType<typeof requestHealth>>;
 
-/** Asks all servers for their health. @param report a backup's result, which each server records before it answers */
+/**
+ * Asks all servers for their health.
+ * @param report a backup's result, which each server records before it answers
+ */
 export function healthOf(config: ClusterConfig, transport: Connecting, report?: BackupReport): Promise<Health> {
   const ids = config.servers.map(({ id }) => id);
   return requestHealth(config, ids, transport, report);
@@ -48,7 +51,10 @@ async function isRecordedSoon(isRecorded: (tries: number) => Promise<boolean>): 
   return false;
 }
 
-/** Records a successful backup in the log. @param server the ID of the server that was copied */
+/**
+ * Records a successful backup in the log.
+ * @param server the ID of the server that was copied
+ */
 export async function recordBackup(
   config: ClusterConfig,
   transport: Connecting,
@@ -67,7 +73,10 @@ export async function recordBackup(
     tell('the backup is complete, but the cluster could not record it, and may warn that the last one is old');
 }
 
-/** Sends the result of a backup or restore test to all servers. @param error the failure; undefined on success */
+/**
+ * Sends the result of a backup or restore test to all servers.
+ * @param error the failure; undefined on success
+ */
 export async function recordResult(config: ClusterConfig, transport: Connecting, subject: string, error?: unknown) {
   const problem = error === undefined ? '' : (toExitError(error)?.message ?? String(error));
   const report = { subject, problem: clipped(problem, MAX_REPORT_UNITS), isOnDataDisk: false };

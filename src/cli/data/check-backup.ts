@@ -50,7 +50,10 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
   });
 }
 
-/** Restores a backup into a temporary folder. @param logIds the log IDs of the running servers, if any. The backup must match one */
+/**
+ * Restores a backup into a temporary folder.
+ * @param logIds the log IDs of the running servers, if any. The backup must match one
+ */
 async function restoreAsTest(destination: Destination, logIds: readonly string[] = []): Promise<string> {
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);

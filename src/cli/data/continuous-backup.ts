@@ -85,7 +85,7 @@ function becomeOwnerOf(folder: string): void {
   process.setuid?.(owner.uid);
 }
 
-/** @throws ExitError, ConfigError, StorageError */
+/** Adds a restore point to the continuous backup. @throws ExitError, ConfigError, StorageError */
 export function continueBackup(flags: ContinuousFlags): Promise<void> {
   if (flags.withoutMajority || flags.id || flags.before)
     throw usageError('--without-majority, --id and --before are for a full backup; name a folder');
@@ -127,7 +127,7 @@ async function isDue({ config, subject, local }: Writer, transport: Connecting, 
   return local.includes(firstIn('follower') ?? firstIn('leader') ?? 0);
 }
 
-/** @throws ExitError, ConfigError */
+/** Opens the folder or bucket to which the continuous backup is written. @throws ExitError, ConfigError */
 async function destinationOf({ config, subject }: Writer, health: Health): Promise<Destination> {
   const recovery = await recoveryOf(config);
   if (recovery) return bucketOf(recovery);

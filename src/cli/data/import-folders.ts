@@ -54,7 +54,11 @@ export async function usedFolders(folders: readonly DataFolder[], { replace = fa
   );
 }
 
-/** Renames a data folder, so that an import does not overwrite it. @returns its new name @throws StorageError */
+/**
+ * Renames a data folder, so that an import does not overwrite it.
+ * @returns its new name
+ * @throws StorageError
+ */
 export function moveAway(dataDir: string): string {
   const target = `${dataDir}.before-import-${new Date().toISOString().replace(/[-:]/g, '')}`;
   inFolder(dataDir, 'cannot be renamed', () => renameSync(dataDir, target));

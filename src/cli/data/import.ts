@@ -47,7 +47,11 @@ export interface ImportFlags extends ConfigFlags, IdentityFlags {
   readonly out?: string;
 }
 
-/** Runs the import. @returns the report to print @throws ConfigError, ExitError, StorageError */
+/**
+ * Runs the import.
+ * @returns the report to print
+ * @throws ConfigError, ExitError, StorageError
+ */
 export async function importChat(source: string, flags: ImportFlags): Promise<string> {
   // By default, V8 lets the heap grow to four times its live data between garbage collections.
   setFlagsFromString('--heap-growing-percent=70');

@@ -32,7 +32,7 @@ const FIRST_PORT = 20_000;
 const LAST_PORT = 32_000;
 const PORT_TRIES = 50;
 
-/** @returns the exit status of the chat */
+/** Runs `synod demo`. @returns the exit status of the chat */
 export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promise<number> {
   // The demo has its own cluster and keys, so ignore the variables that point to another cluster.
   for (const variable of ['SYNOD_KEY', 'SYNOD_CONFIG', 'SYNOD_TOKEN']) delete process.env[variable];
@@ -84,7 +84,11 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   }
 }
 
-/** Finds `PORTS` consecutive free ports. @returns the first of them @throws ExitError */
+/**
+ * Finds `PORTS` consecutive free ports.
+ * @returns the first of them
+ * @throws ExitError
+ */
 async function freePorts(): Promise<number> {
   for (let tries = 0; tries < PORT_TRIES; tries += 1) {
     const first = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT - FIRST_PORT));
@@ -103,7 +107,10 @@ function isFree(port: number): Promise<boolean> {
   });
 }
 
-/** @param parent the folder for temporary files */
+/**
+ * Creates the temporary folder for the demo's cluster.
+ * @param parent the folder for temporary files
+ */
 export function makeDemoFolder(parent: string): Promise<string> {
   return mkdtemp(path.join(parent, 'synod-')).catch((cause) => {
     const problem = fileProblem(parent, 'cannot take temporary files', cause);

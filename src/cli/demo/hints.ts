@@ -85,7 +85,10 @@ const killBalancer: Step = ({ report: { balancers }, faults }) => {
 const STEPS = [killLeader, wipe, restartEmpty, killTwo, post, restoreMajority, restartLast, killBalancer];
 const NEXT = 'Next, freeze a server with F9 and F6, or open the browser link. Or /quit.';
 
-/** Returns the first unfinished step and its hint. @param step the user's current step, counted from 0 */
+/**
+ * Returns the first unfinished step and its hint.
+ * @param step the user's current step, counted from 0
+ */
 export function nextHint(step: number, situation: Situation): { readonly step: number; readonly hint: Hint } {
   const { report, faults } = situation;
   const balancers = report.balancers.map(({ name }) => name);

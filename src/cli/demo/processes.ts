@@ -30,7 +30,7 @@ export class DemoProcesses {
   private readonly cleanup;
   private readonly cleanedUp: Promise<unknown>;
 
-  /** @param folder has the cluster's configuration, and is deleted when this process ends, for whatever reason */
+  /** @param folder the folder with the cluster's configuration. It is deleted when this process ends, for whatever reason */
   constructor(private readonly folder: string) {
     const env = { PATH: process.env.PATH, FOLDER: folder };
     this.cleanup = spawn('/bin/sh', ['-c', CLEANUP], { stdio: ['pipe', 'ignore', 'ignore'], env, detached: true });

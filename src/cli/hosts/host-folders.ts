@@ -1,4 +1,4 @@
-/** The per-host folder that is copied to each host of a cluster. It holds the configuration, that host's keys and name, and the files that start it. */
+/** Builds the folder that is copied to each host of a cluster: the configuration, that host's keys and name, and its startup files. */
 
 import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';

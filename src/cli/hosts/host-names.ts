@@ -25,7 +25,7 @@ async function locate(host: string): Promise<'here' | 'elsewhere' | 'unknown'> {
   return found.length > 0 ? 'elsewhere' : 'unknown';
 }
 
-/** @throws ExitError if a name does not resolve */
+/** Checks that all these host names are in DNS. @throws ExitError if a name does not resolve */
 export async function requireKnownNames(hosts: readonly string[]): Promise<void> {
   for (const host of hosts) if ((await locate(host)) === 'unknown') throw usageError(`${host}: ${UNKNOWN_HERE}`);
 }

@@ -123,7 +123,8 @@ export async function readSetup(points: RestorePoints, options: ReadOptions): Pr
 
 /**
  * If --config names a folder without a configuration, and `source` is a recovery file, fills that folder from the bucket.
- * @returns whether it did @throws ExitError, ConfigError, StorageError
+ * @returns whether it did
+ * @throws ExitError, ConfigError, StorageError
  */
 export async function recoverSetup(source: string, flags: ConfigFlags & RestorePointFlags): Promise<boolean> {
   const named = flags.config ?? process.env.SYNOD_CONFIG;

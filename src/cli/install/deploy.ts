@@ -69,7 +69,11 @@ const UNMET = 100;
  */
 const IDENTIFY = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
 
-/** @param logins the hosts to deploy to, as `[USER@]HOST`; all if there are none @throws ExitError, ConfigError */
+/**
+ * Runs `synod deploy`.
+ * @param logins the hosts to deploy to, as `[USER@]HOST`; all if there are none
+ * @throws ExitError, ConfigError
+ */
 export async function deploy(logins: readonly string[], flags: DeployFlags): Promise<void> {
   const { restore } = flags;
   if (restore === undefined && flags.at !== undefined) throw usageError('--at: needs --restore');

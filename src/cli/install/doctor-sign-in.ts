@@ -36,7 +36,7 @@ export async function checkSignIn(config: ClusterConfig, oidc: OidcConfig): Prom
   return verdicts;
 }
 
-/** @throws ConfigError if the secret file is unusable, or not private */
+/** Runs the checks that contact the identity provider. @throws ConfigError if the secret file is unusable, or not private */
 export async function* checkProvider(oidc: OidcConfig, redirectUri: string): AsyncGenerator<Verdict> {
   const { issuer, clientId, clientSecretFile: file } = oidc;
   const secret = existsSync(file) ? readClientSecret(oidc) : '';

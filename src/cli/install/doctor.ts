@@ -21,7 +21,7 @@ import { fetchFullReport } from '../maintain/status';
 const POLL_MS = 200;
 const POLLS = 60;
 
-/** @returns the exit status: 0 if there are no findings, or only warnings */
+/** Runs `synod doctor`. @returns the exit status: 0 if there are no findings, or only warnings */
 export async function doctor(flags: ReportFlags): Promise<number> {
   const config = configOf(flags);
   const keys = serverKeys(config);

@@ -237,7 +237,11 @@ export function configurationOf(
   throw usageError(`--${key} ${found}: allowed: ${issue.message}`);
 }
 
-/** Builds the gateway's configuration for `url`. @param freePort the first port after those of the cluster @throws ExitError */
+/**
+ * Builds the gateway's configuration for `url`.
+ * @param freePort the first port after those of the cluster
+ * @throws ExitError
+ */
 function gatewayFor(url: string, basePort: number, freePort: number) {
   const { port, webPort } = basePort === DEFAULTS.basePort ? DEFAULTS : { port: freePort, webPort: freePort + 1 };
   const refuse = (why: string) => usageError(`--url ${url}: ${why}`);
@@ -253,7 +257,7 @@ function gatewayFor(url: string, basePort: number, freePort: number) {
   return { port, webPort: publicPort };
 }
 
-/** @throws ExitError */
+/** Chooses and validates the first admin's nick. @throws ExitError */
 function firstNickOf(wanted: string | undefined): string {
   const { chat } = defaultLimits();
   if (wanted !== undefined) return nickOf(wanted, chat);

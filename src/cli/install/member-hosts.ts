@@ -12,7 +12,8 @@ import { usageError } from '../common/errors';
 
 /**
  * Replaces each host name with `ID` for a server that leaves, or `ID=HOST:PORT` for one that joins. Other arguments are unchanged.
- * @param usedIds the ids that no new server may have @throws ExitError
+ * @param usedIds the ids that no new server may have
+ * @throws ExitError
  */
 export function serverWordsOf(
   action: string,

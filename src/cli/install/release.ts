@@ -21,7 +21,11 @@ interface Locked {
   readonly optional?: boolean;
 }
 
-/** @returns paths relative to `root` @throws ExitError unless the installed libraries are the locked ones */
+/**
+ * Lists the files of a release.
+ * @returns paths relative to `root`
+ * @throws ExitError unless the installed libraries are the locked ones
+ */
 export function releaseFiles(root: string): readonly string[] {
   const refuse = (why: string) => new ExitError(EXIT.failure, `${root}: ${why}`);
   const read = (file: string) => JSON.parse(readFileSync(path.join(root, file), 'utf8'));

@@ -64,7 +64,11 @@ export class Shell {
     return { status, output: stdout.trim(), errors: stderr.trim() };
   }
 
-  /** Like `attempt`. @returns the script's output @throws ExitError, after printing the script's errors */
+  /**
+   * Like `attempt`.
+   * @returns the script's output
+   * @throws ExitError, after printing the script's errors
+   */
   run(script: string, source?: string): string {
     const { status, output, errors } = this.attempt(script, source);
     if (status === 0) return output;

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline/promises';
 import { EXIT, ExitError } from '../../lib/exit';
 import { usageError } from '../common/errors';
 
-/** @returns the answer in lower case; '' after Ctrl-C or Ctrl-D */
+/** Asks the user a question at the terminal. @returns the answer in lower case; '' after Ctrl-C or Ctrl-D */
 export async function prompt(text: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const closed = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
@@ -12,7 +12,11 @@ export async function prompt(text: string): Promise<string> {
   return answer.trim().toLowerCase();
 }
 
-/** @param what a description of what the command would do @throws ExitError unless the user types "yes" */
+/**
+ * Asks the user to confirm a destructive command.
+ * @param what a description of what the command would do
+ * @throws ExitError unless the user types "yes"
+ */
 export async function confirm(what: string): Promise<void> {
   if (!process.stdin.isTTY) throw usageError(`${what}; add --yes to do that`);
   if ((await prompt(`${what}. Type yes to do that: `)) !== 'yes')

@@ -44,7 +44,11 @@ export interface RepairFlags extends RestorePointFlags {
   readonly acceptLoss?: boolean;
 }
 
-/** @returns one line for each action taken; empty if nothing is damaged @throws ExitError, StorageError if repair is impossible */
+/**
+ * Repairs the data folder of a stopped server.
+ * @returns one line for each action taken; empty if nothing is damaged
+ * @throws ExitError, StorageError if repair is impossible
+ */
 export async function repair(
   config: ClusterConfig,
   server: ServerConfig,
@@ -178,7 +182,10 @@ function accessWarnings({ replayed, keptUntilMs }: Repair): readonly string[] {
   return [`WARNING: ${removed} may have access again, and rooms made private in that time may be public. ${advice}`];
 }
 
-/** The disk event that the server will report for this repair. @param folder where the damaged files are set aside */
+/**
+ * The disk event that the server will report for this repair.
+ * @param folder where the damaged files are set aside
+ */
 function diskEventOf(losses: readonly string[], folder: string): DiskEvent {
   const id = `verify ${systemClock.wallMs()}`;
   if (losses.length > 0) return lastCopyDiskEvent(id, 'loss', losses.join('. '), folder);

@@ -42,7 +42,10 @@ export interface StatusFlags extends ReportFlags {
   readonly check?: boolean;
 }
 
-/** @returns the exit status: 0 if any server or balancer answered. With --check, 0 only if no health check finds a problem */
+/**
+ * Runs `synod status`.
+ * @returns the exit status: 0 if any server or balancer answered. With --check, 0 only if no health check finds a problem
+ */
 export async function status(flags: StatusFlags): Promise<number> {
   if (flags.watch) exitWhenReaderLeaves();
   if (flags.check && flags.watch) throw usageError('--check and --watch: use only one of them');

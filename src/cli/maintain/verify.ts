@@ -26,7 +26,7 @@ interface CheckedFolder extends ExaminedServer {
   readonly status?: number;
 }
 
-/** @returns the exit status: 0 if all folders on this host are intact and agree */
+/** Runs `synod verify`. @returns the exit status: 0 if all folders on this host are intact and agree */
 export async function verify(flags: VerifyFlags): Promise<number> {
   if (!flags.repair && (flags.from !== undefined || flags.acceptLoss))
     throw usageError('--from and --accept-loss need --repair');

@@ -21,14 +21,14 @@ export interface BalancerFlags extends ConfigFlags, MonitorFlags {
   readonly keygen?: boolean;
 }
 
-/** @returns the exit status */
+/** Runs `synod balancer`. @returns the exit status */
 export async function balancer(flags: BalancerFlags): Promise<number> {
   const config = configOf(flags);
   exitWithParent();
   return untilSignal(startBalancer(flags, config), config.limits.process);
 }
 
-/** @throws ConfigError, ExitError */
+/** Starts a balancer in this process. @throws ConfigError, ExitError */
 export async function startBalancer(flags: BalancerFlags, config: ClusterConfig): Promise<RunningBalancer> {
   const { balancers, file } = config;
   const self = flags.id === undefined ? balancers[0] : balancers.find(({ id }) => id === flags.id);

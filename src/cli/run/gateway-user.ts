@@ -24,7 +24,7 @@ export class GatewayUser {
   private readonly originals = new Map<string, string>();
   private readonly copied = new Map<string, string>();
 
-  /** @throws ExitError */
+  /** Prepares to run the gateway as the system user `name`. @throws ExitError */
   constructor(name: string) {
     const idOf = (flag: string) => Number(execFileSync('id', [flag, name], { stdio: 'pipe' }));
     if (!this.folder) throw usageError('--gateway-user: works only in synod.service; leave it out');

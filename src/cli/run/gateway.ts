@@ -44,7 +44,11 @@ const SHUTDOWN_MS = 7500;
 /** The part of `SHUTDOWN_MS` in which clients may finish their requests. */
 const DRAIN_MS = 6000;
 
-/** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
+/**
+ * Serves until a signal ends it. SIGHUP reads the certificate again.
+ * @returns the exit status
+ * @throws ConfigError, ExitError
+ */
 export async function gateway(flags: GatewayFlags): Promise<number> {
   checkGateway(flags);
   exitWithParent();
@@ -53,7 +57,7 @@ export async function gateway(flags: GatewayFlags): Promise<number> {
   return untilSignal(startGateway(flags, target), target.limits.process);
 }
 
-/** @throws ConfigError, ExitError */
+/** Starts a gateway in this process. @throws ConfigError, ExitError */
 export async function startGateway(flags: GatewayFlags, target: Target): Promise<Running> {
   const log = logOf('gateway');
   const tls = tlsOf(flags, log);
@@ -81,7 +85,7 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
   };
 }
 
-/** @throws ExitError */
+/** Loads the TLS certificate that the flags name, if any. @throws ExitError */
 function tlsOf({ tlsCert: cert, tlsKey: key }: GatewayFlags, log: Logger): GatewayTls | undefined {
   if (cert === undefined || key === undefined) return undefined;
   const tls = new GatewayTls({ cert, key }, (text) => log.warn(text));

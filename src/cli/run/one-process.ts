@@ -12,7 +12,11 @@ import { checkGateway, startGateway } from './gateway';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import { startServer } from './server';
 
-/** @param serverId the server to run; servers added to the configuration later are not started @returns the exit status */
+/**
+ * Runs a server, a balancer and a gateway in this process.
+ * @param serverId the server to run; servers added to the configuration later are not started
+ * @returns the exit status
+ */
 export function runInOneProcess(flags: HostFlags, serverId: number): Promise<number> {
   const config = configOf(flags);
   const parts = partsOf(config, flags).filter((part) => part.kind !== 'server' || part.flags.id === serverId);

@@ -46,7 +46,11 @@ const ALL = 'the chat';
 
 const log = logOf('synod');
 
-/** @returns the exit status @throws ConfigError, StorageError */
+/**
+ * Runs `synod run`.
+ * @returns the exit status
+ * @throws ConfigError, StorageError
+ */
 export async function run(flags: HostFlags): Promise<number> {
   closeSecrets(configOf(flags), flags);
   await refuseOldData(configOf(flags));
@@ -137,7 +141,10 @@ class Host {
     void keepBackingUp(wanted, this.gatewayUser?.confine(command, false) ?? command, variables);
   }
 
-  /** @throws before anything is stopped, if the configuration cannot be used */
+  /**
+   * Rereads the configuration, and restarts the child processes that need it.
+   * @throws if the configuration cannot be used, before any process is stopped
+   */
   private async reloadNow(): Promise<void> {
     const config = configOf(this.flags);
     const wanted = partsOf(config, this.flags);
@@ -200,7 +207,10 @@ class Host {
     await this.until(() => parts.every(({ isReady }) => isReady), READY_MS);
   }
 
-  /** Starts a child process. @param isNeeded whether to stop all other children if this one fails and is not restarted */
+  /**
+   * Starts a child process.
+   * @param isNeeded whether to stop all other children if this one fails and is not restarted
+   */
   private add(name: string, command: readonly string[], isNeeded = true): void {
     const part = new Part(name, command, this.gatewayUser?.confine(synod(command), name === GATEWAY) ?? synod(command));
     this.parts.set(name, part);

@@ -54,7 +54,7 @@ export interface ServerFlags extends ConfigFlags, MonitorFlags {
   readonly keygen?: boolean;
 }
 
-/** @returns the exit status */
+/** Runs `synod server`. @returns the exit status */
 export async function server(flags: ServerFlags): Promise<number> {
   const config = configOf(flags);
   exitWithParent();
@@ -62,7 +62,7 @@ export async function server(flags: ServerFlags): Promise<number> {
   return untilSignal(startServer(flags, config), config.limits.process);
 }
 
-/** @throws ConfigError, ExitError, StorageError */
+/** Starts a server in this process. @throws ConfigError, ExitError, StorageError */
 export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
   let config = first;
   const self = serverOf(config, flags.id);

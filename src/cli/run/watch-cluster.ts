@@ -30,7 +30,10 @@ export class ClusterWatch {
     private readonly log: Logger,
   ) {}
 
-  /** Runs the checks until the server has stopped. @param transport the server's own transport */
+  /**
+   * Runs the checks until the server has stopped.
+   * @param transport the server's own transport
+   */
   start(server: RunningServer, transport: Transport): void {
     const keeping = keepingRequesters(transport);
     const cancel = systemTimers.every(CHECK_MS, () => {

@@ -64,7 +64,10 @@ export async function asStream(caller: Caller, run: () => Promise<void>): Promis
   }
 }
 
-/** @param after the log position after which to start; undefined: the current end of the log */
+/**
+ * Writes the caller's events to the HTTP response.
+ * @param after the log position after which to start; undefined: the current end of the log
+ */
 async function stream(request: PendingRequest, caller: Caller, after: number | undefined): Promise<void> {
   const { incoming, outgoing } = request.http;
   const isFull = () => !outgoing.writableEnded && outgoing.writableLength > FULL_BYTES;

@@ -51,7 +51,12 @@ export interface Operation {
   readonly subject?: string | undefined;
   readonly takesKey?: true;
   readonly result: JsonSchema;
-  /** @param key the request's idempotency key, from `keyOf` @returns the response body @throws HttpError, SchemaError */
+  /**
+   * Executes the operation.
+   * @param key the request's idempotency key, from `keyOf`
+   * @returns the response body
+   * @throws HttpError, SchemaError
+   */
   run(caller: Caller, values: Values, key?: string): Promise<object>;
 }
 
@@ -85,7 +90,10 @@ function commandOf(action: Action): PlainCommand {
 const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
 const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
 
-/** @param extraResult returns more fields for the result, which always has the command's log `position` */
+/**
+ * Builds the API operation for a chat command.
+ * @param extraResult returns more fields for the result, which always has the command's log `position`
+ */
 function command(
   form: JsonForm,
   summary: string,

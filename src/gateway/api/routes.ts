@@ -32,7 +32,10 @@ interface Route {
   serve(request: PendingRequest, caller: Caller): Promise<Response | undefined>;
 }
 
-/** @param url the address of the web app */
+/**
+ * Creates the HTTP routes of the API.
+ * @param url the address of the web app
+ */
 export function apiRoutes(requests: Requests, callers: Callers, url: string) {
   const routes = new Map<string, Route[]>([
     ['/api/events', [{ method: 'GET', serve: streamEvents }]],

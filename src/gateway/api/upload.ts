@@ -16,7 +16,11 @@ import { keyOf, UPLOAD_FIELDS } from './operations';
 const NONE = '0'.repeat(32);
 const READ_BYTES = 64 * 1024;
 
-/** @param url the address of the web app @throws HttpError, SchemaError */
+/**
+ * Stores the request's file, and posts a message with it.
+ * @param url the address of the web app
+ * @throws HttpError, SchemaError
+ */
 export async function upload(request: PendingRequest, caller: Caller, url: string): Promise<Response> {
   const { session } = caller;
   const { query, content } = await sourceOf(request, caller);

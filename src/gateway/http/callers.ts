@@ -291,7 +291,7 @@ export class Caller {
   }
 
   /**
-   * Starts the request's timeout, and waits until the session has reached `state`. `valid`: the servers have accepted the token. `open`: the
+   * Starts the request's timeout, and waits for the session to reach `state`. `valid`: the servers have accepted the token. `open`: the
    * session can run queries. `writable`: it can also post commands, because its server is in contact with a majority.
    * @throws HttpError if the request times out, or the session ends
    */
@@ -308,7 +308,10 @@ export class Caller {
     }
   }
 
-  /** Posts a command, at most once per idempotency `key` if there is one. @param hashRequest identifies the request's content */
+  /**
+   * Posts a command, at most once per idempotency `key` if there is one.
+   * @param hashRequest identifies the request's content
+   */
   post(command: PlainCommand, key: string | undefined, hashRequest: () => string) {
     if (key === undefined) return this.session.post(command);
     return this.session.post({ type: 'once', key, keepMs: MAX_KEEP_MS, request: hashRequest(), command });

@@ -14,7 +14,7 @@ export class FairBudget<Holder> {
     private readonly evict: (holder: Holder) => void,
   ) {}
 
-  /** Sets the bytes used by a request or response (`holder`); 0 removes it. If the total exceeds the limit, `holder` itself may be evicted. */
+  /** Sets the bytes used by a request or response (`holder`); 0 removes it. Over the limit, `holder` itself may be evicted. */
   set(owner: string, holder: Holder, bytes: number): void {
     const share = this.owners.get(owner) ?? { bytes: 0, holders: new Map<Holder, number>() };
     const change = bytes - (share.holders.get(holder) ?? 0);

@@ -94,7 +94,7 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
       const token = bearerOf(headers);
       if (token === undefined) throw new HttpError(NO_LOGIN);
       return callers.serve(token, request, async (caller) => {
-        // Wait until the token has opened a session. Its first login registers its key, and until then the servers refuse its download ticket.
+        // Wait for the token's login. The first login registers its key, and until then the servers refuse its download ticket.
         await caller.until('valid', request);
         return downloads.send(request, { ...file, ticket: caller.ticket() });
       });
@@ -216,7 +216,11 @@ export class Downloads {
     }
   }
 
-  /** @param length the maximum number of bytes; 0 only looks up the file's size and type @see FairQueue.add */
+  /**
+   * Queues a read of a part of a file from the servers.
+   * @param length the maximum number of bytes; 0 only looks up the file's size and type
+   * @see FairQueue.add
+   */
   private read(
     request: PendingRequest,
     { id, isPreview, ticket }: RequestedFile,
@@ -259,7 +263,8 @@ async function receive(request: PendingRequest, token: string, { sessionOf }: Fi
  * Uploads a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
  * The caller must start the request's timeout. A session uploads one file at a time, so progress on any of its files restarts the timeout.
  * @param cancel cancels only the upload; the request continues
- * @returns the file's ID, for the command `share` or `cancel-upload` @throws HttpError
+ * @returns the file's ID, for the command `share` or `cancel-upload`
+ * @throws HttpError
  */
 export async function storeFile(
   request: PendingRequest,

@@ -115,7 +115,8 @@ export async function readBody(
 /**
  * Reads a small body that contains the API token. Its memory is charged to the budget of unauthenticated requests. Until the token is
  * known, nobody can be charged for CPU time, so only scan the result for the token, and parse it later.
- * @param advice added to the error for a body that is too large @throws HttpError 408, 413, 429
+ * @param advice added to the error for a body that is too large
+ * @throws HttpError 408, 413, 429
  */
 export async function readBodyWithToken(
   request: PendingRequest,
@@ -136,7 +137,10 @@ export async function readBodyWithToken(
   }
 }
 
-/** Buffers the request body. @param hold called with the new size whenever the body grows beyond `declared`; throws to reject it */
+/**
+ * Buffers the request body.
+ * @param hold called with the new size whenever the body grows beyond `declared`; throws to reject it
+ */
 function receive({ http: { incoming, outgoing } }: PendingRequest, declared: number, hold: (bytes: number) => void) {
   return new Promise<Buffer>((resolve, reject) => {
     let body: Buffer = Buffer.alloc(0);
@@ -162,7 +166,11 @@ function receive({ http: { incoming, outgoing } }: PendingRequest, declared: num
   });
 }
 
-/** Decompresses a body. @returns undefined if the result would exceed `maxOutputLength` bytes @throws HttpError 415, SchemaError */
+/**
+ * Decompresses a body.
+ * @returns undefined if the result would exceed `maxOutputLength` bytes
+ * @throws HttpError 415, SchemaError
+ */
 function decompress(body: Buffer, encoding: string, maxOutputLength: number): Buffer | undefined {
   // Some clients send `deflate` without the zlib header.
   const deflate = (body[0] ?? 0) % 16 === 8 ? inflateSync : inflateRawSync;

@@ -6,7 +6,11 @@ import { fail } from './error';
 const MAX_JSON_VALUES = 300_000;
 const LONG_JSON_UNITS = 1024 * 1024;
 
-/** @returns undefined if the text is not valid JSON @throws HttpError 413 */
+/**
+ * Parses JSON, unless it has too many values.
+ * @returns undefined if the text is not valid JSON
+ * @throws HttpError 413
+ */
 export function parseJson(text: string): unknown {
   if (text.length > LONG_JSON_UNITS && text.split(/[,[{]/, MAX_JSON_VALUES + 1).length > MAX_JSON_VALUES)
     fail('too-large', `the JSON body has more than ${MAX_JSON_VALUES} values; split it into several requests`);

@@ -53,7 +53,7 @@ const HEADERS = Object.entries({
   'cache-control': 'no-cache',
 });
 
-/** @throws the system's error if the port cannot be opened */
+/** Opens the gateway's web port. @throws the system's error if the port cannot be opened */
 export async function listenForWeb(
   address: ListenAddress,
   onClient: OnClient,

@@ -49,7 +49,7 @@ export class GatewayCache {
   /** The highest user count that this gateway has reported in LUSERS. */
   maxUsers = 0;
   private readonly awayTexts = new Map<number, string>();
-  /** The last topic change seen for each case-folded room name. After a rename, the entry may belong to a room that no longer has the name. */
+  /** The last topic change seen for each case-folded room name. Another room may have taken that name since the change. */
   readonly topicChanges = new Map<string, Pick<RoomEvent, 'nick' | 'time' | 'text'>>();
   /** The timestamps that clients sent with MARKREAD, by user ID and room. */
   private readonly readTimes = new Map<number, Map<string, ReadTime>>();

@@ -3,7 +3,10 @@
 /** The maximum number of IRC lines for one message, both in a client's multiline batch and when relaying to a client. */
 export const MAX_LINES = 256;
 
-/** @param textBytes the maximum size of a message */
+/**
+ * The capabilities that the gateway announces to IRC clients.
+ * @param textBytes the maximum size of a message
+ */
 export function capabilitiesOf(textBytes: number): ReadonlyMap<string, string> {
   return new Map([
     ['account-notify', ''],

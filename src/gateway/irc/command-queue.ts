@@ -27,7 +27,10 @@ export class CommandQueue {
     return this.length + this.posts.size > 0;
   }
 
-  /** @param line decoded as Latin-1 (one character per byte) */
+  /**
+   * Queues a line that the client has sent.
+   * @param line decoded as Latin-1 (one character per byte)
+   */
   add(line: string): void {
     const { output, isRegistered } = this.connection;
     const logins = !isRegistered && LOGIN_LINE.test(line) ? 1 : 0;

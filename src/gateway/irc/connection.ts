@@ -186,7 +186,10 @@ export class Connection implements Handler, Recipient {
     this.output.onLineDone();
   }
 
-  /** @param tokens the parameters of a PONG */
+  /**
+   * Handles the client's answer to a PING.
+   * @param tokens the parameters of a PONG
+   */
   onPong(tokens: readonly string[]): void {
     this.receipts.onPong(tokens);
     if (tokens.includes(LAST_PING)) this.onLastPong();
@@ -269,7 +272,10 @@ export class Connection implements Handler, Recipient {
     this.output.send(`:${this.server} PING ${token}`);
   }
 
-  /** Handles a disconnect. Commands already received are still executed. @param isClean whether the client read all output */
+  /**
+   * Handles a disconnect. Commands already received are still executed.
+   * @param isClean whether the client read all output
+   */
   onClose(isClean: boolean): void {
     this.closedMs = this.gateway.machine.clock.monotonicMs();
     this.output.close();
@@ -311,7 +317,10 @@ export class Connection implements Handler, Recipient {
     void this.endSession((chat) => this.waitBriefly(chat.marked).then(() => chat.drop()));
   }
 
-  /** Handles QUIT. @param text the quit message, shown in the rooms of an anonymous user */
+  /**
+   * Handles QUIT.
+   * @param text the quit message, shown in the rooms of an anonymous user
+   */
   async quit(text: string): Promise<void> {
     this.isLeaving = true;
     await this.waitBriefly(this.output.drained());

@@ -195,7 +195,10 @@ export class Delivery {
       connection.write({ command: 'NOTICE', params: [targetOf(room), `${connection.nick}: ${nick} ${reason}`] });
   }
 
-  /** Handles this client's own message once it is committed. @param resends how often the message had to be resent */
+  /**
+   * Handles this client's own message once it is committed.
+   * @param resends how often the message had to be resent
+   */
   echo(message: MessageEvent, reply: Reply, resends = 0): void {
     const { connection } = this;
     if (isGroup(message.room)) void connection.openChannel(message.room);

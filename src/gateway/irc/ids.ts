@@ -23,7 +23,7 @@ export function idOfEvent(event: RoomEvent): string {
   return `${idOfMessage(event, event.index)}-${event.position.toString(36)}`;
 }
 
-/** @returns undefined if the ID is malformed */
+/** Extracts the message index and the log position from a `msgid`. @returns undefined if the ID is malformed */
 export function parseId(id: string): HistoryLocation | undefined {
   const [, index, position = '0'] = /^[\da-z]{1,16}-([\da-z]{1,10})(?:-([\da-z]{1,10}))?$/.exec(id) ?? [];
   return index === undefined

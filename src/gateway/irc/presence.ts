@@ -111,7 +111,10 @@ export class Presence {
     if (this.online.delete(fold(nick))) this.connection.unlabeled.numeric(RPL.MONOFFLINE, nick);
   }
 
-  /** @param text the away message; '' if the user is back */
+  /**
+   * Tells the client that a user is away or back.
+   * @param text the away message; '' if the user is back
+   */
   private reportAway(who: Author, text: string): void {
     const { connection } = this;
     const away = `${who.nick} ${text}`;

@@ -13,7 +13,10 @@ import { ircText, isTwoPersonConversation, targetOf, timeText } from './relay';
 /** An empty cache. The client may use another gateway, so pushes must not depend on this gateway's cached profiles. */
 const EMPTY_CACHE = new GatewayCache();
 
-/** @param server the name of the gateway */
+/**
+ * Formats a push notification as one IRC line.
+ * @param server the name of the gateway
+ */
 export function ircMessage(push: DuePush, server: string): PushMessage {
   const { form, nick, ended } = push;
   const message = messageOf(push);

@@ -142,7 +142,7 @@ export class Registration {
     return undefined;
   }
 
-  /** Switches to the session of a successful login. A client that was already registered rejoins those of its rooms that the account may. */
+  /** Switches to the session of a successful login. An already registered client rejoins its rooms, where the account is allowed. */
   private async switchSession(session: ChatSession, account: string, confirmLogin: () => void): Promise<void> {
     const { connection } = this;
     const { chat: previous, isRegistered, presence } = connection;

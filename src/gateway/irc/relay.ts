@@ -35,7 +35,10 @@ export const SPLITS = '+synod/joints';
 /** In a multiline batch, the tag of a line that continues the one before it. */
 export const CONCAT = 'draft/multiline-concat';
 
-/** ISO 8601 with milliseconds, as IRCv3 requires. @param time milliseconds since the epoch */
+/**
+ * ISO 8601 with milliseconds, as IRCv3 requires.
+ * @param time milliseconds since the epoch
+ */
 export function timeText(time: number): string {
   return toDate(time).toISOString();
 }
@@ -147,7 +150,10 @@ export function linesOfMessage(
   });
 }
 
-/** Truncates a list to `MAX_LINES`. @param rest the placeholder for the omitted lines */
+/**
+ * Truncates a list to `MAX_LINES`.
+ * @param rest the placeholder for the omitted lines
+ */
 function capped<Line>(lines: readonly Line[], rest: Line): readonly Line[] {
   return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), rest];
 }
@@ -261,7 +267,7 @@ export const MODES = [
 export class Repeats {
   private last = '';
 
-  /** @returns false if the event repeats the previous nick change or quit */
+  /** Whether an event should be sent to the IRC client. @returns false if the event repeats the previous nick change or quit */
   isNew({ event: what, nick, text, time }: RoomEvent): boolean {
     if (what !== 'nick' && what !== 'quit') return true;
     const same = JSON.stringify([what, fold(nick), text, time]);

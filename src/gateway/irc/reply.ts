@@ -30,7 +30,10 @@ export class Reply {
     for (const part of joinWithin(items, separator, bytes)) this.numeric(command, ...params, part);
   }
 
-  /** Sends an IRCv3 standard reply. @param params its context, and then its description */
+  /**
+   * Sends an IRCv3 standard reply.
+   * @param params its context, and then its description
+   */
   fail(command: string, code: string, ...params: readonly string[]): void {
     this.send({ command: 'FAIL', params: [command, code, ...params] });
   }

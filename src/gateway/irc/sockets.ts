@@ -5,7 +5,7 @@ import type { ClientAddresses } from '../net/client-addresses';
 import { IRC_LINE_BYTES } from '../net/connections';
 import { closeSoon, type ListenAddress, Listener, type OnClient } from '../net/listen';
 
-/** @throws the system's error if the port cannot be opened */
+/** Opens a port for IRC clients. @throws the system's error if the port cannot be opened */
 export function listenForIrc(
   address: ListenAddress,
   onClient: OnClient,

@@ -13,7 +13,10 @@ const UNREACT = '+draft/unreact';
 /** The two names of the IRC tag that marks a message as a reply. Its value is the `msgid` of the original message. */
 const REPLY = ['+reply', '+draft/reply'];
 
-/** Converts a TAGMSG to a reaction, or else to a generic `tags` command. @param room a room name, or `@nick` */
+/**
+ * Converts a TAGMSG to a reaction, or else to a generic `tags` command.
+ * @param room a room name, or `@nick`
+ */
 export function commandOf(room: string, tags: Tags): Command {
   const emoji = tags[REACT] ?? tags[UNREACT] ?? '';
   const index = targetIn(room, tags);

@@ -59,7 +59,10 @@ export interface UpstreamOptions extends Balancers {
 interface Listener {
   onItem(item: ToGateway): void;
   onHeartbeat(): void;
-  /** @param notice the encoded message that tells a client of the outage */
+  /**
+   * Called when the gateway has lost its server.
+   * @param notice the encoded message that tells a client of the outage
+   */
   onOutage(notice: Uint8Array): void;
 }
 

@@ -41,7 +41,10 @@ export class ClientAddresses {
     socket.destroy();
   }
 
-  /** The client's address as a rate-limit key. @param headers the request headers, for HTTP */
+  /**
+   * The client's address as a rate-limit key.
+   * @param headers the request headers, for HTTP
+   */
   addressOf(socket: Socket, { 'x-forwarded-for': forwarded }: IncomingHttpHeaders = {}): string {
     const { remoteAddress = '' } = socket;
     let client = this.proxiedClients.get(peerOf(socket));

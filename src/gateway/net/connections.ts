@@ -18,7 +18,7 @@ export interface ClientSocket {
   /** The `first` parameter of a WebSocket's URL, which names the frame that the client will send first (protocol/wire/greeting.ts). */
   readonly first?: string | undefined;
   /**
-   * @param lines without line endings
+   * @param lines the lines to send, without line endings
    * @param onWritten called once the kernel has accepted the lines. It is not called if the connection breaks first
    */
   send(lines: readonly string[], onWritten?: () => void): void;
@@ -33,11 +33,17 @@ export interface ClientSocket {
 
 /** What a client's socket reports. */
 export interface SocketHandlers {
-  /** @param line without its line ending, decoded as Latin-1 (one character per byte) */
+  /**
+   * Called for each line that the client sends.
+   * @param line the line without its ending, decoded as Latin-1 (one character per byte)
+   */
   onLine(line: string): void;
   /** Called when the client can no longer be written to. Lines that it sent earlier may still arrive. */
   onWriteFailed(): void;
-  /** @param isClean whether the client closed the connection, after reading all that was sent */
+  /**
+   * Called when the connection has closed.
+   * @param isClean whether the client closed the connection, after reading all that was sent
+   */
   onClose(isClean: boolean): void;
 }
 
@@ -47,7 +53,10 @@ export interface Handler {
   /** @see ClientSocket.setAdmitted */
   readonly isAdmitted: boolean;
   readonly isGone: boolean;
-  /** @param line decoded as Latin-1 (one character per byte). The handler calls `output.onLineDone` once per line */
+  /**
+   * Handles a line from the client.
+   * @param line decoded as Latin-1 (one character per byte). The handler calls `output.onLineDone` once per line
+   */
   onLine(line: string): void;
   onClose(isClean: boolean): void;
   /** Runs the handler's periodic work. Called every second, unless the handler has asked for a longer pause with `idleMs`. */

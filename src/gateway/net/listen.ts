@@ -68,7 +68,7 @@ export class Listener {
     });
   }
 
-  /** @throws the system's error if the port cannot be opened */
+  /** Starts listening on the port. @throws the system's error if the port cannot be opened */
   async open(): Promise<this> {
     const { server, address } = this;
     // Without a host Node listens on both families, or on IPv4 alone where there is no IPv6.

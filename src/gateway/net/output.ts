@@ -25,7 +25,11 @@ export class Output {
     return this.chars > FULL_CHARS;
   }
 
-  /** @param line without its line ending @param canWait whether it may stay buffered until the next line or `flush` */
+  /**
+   * Buffers a line for the client.
+   * @param line the line, without its ending
+   * @param canWait whether it may stay buffered until the next line or `flush`
+   */
   send(line: string, canWait = false): void {
     if (this.isClosed) return;
     this.batch.lines.push(line);

@@ -23,7 +23,10 @@ const PROXY = 0x21;
 /** The size of an address, by family code (1: IPv4, 2: IPv6). */
 const ADDRESS_BYTES: Readonly<Record<number, number>> = { 1: 4, 2: 16 };
 
-/** Parses the PROXY header at the start of a connection. @param bytes everything received on the connection so far */
+/**
+ * Parses the PROXY header at the start of a connection.
+ * @param bytes everything received on the connection so far
+ */
 export function readProxyHeader(bytes: Buffer): ProxyHeader {
   const mayBegin = (start: Buffer) => bytes.subarray(0, start.length).equals(start.subarray(0, bytes.length));
   if (mayBegin(TEXT_START)) return readText(bytes);

@@ -37,7 +37,8 @@ export type { WebSocket };
 
 /**
  * Offers a new WebSocket to a service that has its own protocol, such as Slack's Socket Mode.
- * @param admit marks the connection as authenticated @returns whether the service took the socket
+ * @param admit marks the connection as authenticated
+ * @returns whether the service took the socket
  */
 export type OnWebSocket = (socket: WebSocket, path: string, address: string, admit: () => void) => boolean;
 

@@ -68,7 +68,7 @@ export class Mailer {
   }
 
   /**
-   * Handles the servers' answer to a poll for mail: starts to send the mails that are due. It also posts the command `send-mail` if the mail
+   * Handles the servers' answer to a poll for mail: starts to send the mails that are due. It also posts `send-mail` if the mail
    * server's state has changed, or to take over from a gateway that cannot send mail. The servers then trigger the next poll themselves.
    */
   onAnswer(session: ChatSession, { sender, hasMailer, problem: reported, mails }: MailsAnswer): void {

@@ -27,7 +27,10 @@ export interface PushMessage {
 /** The result of a push. `refused`: do not retry it. `gone`: the device's subscription has ended for good. `why`: text for the log. */
 export type Delivery = { readonly result: 'taken' | 'failed' | 'refused' | 'gone'; readonly why: string };
 
-/** Sends one push. @param topic if the push service still holds an undelivered push with this topic, the new one replaces it */
+/**
+ * Sends one push.
+ * @param topic if the push service still holds an undelivered push with this topic, the new one replaces it
+ */
 export type Deliver = (to: DuePush, payload: string, topic: number) => Promise<Delivery>;
 
 export interface SenderOptions {

@@ -30,7 +30,10 @@ export class LoginThrottle {
     return () => removeFrom(this.queues, address, retry);
   }
 
-  /** @param tries how often this login has counted against the limit */
+  /**
+   * Records whether a login has succeeded.
+   * @param tries how often this login has counted against the limit
+   */
   onOutcome(key: string, address: string, isLoggedIn: boolean, tries = 1): void {
     if (!isLoggedIn) return void this.knownKeys.delete(key);
     const wasCharged = !this.knows(key);

@@ -30,7 +30,7 @@ export class Sealer {
     );
   }
 
-  /** @returns undefined if the text was changed, or sealed with another key or purpose */
+  /** Decrypts a sealed value. @returns undefined if the text was changed, or sealed with another key or purpose */
   open<Value>(purpose: string, sealed: string): Value | undefined {
     const bytes = Buffer.from(sealed, 'base64url');
     return attempt(() => {

@@ -43,7 +43,11 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
   return (await Promise.all(checks)).includes(true) && rows.length === CHECK_BATCH;
 }
 
-/** Encrypts a refresh token for the log. @param id the ID of the person's identity @returns '' if there is none, or it is too long */
+/**
+ * Encrypts a refresh token for the log.
+ * @param id the ID of the person's identity
+ * @returns '' if there is none, or it is too long
+ */
 export function sealGrant(sealer: Sealer, id: string, grant: Grant | undefined): string {
   const sealed = grant ? sealer.seal(id, grant) : '';
   return sealed.length > MAX_SEALED_TOKEN_UNITS ? '' : sealed;

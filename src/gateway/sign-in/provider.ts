@@ -86,7 +86,10 @@ export class Provider {
     }).href;
   }
 
-  /** Redeems the code in the provider's answer. @param callback the public redirect URI with the answer as its query */
+  /**
+   * Redeems the code in the provider's answer.
+   * @param callback the public redirect URI with the answer as its query
+   */
   async signIn(callback: URL, { state, nonce, verifier }: Binding) {
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
     const tokens = await client.authorizationCodeGrant(this.server, callback, checks);

@@ -198,7 +198,7 @@ export class SingleSignOn {
     return attempt;
   }
 
-  /** Derives the nonce and PKCE verifier from the OAuth state. The state contains the device's key, which ties the sign-in to that device. */
+  /** Derives the nonce and PKCE verifier from the OAuth state. The state contains the device's key, so no other device can finish. */
   private bindingOf(state: string): Binding {
     const derive = (name: string) => this.sealer.derive(`${name} ${state}`).toString('base64url');
     return { state, nonce: derive('nonce'), verifier: derive('verifier') };

@@ -58,7 +58,7 @@ export class Call extends Lookup {
     return /^(?:1|true)$/i.test(this.text(name));
   }
 
-  /** @returns 0 for a missing argument */
+  /** Reads a numeric argument of the API call. @returns 0 for a missing argument */
   count(name: string, error = 'invalid_arguments'): number {
     return /^\d{0,15}$/.test(this.text(name))
       ? Number(this.text(name))

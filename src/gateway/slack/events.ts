@@ -10,7 +10,8 @@ export type LoggedEvent = MessageEvent | RoomEvent;
 /**
  * Converts a chat event to Slack events. Notices, and the messages, edits and reactions of bots, yield none: Slack's Bolt framework replies
  * to other bots, so two bots would answer each other forever. Webhooks cannot reply, so their messages are delivered.
- * @returns at most two events @throws HttpError
+ * @returns at most two events
+ * @throws HttpError
  */
 export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: Lookup): Promise<readonly object[]> {
   const channel = channelId(room);
@@ -54,7 +55,10 @@ export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: L
   return target.deleted || target.notice ? [] : [{ ...change, subtype: 'message_changed', message }];
 }
 
-/** Wraps an event for Socket Mode. @param id the envelope's ID, which is the same if the event is sent again */
+/**
+ * Wraps an event for Socket Mode.
+ * @param id the envelope's ID, which is the same if the event is sent again
+ */
 export function envelopeOf(id: number, event: object, timeMs: number, bot: number): object {
   const payload = {
     type: 'event_callback',

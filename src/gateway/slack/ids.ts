@@ -16,7 +16,10 @@ export const TS_INDEXES = 1_000_000;
 const encoded = (number: number, length = 10) => number.toString(36).toUpperCase().padStart(length, '0');
 const decoded = (digits: string) => Number.parseInt(digits, 36);
 
-/** @param prefix `U` for a user, `B` for a bot, `A` for its app */
+/**
+ * Converts a Synod user ID to a Slack ID.
+ * @param prefix `U` for a user, `B` for a bot, `A` for its app
+ */
 export function userId(person = 0, prefix: 'U' | 'B' | 'A' = 'U'): string {
   return prefix + encoded(person);
 }
@@ -74,7 +77,10 @@ export function parseTs(ts: string, room: RoomRow) {
 
 /** One event of the log is sent to a bot as at most this many Socket Mode messages, which Slack calls envelopes. */
 const MAX_ENVELOPES = 3;
-/** The ID of an envelope for the event at a log position. @param following how many more envelopes of the same event follow */
+/**
+ * The ID of an envelope for the event at a log position.
+ * @param following how many more envelopes of the same event follow
+ */
 export const envelopeId = (position: number, following: number) => MAX_ENVELOPES * position - following;
 /** The log position up to which a bot has received all events, once it has received the envelope with this ID. */
 export const positionOfEnvelope = (id: number) => Math.floor(id / MAX_ENVELOPES);

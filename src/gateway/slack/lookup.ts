@@ -49,7 +49,10 @@ export class Lookup {
     return (await this.rows('groups', { group: groupOf(id) }))?.[0] ?? fail('no_such_subteam', 'no group has this ID');
   }
 
-  /** The messages before an index, oldest first. @param before 0 for the latest */
+  /**
+   * The messages before an index, oldest first.
+   * @param before 0 for the latest
+   */
   async history(room: RoomRow, before: number, limit: number) {
     const page = await this.caller.session.sendQuery({ type: 'history', room: whichRoom(room), before, limit });
     if (page.type === 'error' && page.code === 'no-such-room') return { messages: [], more: false };

@@ -285,7 +285,10 @@ async function rangeOf(call: Call, room: RoomRow) {
   return { after, before, isForward: Boolean(oldest && !latest), cursor: call.count('cursor', 'invalid_cursor') };
 }
 
-/** Builds the response for one page of messages. @param cursor where the next page starts; 0 if this is the last page */
+/**
+ * Builds the response for one page of messages.
+ * @param cursor where the next page starts; 0 if this is the last page
+ */
 async function messagePage(call: Call, room: RoomRow, messages: readonly MessageEvent[], cursor: number) {
   const response_metadata = { next_cursor: String(cursor || '') };
   return { messages: await call.toSlackMessages(room, messages), has_more: cursor > 0, response_metadata };

@@ -1,4 +1,7 @@
-/** Our people, groups, rooms, files and messages as Slack's objects. `url` is where the bot reaches the gateway, with a final slash. Pure. */
+/**
+ * Converts Synod's people, groups, rooms, files and messages to the objects of Slack's API. Pure. The parameter `url` is always the
+ * address at which the bot reaches the gateway, with a final slash.
+ */
 
 import type { RowOf } from '../../chat/api/queries';
 import { type Attachment, urlOfFile } from '../../chat/values/attachments';
@@ -15,7 +18,10 @@ export function userObject({ person, nick, name, realName, title, timeZone, admi
   return { id: userId(person), team_id: TEAM_ID, name: nick, real_name, tz: timeZone || 'UTC', ...flags, profile };
 }
 
-/** @param people the numbers of its members */
+/**
+ * Converts a group to a Slack user group.
+ * @param people the user IDs of its members
+ */
 export function groupObject({ id, name, members }: RowOf<'groups'>, people = members.map(({ person }) => person)) {
   const names = { name, handle: name, description: '' };
   const dates = { date_create: 0, date_update: 0, date_delete: 0 };
@@ -56,7 +62,10 @@ export function fileObject(file: Pick<Attachment, 'id' | 'name'> & Partial<Attac
   return { id: fileId(file), name, title: name, mimetype: type, filetype, size: bytes, ...links };
 }
 
-/** @param root the first message of the thread, if `message` is a reply */
+/**
+ * Converts a message to Slack's format.
+ * @param root the first message of the thread, if `message` is a reply
+ */
 export function messageObject(message: MessageEvent, root: MessageEvent | undefined, url: string) {
   const { author, file, thread, reactions = [] } = message;
   return {

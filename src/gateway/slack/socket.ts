@@ -257,7 +257,7 @@ export class SlackSocket {
     else void this.onReceived(Number(data));
   }
 
-  /** Records that the bot has received events up to `position`. Saves that only a few times a second, as saves count against its rate limit. */
+  /** Records that the bot has received events up to `position`. Saves are spaced out, because they count against its rate limit. */
   private async onReceived(position: number): Promise<void> {
     if (Number.isInteger(position) && position <= this.sent) this.received = Math.max(this.received, position);
     if (this.isSaving) return;

@@ -18,7 +18,10 @@ export class BrandingCache {
     private readonly machine: Machine,
   ) {}
 
-  /** @param icon the ID of the icon that the browser expects, which may be newer than the cache */
+  /**
+   * Returns the chat's name and icon.
+   * @param icon the ID of the icon that the browser expects, which may be newer than the cache
+   */
   async get(icon = this.known.icon) {
     const { clock } = this.machine;
     if (!this.refreshed && (clock.monotonicMs() >= this.freshUntilMs || icon !== this.known.icon)) {

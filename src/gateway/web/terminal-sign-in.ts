@@ -1,4 +1,7 @@
-/** The endpoint that a terminal polls while it waits for approval (chat/features/credentials/terminals.ts). Any gateway can answer any poll. */
+/**
+ * The HTTP endpoint that a terminal client polls while it waits for the user to approve its sign-in in a browser
+ * (chat/features/credentials/terminals.ts). Any gateway can answer any poll.
+ */
 
 import { Hono } from 'hono';
 import { sha256 } from '#crypto';

@@ -250,7 +250,10 @@ export class WebConnection implements Handler {
   }
 }
 
-/** @param line two frames in base64, or the bytes of `toBinaryMessage` */
+/**
+ * Decodes the frames in a WebSocket message from the web app.
+ * @param line two frames in base64, or the bytes of `toBinaryMessage`
+ */
 function framesOf(line: string): Buffer[] {
   if (!line.startsWith('\0')) return line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
   const end = 2 + line.charCodeAt(1);

@@ -60,7 +60,7 @@ function isAlert(value: unknown): boolean {
   return Boolean(fieldsOf(value).labels);
 }
 
-/** @returns the reports, the most important first */
+/** Converts an Alertmanager or Grafana payload to alert reports. @returns the reports, the most important first */
 export function* readAlerts(sent: Fields, textBytes: number): Steps<readonly AlertReport[]> {
   const { groupKey, truncatedAlerts, externalURL, title, message } = sent;
   const payload = fieldsOf(truncateJson({ truncatedAlerts, externalURL, title, message }, []).value);

@@ -37,7 +37,10 @@ const VERB_COLORS: Readonly<Record<string, CardColor>> = {
   'requested changes to': 'yellow',
 };
 
-/** @param headers with names in lower case */
+/**
+ * Recognizes a request from GitHub, Gitea or GitLab by its headers.
+ * @param headers the request's headers, with their names in lower case
+ */
 export function hostEventOf(headers: Fields): CodeHostEvent | undefined {
   // Gitea comes first, because it sends GitHub's headers too.
   const host = (['gitea', 'github', 'gitlab'] as const).find((one) => headers[`x-${one}-event`]);
@@ -52,7 +55,10 @@ export function isHostPayload({ host }: CodeHostEvent, body: Fields): boolean {
   return Boolean(body.object_kind ?? body.event_name) && texts.every((key) => key === 'message' && 'after' in body);
 }
 
-/** @returns a card of at most four lines whose title is a link, or undefined if the event is not to be posted */
+/**
+ * Summarizes an event of GitHub, Gitea or GitLab.
+ * @returns a card of at most four lines whose title is a link, or undefined if the event is not to be posted
+ */
 export function hostEventCard(event: CodeHostEvent, body: Fields): Card | undefined {
   const card = event.host === 'gitlab' ? fromGitLab(event, body) : fromGitHub(event, body);
   const { full_name, name } = fieldsOf(body.repository);

@@ -16,7 +16,12 @@ const STATES = new Map<unknown, AlertEvent['state']>([
 /** Matches the state that Alertmanager and Grafana put before a summary. It would stay on the card after the alert has ended. */
 const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
 
-/** @param newKey the key for a trigger that has none @returns the report, and the key for the response @throws HttpError 400 */
+/**
+ * Converts a PagerDuty event to an alert report.
+ * @param newKey the deduplication key to use if a `trigger` event has none
+ * @returns the report, and the deduplication key for the response
+ * @throws HttpError 400
+ */
 export function readEvent(event: Fields, newKey: string, textBytes: number): { report: AlertReport; dedupKey: string } {
   const state =
     STATES.get(event.event_action) ?? fail('bad-request', "'event_action' must be trigger, acknowledge or resolve");

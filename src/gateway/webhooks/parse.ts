@@ -69,7 +69,8 @@ export function senderOf(headers: Fields): Sender {
 
 /**
  * @param maxBytes the maximum size of a message; at least 64
- * @returns a valid or empty message, or undefined for an event of a code host that is not posted @throws HttpError 400, 413, 415
+ * @returns a valid or empty message, or undefined for an event of a code host that is not posted
+ * @throws HttpError 400, 413, 415
  */
 export function readWebhook(
   body: Uint8Array,
@@ -212,7 +213,10 @@ export function withNote(text: string, note: string, maxBytes: number): string {
   return trimMarks(truncateText(whole, maxBytes));
 }
 
-/** Truncates a text to `maxBytes`, and appends a note if so. @param isCut it was truncated earlier, so always append the note */
+/**
+ * Truncates a text to `maxBytes`, and appends a note if so.
+ * @param isCut it was truncated earlier, so always append the note
+ */
 function truncateText(text: string, maxBytes: number, isCut = false): string {
   if (!isCut && !isLongerThan(text, maxBytes)) return text;
   return shorten(text, maxBytes - utf8Length(TRUNCATION_NOTE)) + TRUNCATION_NOTE;

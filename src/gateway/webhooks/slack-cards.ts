@@ -64,7 +64,10 @@ function fieldOf(text: string) {
   return { name, value };
 }
 
-/** Converts one Slack attachment to cards. @param context the text of the message that has the attachment */
+/**
+ * Converts one Slack attachment to cards.
+ * @param context the text of the message that has the attachment
+ */
 function attachmentOf(reader: MessageReader, one: Fields, context: string): readonly Card[] {
   // Forwarded messages and previews of links are quoted or left out.
   if (one.is_share || one.is_msg_unfurl || one.from_url || one.original_url || one.app_unfurl_url)

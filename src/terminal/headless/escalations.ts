@@ -32,7 +32,7 @@ export class Escalations {
     client.subscribe(this, [queryOf('urgent-setting'), queryOf('urgent-messages')]);
   }
 
-  /** Handles an update of the two subscriptions above. Returns false for any other event, which the caller prints. */
+  /** Handles an update of the user's urgent messages or of their setting for them. Returns false for any other event. */
   take(event: ClientEvent): boolean {
     if (event.type !== 'answer' || !event.isNews) return false;
     if (event.what === 'urgent-setting') this.allowsUrgent = event.rows[0]?.on ?? true;

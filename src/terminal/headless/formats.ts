@@ -27,11 +27,22 @@ import { sanitizeLine } from '../../client/text/sanitize';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
 export interface LineFormat {
-  /** Parses a line of input. @param room the current room @returns the requested action, and an ID to echo in its result */
+  /**
+   * Parses a line of input.
+   * @param room the current room
+   * @returns the requested action, and an ID to echo in its result
+   */
   parse(line: string, room: string): { readonly action: Action; readonly id: string };
-  /** Formats an event. @param nick the user's nick before the event @param recent earlier messages, for quoting in replies */
+  /**
+   * Formats an event.
+   * @param nick the user's nick before the event
+   * @param recent earlier messages, for quoting in replies
+   */
   show(event: ClientEvent, nick: string, recent?: RecentMessages): string;
-  /** Formats the output of /help. @param about the argument of /help */
+  /**
+   * Formats the output of /help.
+   * @param about the argument of /help
+   */
   help(about: string): string;
   /** Formats the notice that input now goes to `room`. */
   switched(room: string): string;
@@ -100,7 +111,7 @@ function linesOf(
 ): readonly string[] {
   switch (event.type) {
     case 'room-event':
-      // The edit of an alert's card is not printed, because each change of an alert also posts a reply, which is.
+      // Do not print the edit of an alert's card. Each change of an alert is also posted as a reply, and that reply is printed.
       if (event.room === '' || event.again || (event.event === 'edit' && event.alert)) return [];
       return isIgnored(ignored, event) ? [] : dated(event.time, logLine(event, ignored));
     case 'message': {

@@ -94,8 +94,8 @@ class Headless {
   private readonly client: Client;
   private readonly output: Output;
   /**
-   * The room to which input lines are posted. If a /join is refused, this is still the refused room, so that later
-   * lines fail instead of going to the previous room, for which they were not meant.
+   * The room to which input lines are posted. If a /join is refused, this still names the refused room. The following lines then fail,
+   * instead of being posted to the previous room by mistake.
    */
   private room: string;
   private readonly escalations: Escalations | undefined;
@@ -135,8 +135,8 @@ class Headless {
     this.output = new Output(output, (error) => this.onOutputError(error));
     const onEvent = (event: ClientEvent) => this.onEvent(event);
     const ready = () => {
-      // Check here too whether the client can exit, because the answer to the last query may produce no event. An
-      // example is the check for absent people after a mention, when it finds nobody.
+      // Check whether the client can exit now, because the last pending query may have finished without an event. That happens, for
+      // example, when the lookup of absent people after a mention finds nobody.
       this.maybeClose();
       return this.output.drained;
     };
@@ -470,7 +470,7 @@ class Headless {
   }
 }
 
-/** Counts the errors of a run, to determine the exit status and the error message that is printed at exit. */
+/** Counts the errors since the client started, to determine the exit status and the message that is printed at exit. */
 class ErrorCounts {
   private refused = 0;
   private unconfirmed = 0;

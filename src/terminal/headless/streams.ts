@@ -9,7 +9,10 @@ export const MAX_LINE_BYTES = 256 * 1024;
 const LINE_FEED = 0x0a;
 
 export interface LineHandlers {
-  /** @param number the number of the line, from 1 */
+  /**
+   * Called for each line of input.
+   * @param number the number of the line, from 1
+   */
   onLine(line: string, number: number): void;
   /** Called for a rejected line, or with `number` 0 if reading the input failed. */
   onBadLine(code: 'line-too-long' | 'not-utf8' | 'input-failed', message: string, number: number): void;

@@ -142,8 +142,8 @@ export function padTo(text: string, width: number): string {
 
 /**
  * Breaks a text into rows of at most `width` cells, between words where possible.
- * @param margin the prefix of each row but the first. It loses its leading spaces if it would fill half the row, and is replaced
- * with spaces where a link wraps
+ * @param margin the prefix of each continuation row. Its leading spaces are dropped if it would take half the row. In the middle of a
+ * link it is replaced with spaces
  * @param isContinued whether the first row is prefixed with the margin too
  */
 export function wrap(text: string, width: number, margin: string, isContinued = false): readonly string[] {

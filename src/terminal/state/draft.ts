@@ -90,8 +90,8 @@ function replaceRange(draft: Draft, start: number, end: number, text: string): D
 }
 
 /**
- * Joins two parts of a text. The last grapheme of one and the first of the other may become a single one: a letter and its
- * accent, or the halves of a flag. The cursor goes behind it, so that it is never inside a grapheme.
+ * Joins the text before and after the cursor into a draft. The graphemes on both sides of the cursor may merge, like a letter and its
+ * accent, or the two halves of a flag. The cursor then moves behind the merged grapheme, so that it is never inside one.
  */
 function join(before: readonly string[], after: readonly string[]): Draft {
   const last = before.at(-1);

@@ -129,7 +129,11 @@ const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = keyTable([
   [['M-u'], upperCaseWord],
 ]);
 
-/** Applies an editing key. @param width the input's width in cells @returns undefined if the key is not an editing key */
+/**
+ * Applies an editing key.
+ * @param width the input's width in cells
+ * @returns undefined if the key is not an editing key
+ */
 export function edit(editor: Editor, cut: string, key: Key, width: number): Edited | undefined {
   const chord = chordOf(key);
   const killed = KILLS.get(chord);
@@ -181,7 +185,7 @@ export function endAction(editor: Editor): Editor {
   return editor.lastAction.type === 'none' ? editor : { ...editor, lastAction: NO_ACTION };
 }
 
-/** Changes the draft and records an undo step. A run of typed characters is one step, and so is a run of erased ones. */
+/** Changes the draft and records an undo step. Consecutive typed characters form one step, and so do consecutive deleted ones. */
 function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
   const next = { ...editor, before, after, lastAction: action };
   const mayContinue = action.type === 'typing' || action.type === 'erasing';

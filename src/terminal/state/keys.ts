@@ -29,8 +29,8 @@ export function chordOf({ name, sequence = '', ctrl, meta }: Key): string {
 }
 
 /**
- * Translates the key that follows the prefix Ctrl-X, which replaces keys that a terminal may lack. The digits 1 to 9
- * become F1 to F9, 0 becomes F12, and any other key acts as if Alt were held.
+ * Translates the key that is pressed after Ctrl-X. This prefix is for terminals that lack function keys or Alt: after it, the digits 1 to 9
+ * mean F1 to F9, 0 means F12, and any other key acts as if Alt were held.
  */
 export function afterPrefix(key: Key): Key {
   const { sequence = '' } = key;

@@ -19,7 +19,7 @@ import { type Frame, messageRows, withStyles } from './message-rows';
 import { BADGES, type Glyphs, PALETTES, SGR } from './style';
 
 /**
- * The maximum rows of a folded (collapsed) message with cards, and of a folded alert, not counting its paging status.
+ * The maximum number of rows of a collapsed message with cards, and of a collapsed alert. The line on who is being paged is extra.
  */
 const FOLDED_ROWS = { cards: 10, alert: 3 };
 const GAP = '   ';

@@ -17,9 +17,7 @@ const MAX_ROUNDS = 16;
 const HINT_ROWS = 2;
 const DEMO_KEYS = '  F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  Ctrl-X 5 = F5';
 
-/**
- * The legend that explains the pane's terms in the demo. Temporary states come first, as a narrow window cuts it off.
- */
+/** The legend that explains the cluster pane's terms in the demo. A narrow window cuts off its end, so temporary states come first. */
 const MEANINGS = [
   'candidate: asks for votes to become leader',
   'recovering: lost its disk, may not vote yet',
@@ -119,7 +117,7 @@ function roleOf({ state, silentMs }: ServerSummary, { ballot }: ClusterEvent): s
   return state === 'leader' ? `leader ${ballot}` : state;
 }
 
-/** The numbers of the log's last rounds, from 0 as in `synod log`, with a dash for each that the server has not committed. */
+/** Lists the numbers of the log's latest consensus rounds, as `synod log` counts them. A round that this server lacks is shown as `-`. */
 function roundsText({ committed, lag }: ServerSummary, width: number): string {
   const total = committed + lag;
   const label = 'rounds';

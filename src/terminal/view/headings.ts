@@ -1,6 +1,6 @@
 /**
- * Renders message headings. A heading has the author's name and the time, and is shared by a run: consecutive messages
- * from one author. It is in a column beside the text if the pane is wide, and otherwise above the text. Pure.
+ * Renders message headings. A heading shows the author's name and the time, and consecutive messages from one author share one heading.
+ * It is in a column beside the text if the pane is wide, and otherwise above the text. Pure.
  *
  * A message's text is always indented further than any heading, so that it cannot imitate one, even without colours.
  */
@@ -40,8 +40,8 @@ const NAME_WIDTH = { min: 12, max: 18 };
 const POSITION_WIDTH = 4;
 
 /**
- * Whether `item` is shown under the heading of the previous item. A `/me` action never is, because the name is the
- * subject of its sentence. Nor is any item while headings show log positions, which differ for every message.
+ * Whether `item` is shown under the heading of the previous item. A `/me` action always gets its own heading, because the name is the
+ * subject of its sentence. So does every item if the headings show log positions, which differ for each message.
  */
 export function sharesHeading(before: Item, item: Item, { now, timestamps, profiles }: HeadingFormat): boolean {
   const isAction = (one: Item) => isPost(one) && one.action;
@@ -83,8 +83,8 @@ export function headingOf(item: Item, format: HeadingFormat): { readonly text: s
 export function fittingName(profiles: HeadingFormat['profiles'], who: Author, width: number): string {
   const name = printableLine(nameOf(profiles, who));
   const profile = profileOf(profiles, who);
-  // Fall back to the username if the display name is too long, or begins with a dash and so looks like a room event.
-  // Never do so for somebody whose profile is gone, because their username may now belong to another person.
+  // Use the username instead of a display name that is too long, or that begins with a dash and so looks like a room event. But never
+  // show the username of a person whose profile no longer exists, because somebody else may have taken it.
   return (cellsOf(name) <= width && !name.startsWith('-')) || profile === null
     ? name
     : printableLine(profile?.nick ?? shownNick(who));

@@ -20,7 +20,7 @@ export interface InputView {
 /** The maximum height of the draft in the input area. It is also limited to a third of the window. */
 const MAX_ROWS = 8;
 /**
- * One note about the draft is shown above the input for each this many rows, so that notes do not fill a small window.
+ * Limits the notes about the draft that are shown above the input to one per this many window rows, so that they do not fill the window.
  */
 const ROWS_PER_NOTE = 6;
 /** The width of the prefix of each draft row, in cells. One more cell at the end of the row is reserved for the cursor. */

@@ -78,7 +78,7 @@ export function paneOf(state: WindowState, { conversation, thread, height }: Lay
   return { ...viewerOf(state.chat), width, height, timestamps, joins, ...facts, ...UNSTYLED };
 }
 
-/** How many rows PgUp and PgDn scroll. Pages overlap by one row, which a repeated heading may cover. */
+/** How many rows PgUp and PgDn scroll. Screens overlap by one row, because the top row may be hidden by a repeated author's heading. */
 export function pageOf(state: WindowState): number {
   return Math.max(1, layoutOf(state).height - 2);
 }

@@ -9,11 +9,11 @@ export const CODES = /(\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\)/;
 export const hyperlink = (text: string, url: string) =>
   `\u001b]8;id=synod;${addressOf(url)}\u001b\\${text}\u001b]8;;\u001b\\`;
 
-/** Unicode's tag characters mirror ASCII from this code on. They have no width, and `printable` removes them from untrusted text. */
+/** The first of Unicode's invisible "tag" characters, one for each ASCII character. `printable` removes them from untrusted text. */
 const TAGS = 0xe0000;
 const TAG = /[\u{e0021}-\u{e007e}]/gu;
 
-/** Marks a label as a link for `withLinks`. The address is carried in tag characters, so that wrapping does not count it. */
+/** Marks a label as a link for `withLinks`. The URL is embedded as invisible tag characters, so that it takes no space in wrapping. */
 export function markLabel(label: string, link: string): string {
   const tags = addressOf(link).replace(/./g, (character) => String.fromCodePoint(TAGS + character.charCodeAt(0)));
   return LINK_START + label + tags + LINK_END;

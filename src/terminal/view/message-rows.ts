@@ -40,7 +40,7 @@ const ITALIC = 2;
 const CODE = 4;
 const STRIKE = 8;
 const DIM = 16;
-/** Extra style codes for mentions and for the colours of `SYNTAX`. They are free because `DIM` is never combined. */
+/** Style codes for mentions and syntax colours. The values above `DIM` are unused, because `DIM` is never combined with other flags. */
 const OWN_MENTION = DIM + 1;
 const MENTION = DIM + 2;
 const FIRST_HUE = DIM + 3;
@@ -75,7 +75,10 @@ export function messageRows(message: DisplayedMessage, frame: Frame): readonly s
   return getOrInsert(known, key, () => rowsOf(message, frame));
 }
 
-/** Replaces style placeholders with escape sequences. @param after the row's base style, which is restored after each reset */
+/**
+ * Replaces style placeholders with escape sequences.
+ * @param after the row's base style, which is restored after each reset
+ */
 export function withStyles(row: string, theme: ThemeName, after: string): string {
   return row.replace(STYLE_MARKS, (mark) => SGR.reset + after + styleOf(mark.charCodeAt(0) - PLAIN, theme));
 }

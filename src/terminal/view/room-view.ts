@@ -115,7 +115,7 @@ function isHeadingCut(room: RoomModel, index: number, cut: number, pane: Pane): 
   return isPost(itemAt(room, index)) && (cut > separators(room, index, pane).length || isContinued(room, index, pane));
 }
 
-/** Whether a repeated heading replaces the pane's top row. It does not if that is the last row under this heading. */
+/** Whether the pane's top row is replaced with its author's heading. That is skipped if no text of that author would remain below it. */
 function isTopRowCovered(room: RoomModel, index: number, cut: number, pane: Pane): boolean {
   if (!isHeadingCut(room, index, cut, pane) || !headingOf(itemAt(room, index), pane).isAbove) return false;
   const isFollowed = index + 1 < room.entries.length + room.echoes.length && isContinued(room, index + 1, pane);
@@ -227,7 +227,7 @@ export function scrolledOrEnd(below: number, hidden: number): Scrolled | undefin
   return below === 0 && hidden === 0 ? undefined : { below, hidden };
 }
 
-/** How many rows there are up to the last visible one. Stops counting at the height of the pane. */
+/** Counts the rows from the top of the room down to the bottom of the pane. Stops counting once they would fill the pane. */
 function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
   const { entries } = room;
   // Start at 1 to count the row above the oldest message, which says whether there are earlier ones.
@@ -364,7 +364,10 @@ function formatGap(gap: number, { gapRequested }: RoomModel, isDeleted: boolean)
   return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;
 }
 
-/** Renders an event or a notice. @param hasColumn whether its time is in the column beside it */
+/**
+ * Renders an event or a notice.
+ * @param hasColumn whether its time is in the column beside it
+ */
 function eventRows(entry: Exclude<Item, Post>, pane: Pane, hasColumn: boolean): readonly string[] {
   const text = printable(entry.type === 'notice' ? entry.text : eventText(withEventNames(pane.profiles, entry)));
   if (hasColumn) return textRows(EVENT_MARK, text, pane, SGR.dim);
@@ -381,7 +384,7 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
   switch (entry.type) {
     case 'message': {
       const isHighlighted = entry.index === room.highlighted;
-      // In a followed thread every reply notifies, so only mentions stand out there.
+      // Every reply in a followed thread notifies the user, so highlight only the replies that actually mention them.
       const isMarked = isMention(entry, pane) && !(room.root && entry.notifies === 'reply');
       const mention = isMarked ? SGR.bold + PALETTES[pane.theme].yellow + MENTION_MARK + SGR.reset : '';
       const post = postRows(entry, pane, {
@@ -478,13 +481,12 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   if (alert) return alertRows(message, alert, pane, { mark: mark || ' ', isUnfolded });
   const frame = { ...pane, margin: gutter(glyphs.continued), isUnfolded };
   const rows = cards && !cards.every(isTextOnly) ? cardRows(message, cards, frame, theme) : messageRows(message, frame);
-  // Remove the continuation mark from indented rows, because the indent already sets text apart from headings. The mark
-  // stays only in rows from which `wrap` had to drop the indent.
+  // Remove the symbol for a wrapped line from indented rows, where the indent already keeps text from looking like a heading. It is
+  // needed only in rows that were too narrow for the indent.
   const [top = '', ...others] = rows.map((row) =>
     row.startsWith(` ${glyphs.continued}`) ? `  ${row.slice(2)}`.trimEnd() : row,
   );
-  // Put the mark in the first row's left margin. If that row has the bar of a card or code block, put it before the
-  // bar.
+  // Put the status mark (unconfirmed, selected or mention) in the first row's left margin, before any bar of a card or code block.
   const marked = top === '' || top.startsWith('  ') ? ` ${mark}${top.slice(2)}` : mark + top.slice(1);
   return [mark === '' ? top : marked, ...others]
     .map((row) => withStyles(row, theme, rowStyle))

@@ -48,7 +48,10 @@ export function bannerRow(state: WindowState): string {
   return `${troubleStyle(chat)}${padTo(` ${troubleText(state, '')}`, size.columns)}${SGR.reset}`;
 }
 
-/** Describes the problem, most important part first, as it may be truncated. @param posts e.g. "2 not confirmed", or '' */
+/**
+ * Describes the problem, most important part first, as it may be truncated.
+ * @param posts e.g. "2 not confirmed", or ''
+ */
 function troubleText({ chat, cluster }: WindowState, posts: string): string {
   const { connection, discontinuity, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;

@@ -31,7 +31,7 @@ function isBackground(code: number): boolean {
 
 /** The symbols that the window draws. `ASCII_GLYPHS` replaces them on terminals without Unicode. */
 export const UNICODE_GLYPHS = {
-  /** Marks for a post that is not confirmed: waiting to be sent, sent, refused, and from before a restore of the cluster. */
+  /** The marks for an unconfirmed post: queued, sent, refused, and written before the cluster was restored from a backup. */
   queued: '◦',
   sent: '…',
   failed: '✗',
@@ -162,7 +162,10 @@ export function statusStyle(theme: ThemeName): string {
   return theme === 'dark' || theme === 'auto' ? '\u001b[38;5;252m\u001b[48;5;237m' : SGR.reverse;
 }
 
-/** The escape sequence for a nick's colour. @param nicks the room's members, who get distinct colours where possible */
+/**
+ * The escape sequence for a nick's colour.
+ * @param nicks the room's members, who get distinct colours where possible
+ */
 export function colourOf(nick: string, theme: ThemeName, nicks: readonly string[] = []): string {
   const colours = PALETTES[theme].nicks;
   return colours[colourNumber(nick, nicks, colours.length)] ?? '';

@@ -62,7 +62,7 @@ export function endEditsOfClosedRooms(state: WindowState): WindowState {
   return state.edits.filter(({ key }) => !state.chat.rooms.has(key)).reduce(rescueEdit, state);
 }
 
-/** Ends an edit that cannot be saved, and offers its text with Ctrl-Y. */
+/** Ends an edit that cannot be saved, and keeps its text so that the user can paste it with Ctrl-Y. */
 function rescueEdit(state: WindowState, edit: Edit): WindowState {
   const chat = keepOrphanedDraft(state.chat, edit.message?.room ?? '', asCommand(edit) && textOf(edit.editor));
   return withChat({ ...state, edits: state.edits.filter((one) => one !== edit) }, chat).model;

@@ -63,7 +63,7 @@ export function revealReply(before: ChatModel, state: WindowState): WindowState 
   return first ? inFocus(state, (focused) => noEffects(reveal(focused, thread.name, first.index))).model : state;
 }
 
-/** A message grows upward when it is unfolded. If that pushes the start of the selected one off the screen, scrolls back to it. */
+/** Scrolls back to the start of the selected message if expanding it has pushed that start above the top of the pane. */
 export function revealUnfolded(before: ChatModel, state: WindowState): WindowState {
   const { current } = state.chat;
   const { name, unfolded, highlighted = 0, scrolled = AT_END } = current;
@@ -73,8 +73,8 @@ export function revealUnfolded(before: ChatModel, state: WindowState): WindowSta
 }
 
 /**
- * Closes the thread. If its first message is at the top of the room's pane, it is kept there, because a thread summary
- * that was added below it could push it off the screen.
+ * Closes the thread. If the room is scrolled so that the thread's first message is at the top, this keeps that message in view. The
+ * thread's summary line may have been added below it meanwhile, which would push it off the screen.
  */
 export function leaveThread(before: WindowState): WindowState {
   const state = { ...before, chat: closeThread(before.chat) };

@@ -9,7 +9,7 @@ import { isDiscontinuityShown } from '../view/status';
 
 /** For how many seconds a single-line notice stays. Only the time in which the user can see it counts. */
 const BRIEF_TICKS = 15;
-/** An error younger than this survives the next input, because somebody who is typing has not read it yet. */
+/** Entering a line normally clears the notices. An error younger than this stays, because a user who was typing has not read it yet. */
 const UNREAD_MS = 2000;
 
 /**
@@ -55,8 +55,8 @@ export function onNoticeKey(state: WindowState, key: Key): WindowState | undefin
 }
 
 /**
- * Dismisses the notices. One that shows a secret cannot be shown again, so it stays if the Esc may have been meant for
- * something else: a later notice, a thread, a selected message or the banner's warning.
+ * Handles Esc by dismissing the notices. A notice with a secret cannot be shown again, so it stays if the user may have pressed Esc to
+ * close something else: a later notice, a thread, a selected message or the banner's warning.
  */
 function dismissNotices(state: WindowState): WindowState | undefined {
   const { chat } = state;

@@ -108,7 +108,10 @@ export function scrollFocused(state: WindowState, rows: number): WindowUpdated {
   return { model: { ...model, bareRoom: model.bareRoom && focusOf(model.chat) }, effects };
 }
 
-/** Scrolls an overlay, or moves its selection if it is a list. @param by a number of rows; positive for down */
+/**
+ * Scrolls an overlay, or moves its selection if it is a list.
+ * @param by a number of rows; positive for down
+ */
 function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
   const layout = layoutOf(state);
   if ('at' in overlay) {

@@ -120,7 +120,7 @@ export function onSwitcherKey(state: WindowState, switcher: Switcher, key: Key):
 }
 
 export function setTyped(state: WindowState, switcher: Switcher, typed: string): WindowUpdated {
-  // A slash closes the list and starts a command in the draft, because users often act on a row that they just read.
+  // Typing a slash closes the list and starts a command in the draft, because users often want to run a command on a listed item.
   if (switcher.listing && typed.startsWith('/'))
     return noEffects(withEditor({ ...state, overlay: undefined }, paste(editorOf(state), typed)));
   return typed.length > MAX_NAME_UNITS ? noEffects(state) : show(state, { ...switcher, typed, at: 0, top: 0 });

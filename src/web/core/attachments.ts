@@ -100,7 +100,7 @@ export class Attachments {
   }
 
   /**
-   * Removes a file from the list once it is posted. If its upload is refused or cancelled, it goes back to its input.
+   * Removes a file from the list once it is posted. If its upload is refused or cancelled, the file is attached to the message input again.
    */
   onEvent(event: ClientEvent): void {
     const attached = this.files.find(({ id }) => 'id' in event && id === event.id);

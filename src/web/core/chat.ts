@@ -130,7 +130,7 @@ export class Chat {
     };
     const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, hasButtons: true };
-    // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
+    // An invitation code can be redeemed only by a new session. So if there is a code, use the last outbox, which is always a new one.
     this.outbox = options.outboxes.at(code === '' ? 0 : -1) as TabOutbox;
     this.client = this.connect({
       outbox: this.outbox,
@@ -149,7 +149,10 @@ export class Chat {
     if (code === '') this.offlineCopy.show();
   }
 
-  /** Applies a change to the model, performs its effects and schedules a render. @param cause the event that led to the change */
+  /**
+   * Applies a change to the model, performs its effects and schedules a render.
+   * @param cause the event that led to the change
+   */
   act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent): void {
     const before = this.model;
     const changed = change({ ...this.model, time: systemClock.wallMs(), hidesHints: !this.drafts.hasTypedCommand });
@@ -223,7 +226,10 @@ export class Chat {
   private readonly visibleMessages: VisibleMessages = ({ current }) =>
     [this.visible, this.visibleReplies].find((one) => one?.entries === current.entries)?.range;
 
-  /** Shows a room or a conversation. @param create whether to create a room that does not exist */
+  /**
+   * Shows a room or a conversation.
+   * @param create whether to create a room that does not exist
+   */
   open(room: string, create = false): void {
     this.missingRoom = undefined;
     this.navigation.uncover();
@@ -326,7 +332,7 @@ export class Chat {
     addEventListener('paste', (event) => this.takeFiles(event, event.clipboardData));
     addEventListener('hashchange', () => this.followLink());
     setInterval(() => {
-      // An update without a change advances the model's time, which ends typing indicators and pauses.
+      // Apply an empty update, which advances the model's clock, so that typing indicators and notification pauses expire.
       if (!this.ending) this.act((model) => model);
       this.saveDrafts();
       // Take over the unsent posts of closed tabs, but only in the focused tab. Otherwise a hidden tab would take the

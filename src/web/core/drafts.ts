@@ -1,6 +1,6 @@
 /**
- * The user's drafts: in the room, in a thread, or as an edit of an earlier message. The first two live in the model. A reply
- * is stored there with a `/reply #N` prefix, which the input hides. All tabs share the drafts through the browser's storage.
+ * The user's drafts: in a room, in a thread, or as an edit of an earlier message. Room and thread drafts are kept in the chat model, where
+ * a reply has the prefix `/reply #N`, which the input hides. All tabs share the drafts through the browser's storage.
  */
 
 import { type Action, post, say } from '../../client/commands/actions';
@@ -63,8 +63,8 @@ export class Drafts {
   }
 
   /**
-   * Merges the drafts that other tabs have stored into this tab's model. It changes the model without `act`, which
-   * would tell other people that the user is typing.
+   * Merges the drafts that other tabs have stored into this tab's model. It sets the model directly, because a change through `Chat.act`
+   * would send other people a typing indicator.
    */
   private reconcile(): readonly RoomDraft[] {
     const base = this.stored;
@@ -172,7 +172,7 @@ export class Drafts {
     const reply = { ...replyFieldsOf(current), ...(draft.about && { target: draft.about }) };
     chat.attachments.send(key, { room: current.name, text, ...reply }, text && replyDraft(draft.text, draft.about));
     this.write(pane, { text: '', cursor: 0, about: undefined });
-    // Count the files as a post, so that the messages that are skipped by scrolling to the end stay unread.
+    // Sending scrolls to the end of the room. Count the files as a post, so that the messages skipped by that jump stay unread.
     chat.actIn(pane, (model) => noEffects(changeCurrent({ ...model, posts: model.posts + 1 }, scrollToEnd)));
     chat.saveDrafts();
     if (reply.inRoom) chat.act((model) => setInRoom(model, false));

@@ -9,7 +9,7 @@ import { saveHosts } from './saved-hosts';
 const YEAR_S = 365 * 86_400;
 
 /**
- * Sets the download cookie. It works only while this key is a registered device, so it can be set before signing in.
+ * Sets the cookie that authorizes downloads. The servers accept it only while this browser is signed in, so it is safe to set early.
  */
 export async function setFileCookie(signer: DeviceKey): Promise<void> {
   const ticket = await ticketOf(signer);
@@ -31,7 +31,7 @@ async function ticketOf(signer: DeviceKey): Promise<string> {
   return ticketForAllFiles(signer.key, await signer.sign(ticketBytes()));
 }
 
-/** The attributes of a link that saves a file. With `download`, Chromium would bypass the service worker, which finds a live host. */
+/** The attributes of a link that saves a file. It omits `download`, with which Chromium would bypass the service worker. */
 export function downloadLink(url: string) {
   return { href: `${url}?download`, target: '_blank', rel: 'noreferrer' };
 }

@@ -28,7 +28,10 @@ export function applyPendingFocus(): void {
   wanted = '';
 }
 
-/** Moves the focus among the elements that match `selector` with the arrow keys. @param columns the width, if they form a grid */
+/**
+ * Moves the focus among the elements that match `selector` with the arrow keys.
+ * @param columns the width, if they form a grid
+ */
 export function onArrows(event: KeyboardEvent, selector: string, columns = 1): void {
   const by = { ArrowUp: -columns, ArrowDown: columns, ArrowLeft: -1, ArrowRight: 1 }[event.key];
   if (!by) return;

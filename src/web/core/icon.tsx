@@ -57,7 +57,10 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS;
 
-/** @param label the accessible name; omit it if adjacent text says the same */
+/**
+ * Renders an icon.
+ * @param label the accessible name; omit it if adjacent text says the same
+ */
 export function Icon({ name, label }: { name: IconName; label?: string }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" role="img" aria-label={label} aria-hidden={label === undefined}>

@@ -113,7 +113,10 @@ export class Navigation {
     if (this.coversRoom) this.change([], [...this.steps, { type: 'left', room }]);
   }
 
-  /** Records a switch to another room. @param room the previous room; undefined if Back cannot return to it */
+  /**
+   * Records a switch to another room.
+   * @param room the previous room; undefined if Back cannot return to it
+   */
   leave(room: string | undefined): void {
     if (this.isSteppingBack) return;
     const { earlier } = this;

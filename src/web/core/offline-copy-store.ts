@@ -24,7 +24,7 @@ export class OfflineCopyStore {
   /** The offline copy's messages from before this time (milliseconds since 1970) are on the screen; 0 if none are. */
   private shownBeforeMs = 0;
   private saving: ReturnType<typeof setTimeout> | undefined;
-  /** The retention of rooms, by their key: 0 for no limit, and undefined until the answer has arrived. */
+  /** How long each room keeps messages, by room key. 0 means for ever; undefined means that the servers have not answered yet. */
   private readonly retentions = new Map<number, number | undefined>();
 
   constructor(private readonly chat: Pick<Chat, 'model' | 'act' | 'redraw' | 'client' | 'requests'>) {
@@ -124,8 +124,7 @@ export class OfflineCopyStore {
   }
 
   private removeFromScreen(isDropped: (entry: RoomEntry) => boolean): void {
-    // Change the model without `act`, which would mistake the shortened list for a scroll to the end and mark it as
-    // read.
+    // Set the model directly. `Chat.act` would mistake the shorter message list for a scroll to the end, and mark the room as read.
     this.chat.model = withoutOfflineCopy(this.chat.model, isDropped);
     this.chat.redraw();
   }

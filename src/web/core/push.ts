@@ -23,7 +23,7 @@ const SUBSCRIBE_MS = 15_000;
 const POLL_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
-/** How long the audio output stays open for the beeps of a page. Some speakers take a second or two to wake up. */
+/** How long the audio output stays open for the beeps of an urgent message. Some speakers take a second or two to wake up. */
 const RING_MS = 5000;
 const ONLY_OPEN = 'notifications work only while this tab is open';
 
@@ -123,7 +123,10 @@ async function subscribe(chat: Chat): Promise<string> {
   return '';
 }
 
-/** Reuses or recreates the push subscription. @param isKnown false if the servers lack it, which may mean that it expired */
+/**
+ * Returns the browser's push subscription, and creates a new one if necessary.
+ * @param isKnown false if the servers do not have the existing subscription, which may mean that it has expired
+ */
 async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSubscription> {
   const { pushManager } = await navigator.serviceWorker.ready;
   const present = await pushManager.getSubscription();
@@ -155,7 +158,7 @@ export function ring(): void {
   setTimeout(() => void audio.close(), RING_MS);
 }
 
-/** Closes the notification of a deleted or acknowledged message. After a bulk deletion, which names no single message, closes all notifications. */
+/** Closes the notification of a deleted or acknowledged message. After a bulk deletion, it closes all notifications. */
 export function closeTarget({ room, target }: RoomEvent): Promise<void> {
   return closeNotifications(
     (note) => target === undefined || (note.index === target && fold(note.room) === fold(room)),
@@ -169,6 +172,6 @@ export async function closeNotifications(matches = (_: Note) => true): Promise<v
   const close = async () => {
     for (const shown of await worker.getNotifications()) if (!shown.data || matches(shown.data)) shown.close();
   };
-  // The request rejects if the worker steals the lock, but `close` still finishes.
+  // The service worker may steal this lock, which rejects the promise. That is harmless, because `close` still runs to its end.
   await navigator.locks.request(SHOWING_LOCK, close).catch(() => {});
 }

@@ -18,8 +18,8 @@ export async function saveAcknowledgement({ tag, room, index }: Note, now: numbe
 }
 
 /**
- * Sends the saved acknowledgements and deletes them. An old one is dropped unsent, because its message has paged the
- * user again since then, and somebody else may have signed in.
+ * Sends the acknowledgements that the service worker has saved, and deletes them. One that is too old is not sent: by now the urgent
+ * message has paged the user again, and somebody else may have signed in on this browser.
  */
 export async function sendAcknowledgements(now: number, send: (message: Message) => Promise<void>): Promise<void> {
   if (!(await caches.has(ACKNOWLEDGEMENTS_CACHE))) return;

@@ -39,7 +39,10 @@ function measure(): void {
   root.dataset.screen = rem < MEDIUM_REM ? 'narrow' : rem < WIDE_REM ? 'medium' : 'wide';
 }
 
-/** Calls `onChange` when the size class changes. @param ruler an element that resizes with the window and with the font size */
+/**
+ * Calls `onChange` when the size class changes.
+ * @param ruler an element that resizes with the window and with the font size
+ */
 export function watchScreen(ruler: Element, onChange: () => void): void {
   new ResizeObserver(() => {
     const before = screenSize();

@@ -19,8 +19,8 @@ const OWN_URL = new URL('.', location.href).href;
 const RELOAD_AFTER_MS = 1000;
 
 /**
- * A socket that receives nothing for this long is dead. A gateway sends every 15 s, and closes silent sockets after 35
- * s.
+ * A socket that receives nothing for this long is considered dead. A gateway sends a heartbeat every 15 s, and closes a socket that is
+ * silent for 35 s.
  */
 const DEAD_AFTER_MS = 40_000;
 
@@ -77,7 +77,7 @@ export class GatewaySockets implements ClientTransport {
   }
 
   /**
-   * Connects to a gateway. The first call takes over the socket that is already open, so its `url` must be this page's.
+   * Connects to a gateway. The first call reuses the socket that was opened at page load, so its `url` must be this page's own.
    */
   connectDealer(url: string, onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
     const onHeard: OnFrames = (frames) => {
@@ -88,8 +88,8 @@ export class GatewaySockets implements ClientTransport {
     this.early = undefined;
     return {
       send: (frames) => dealer.send(frames),
-      // Do not include the gateway's URL in the signed login if it served this page. That origin can use the key
-      // anyway, and its URL may be an alias that the servers do not know.
+      // A login normally signs the gateway's URL, so that the gateway cannot replay it elsewhere. Omit the URL for the gateway that served
+      // this page: its scripts can use the key anyway, and its URL may be an alias that the servers do not know.
       gateway: () => (dealer.url === OWN_URL ? undefined : dealer.gateway()),
       isOldGateway: () => dealer.isOldGateway(),
       close: () => {

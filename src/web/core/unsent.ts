@@ -20,8 +20,8 @@ export interface Unsent {
 }
 
 /**
- * The list that this tab last saved for each outbox. It is written again only if it changes, so that data which a
- * sign-out in another tab has deleted is not restored.
+ * The list of unsent items that this tab last saved, for each outbox. An unchanged list is not written again, because that would bring
+ * back data that signing out in another tab has deleted.
  */
 const lastSaved = new WeakMap<TabOutbox, string>();
 
@@ -38,8 +38,8 @@ export function saveUnsent({ model, attachments }: Chat, outbox: TabOutbox): voi
 }
 
 export function restoreUnsent(chat: Chat, { unsentKey, saved }: TabOutbox): void {
-  // Skip files that were uploaded completely. The outbox posts their message, so their caption must not be restored
-  // too.
+  // Skip files whose upload had finished. Their message is in the outbox and will still be posted, so restoring the caption would
+  // duplicate it.
   const lost = (load<Unsent[]>(unsentKey) ?? []).filter(
     ({ fileId }) => !saved?.commands.some((command) => command.type === 'share' && command.file === fileId),
   );

@@ -20,7 +20,7 @@ const THRESHOLDS: Readonly<Record<Severity, string>> = {
   info: 'All',
 };
 /**
- * The heartbeat intervals on offer. The longer ones add some slack to an hour, day, week or month, for the job to run.
+ * The heartbeat intervals that the user can choose. The longer ones are a little over an hour, day, week or month, to allow for a slow job.
  */
 const INTERVAL_MINUTES = [2, 5, 15, 30, 70, 6 * 60, 25 * 60, 8 * 24 * 60, 32 * 24 * 60];
 

@@ -86,7 +86,7 @@ export function Servers() {
 }
 
 export function Audit() {
-  // The pages visited so far, each stored as the `before` index of its history query. The last one is on screen.
+  // The pages of the audit log that the user has visited, each as the `before` index of its query. The last one is on screen.
   const [pages, setPages] = useState([0]);
   const named = useNames();
   const page = useAnswer(useDialogContext().chat, {

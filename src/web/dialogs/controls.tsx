@@ -16,11 +16,17 @@ type ControlAction = (how: { readonly confirmed: boolean; readonly reason: strin
 interface Prompt {
   /** Describes the consequences of the action. */
   readonly text: string;
-  /** @param reason what the user entered, possibly ''; undefined if they cancel */
+  /**
+   * Called when the user confirms or cancels the prompt.
+   * @param reason what the user entered, possibly ''; undefined if they cancel
+   */
   onAnswer(reason?: string): void;
 }
 
-/** Runs a control's action. Render the returned `note` to show errors and prompts. @param verb the confirm button's label */
+/**
+ * Runs a control's action. Render the returned `note` to show errors and prompts.
+ * @param verb the confirm button's label
+ */
 function useAction(verb: string, details?: ComponentChildren) {
   const { chat, onActionDone } = useDialogContext();
   const [isBusy, setBusy] = useState(false);
@@ -146,7 +152,10 @@ interface FormProps {
   /** The label of the submit button. */
   readonly label: string;
   readonly of?: string;
-  /** The action on submit. @param value returns the trimmed value of the field with that name */
+  /**
+   * The action on submit.
+   * @param value returns the trimmed value of the field with that name
+   */
   action(value: (name: string) => string, confirmed: boolean): Promise<Outcome>;
   /** The message shown after a successful submit. */
   readonly done?: string;

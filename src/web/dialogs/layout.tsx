@@ -31,7 +31,7 @@ interface SummaryProps {
   /** The picture to show if there is no `icon`. It defaults to the avatar of `person`. */
   readonly picture?: ComponentChildren;
   readonly title: string;
-  /** The number of the person whose nick is `title`. Their name and job title are shown with it. */
+  /** The user ID of the person whose nick is in `title`. Their full name and job title are then shown too. */
   readonly person?: number;
   readonly tags?: readonly (string | false | undefined)[];
   readonly detail?: string | false | undefined;

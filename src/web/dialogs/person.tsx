@@ -157,7 +157,7 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
-  // These are refs, because the user sets them in the confirmation prompt, after the button has captured its action.
+  // The options of the confirmation prompt are refs. The button's action was created before the prompt, so it would see stale state.
   const keepsLinks = useRef(false);
   const theftBegan = useRef<number | undefined>(undefined);
   const beforeRemoval = (keeps?: typeof keepsLinks) => [

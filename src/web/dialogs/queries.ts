@@ -14,7 +14,10 @@ export interface DialogContext {
   readonly chat: Chat;
   /** The current user; undefined until the servers have responded. */
   readonly me: RowOf<'whois'> | undefined;
-  /** Call after a successful action. @param secret a newly created link, password or token, shown in place of the dialog's content */
+  /**
+   * Call after a successful action.
+   * @param secret a newly created link, password or token, shown in place of the dialog's content
+   */
   onActionDone(secret?: InvitedEvent): void;
 }
 
@@ -35,7 +38,10 @@ export interface Rows<Row> {
   readonly refusal?: string | undefined;
 }
 
-/** Subscribes to a list query. @param args undefined to send no query */
+/**
+ * Subscribes to a list query.
+ * @param args undefined to send no query
+ */
 export function useRows<Kind extends QueryKind>(what: Kind, args: ArgsOf<Kind> | undefined): Rows<RowOf<Kind>> {
   const answer = useSubscription(useDialogContext().chat, args && queryOf(what, args));
   if (answer?.refusal) return { refusal: formatRefusalMessage(answer.refusal) };

@@ -23,8 +23,7 @@ interface Selection {
 export function ReportStolen({ id, name }: RowOf<'devices'>) {
   const { requests } = useDialogContext().chat;
   const [selection, select] = useState<Selection>({ device: String(id), since: 0, keep: [] });
-  // Read the selection through a ref, because the user changes it in the prompt, after the button has captured its
-  // action.
+  // Read the selection through a ref. The button's action was created before the user made the selection, so it would see stale state.
   const latest = useRef(selection);
   latest.current = selection;
   return (

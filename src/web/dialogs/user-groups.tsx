@@ -35,7 +35,7 @@ export function UserGroups() {
   const named = useNames();
   const create = async (value: (name: string) => string): Promise<Outcome> => {
     const group = normalizeName(value('group'));
-    // Add no members instead of setting an empty list, which would empty the group if it already exists.
+    // Create the group by adding zero members. Setting its members to an empty list would wipe an existing group of that name.
     const outcome = await chat.requests.post({ type: 'set-group', group, nicks: [], change: 'add' });
     if (outcome.type === 'ack') chat.show({ group });
     return outcome;
@@ -123,7 +123,7 @@ export function UserGroupCard({ which }: { which: number | string }) {
 }
 
 /**
- * Lists a group's members, and says for each why a message in the current room would not reach them, if it would not.
+ * Lists a group's members. For each member whom a message in the current room would not notify, it shows the reason.
  */
 function Members({ group }: { group: UserGroup }) {
   const { model } = useDialogContext().chat;

@@ -39,8 +39,8 @@ export function useProvider() {
 export async function startSignIn(signer: DeviceKey, consent = ''): Promise<ErrorEvent | undefined> {
   const started = await post<{ url: string; state: string; origin: string }>('start', { key: keyText(signer.key) });
   if ('message' in started) return started;
-  // Refuse at any other origin: the provider redirects to the chat's public URL, where this browser has a different
-  // key.
+  // Allow single sign-on only at the chat's public URL. The provider redirects back to that URL, and a browser has a separate device key
+  // for each origin.
   if (started.origin !== location.origin) return failure(`you can use single sign-on only at ${started.origin}`);
   const hash = location.hash.startsWith('#join=') ? '' : location.hash;
   const others = load<Pending[]>(PENDING_SIGN_INS) ?? [];
@@ -54,8 +54,8 @@ export async function finishSignIn(): Promise<ErrorEvent | undefined> {
   const all = load<Pending[]>(PENDING_SIGN_INS) ?? [];
   const pending = all.find(({ state }) => state === new URLSearchParams(answer).get('state'));
   history.replaceState(null, '', location.pathname + (pending?.hash ?? ''));
-  // Accept only a sign-in that this browser started. Anybody who knows its public key could start one for it, and send
-  // the user the answer as a link.
+  // Accept only a sign-in that this browser started. Otherwise an attacker who knows the browser's public key could start a sign-in
+  // for it, and send the user a link that completes it.
   if (!pending) return failure('this sign-in was already used, or was not started in this browser');
   save(PENDING_SIGN_INS, all.length > 1 ? all.filter((one) => one !== pending) : undefined);
   const signature = keyText(await (await deviceKey()).sign(signedAnswer(answer)));

@@ -30,7 +30,7 @@ export const Nicks = createContext('');
 /** People's profiles. They are passed as a context, so that a change also updates message rows that are memoized. */
 export const Profiles = createContext<ProfileLookup | undefined>(undefined);
 
-/** The numbers of the people whose notifications are paused now. */
+/** The user IDs of the people whose notifications are currently paused. */
 export const Paused = createContext<ReadonlySet<number>>(new Set());
 
 interface PersonProps {

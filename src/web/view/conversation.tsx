@@ -53,8 +53,8 @@ function keyOf(entry: RoomEntry): number | string {
 export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   private readonly list = createRef<HTMLElement>();
   /**
-   * Restores the scroll position when the list or its content is resized. If the model's scroll position has changed
-   * since the last render, that is left to the next render.
+   * Restores the scroll position when the list or its content is resized. It does nothing if the model's scroll position has changed since
+   * the last render, because the next render will apply that.
    */
   private readonly resizing = new ResizeObserver(
     () => this.model.current.scrolled === this.room.scrolled && this.restoreScroll(),
@@ -186,8 +186,8 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     this.placedTop = element.scrollTop;
     // Anchor the view at the row that was jumped to, so that a resize before the next render keeps it in place.
     if (found) this.anchor = [found, found.offsetTop - element.scrollTop];
-    // Report the position if the list has reached its end without a scroll event, as when the pane grows or a row is
-    // removed, so that it follows new messages again.
+    // The list can reach its end without a scroll event, as when the pane grows or a row is removed. Tell the model in that case too,
+    // so that the list resumes following new messages.
     if (found || (scrolled && this.isAtEnd && this.props.chat.toReveal?.room !== this.room.name)) this.report();
     else if ((hasUnread(this.room) || this.room.root) && this.measure()) this.props.chat.act(noEffects);
   }
@@ -332,7 +332,10 @@ function MoreReplies({ chat, side }: { chat: Chat; side: 'earlier' | 'later' }) 
   );
 }
 
-/** Renders the rows in one group per day, each with a sticky date heading. @param drawn indexes into the room's entries */
+/**
+ * Renders the rows in one group per day, each with a sticky date heading.
+ * @param drawn indexes into the room's entries
+ */
 function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
   const model = chat.modelOf(pane);
   const room = model.current;

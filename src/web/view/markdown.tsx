@@ -98,8 +98,8 @@ function spanOf(
   at: number,
   all: readonly Span[],
 ): ComponentChildren {
-  // A label made of several spans is not clickable, because together they could spell an address that none matches
-  // alone.
+  // If formatting splits a link's label into several spans, do not make it clickable. Each span is checked separately, so together they
+  // could spell a misleading address.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isLabel = href !== undefined && text !== href;
   const isMasked = isLabel && (text === '' || isInParts || LIKE_ADDRESS.test(text));

@@ -48,8 +48,7 @@ interface Props {
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
   /**
-   * The loaded previews of linked messages, or false if this message links to none, so that it is not re-rendered for
-   * them.
+   * The loaded previews of linked messages. It is false if this message links to none, so that loading a preview does not re-render it.
    */
   readonly linked: Chat['model']['linked'] | false;
   readonly pane: Pane;

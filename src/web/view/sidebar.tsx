@@ -260,8 +260,8 @@ class RoomItem extends Pure<ReturnType<typeof itemProps>> {
 }
 
 /**
- * The unread badge. It is red and counts mentions and direct messages, or if there are none, grey and counts all
- * unread.
+ * The unread badge of a room. If there are mentions or direct messages, it is red and counts those. Otherwise it is grey and counts all
+ * unread messages.
  */
 export function Count({ unread, mentions }: { unread: number; mentions: number }) {
   const count = mentions || unread;

@@ -10,7 +10,10 @@ import { Conversation } from './conversation';
 import { Panel } from './panel';
 import { JoinPrompt } from './room-intro';
 
-/** @param props.children notices to show above the input */
+/**
+ * Renders the open thread.
+ * @param props.children notices to show above the input
+ */
 export function ThreadView({ chat, children }: { chat: Chat; children: ComponentChildren }) {
   const { thread } = chat.model;
   if (!thread) return null;

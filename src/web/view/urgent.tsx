@@ -12,7 +12,7 @@ import type { Chat } from '../core/chat';
 import { Icon } from '../core/icon';
 import { Profiles } from './avatar';
 
-/** The key that acknowledges a page. It types no character, so that nobody acknowledges by accident while writing. */
+/** The key that acknowledges an urgent message. It types no character, so that nobody acknowledges by accident while writing. */
 export const ACKNOWLEDGE_KEY = 'F2';
 
 type Message = Pick<MessageEvent, 'room' | 'index'>;
@@ -22,7 +22,7 @@ export function acknowledge(chat: Chat, { room, index }: Message): void {
 }
 
 /**
- * The status line of an urgent message, with its Acknowledge button. `which` is undefined until the message is posted.
+ * The status line of an urgent message, with its Acknowledge button. `which` identifies the message, and is undefined until it is posted.
  */
 export function UrgentState({
   chat,
@@ -57,7 +57,7 @@ export function UrgentState({
 
 /**
  * The banner that is shown while an urgent message pages the user, until somebody acknowledges it. Its text becomes a
- * new element each time the page is repeated, so that a screen reader announces it again.
+ * new DOM element each time the user is paged again, so that a screen reader announces it again.
  */
 export function EscalationBanner({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;

@@ -9,10 +9,10 @@ declare const self: ServiceWorkerGlobalScope;
 /** Injected by the build. `version` is derived from the contents of the files. */
 declare const WEB_APP: { readonly version: string; readonly files: readonly string[] };
 
-/** If the network takes longer than this to load the page of a link, its host may be gone, and the cached copy is used. */
+/** How long opening an invitation or sign-in link waits for the network. After that, its host may be down, so the cached page is used. */
 const LINK_TIMEOUT_MS = 500;
 /**
- * How long a reload waits for the network before using the cache. It is longer, as the user wants the newest version.
+ * How long a reload by the user waits for the network before using the cache. It is generous, because the user wants the newest version.
  */
 const RELOAD_TIMEOUT_MS = 3000;
 /**
@@ -67,8 +67,8 @@ async function appFile(event: FetchEvent, name: string): Promise<Response> {
   const isReload = request.cache === 'no-cache';
   const isOutdated = mustUseNetwork;
   mustUseNetwork = false;
-  // Prefer the network for a link with a secret. The secret works only once, so its page cannot be reloaded for an
-  // update.
+  // Prefer the network for a link with a single-use secret. An outdated cached page might use up the secret, and could then not be
+  // reloaded to get the new version.
   const isLink = request.url.includes('=');
   if (isOutdated || isReload || isLink) {
     const timeoutMs = isOutdated ? OUTDATED_TIMEOUT_MS : isReload ? RELOAD_TIMEOUT_MS : LINK_TIMEOUT_MS;
@@ -78,8 +78,8 @@ async function appFile(event: FetchEvent, name: string): Promise<Response> {
     // redirect.
     if (!isDown(response)) return response;
   }
-  // Check in the background for a newer page, unless this is already the reload for one, which could then repeat for
-  // ever.
+  // Check in the background whether the cached page is outdated. Skip that if this load is already a reload for that reason, or the tab
+  // could reload for ever.
   if (!isOutdated) event.waitUntil(checkPage(cached.clone(), fetched, resultingClientId, isLink));
   fromCache.add(resultingClientId);
   // Rebuild the content security policy, because the cluster's hosts may have changed since the page was cached.

@@ -1,6 +1,6 @@
 /**
- * Shows notifications, which arrive by Web Push or from an open tab. Each message notifies only once, whichever route
- * is first. An urgent message notifies once for each step, that is, each time it pages the user.
+ * Shows notifications, which arrive by Web Push or from an open tab. A message that arrives both ways notifies only once. An urgent
+ * message notifies again each time that it pages the user.
  *
  * Browsers revoke the push subscription of a site whose pushes show nothing. So a push with nothing new silently shows
  * an existing notification again, or else briefly shows a placeholder.
@@ -58,7 +58,7 @@ export function onMessageOfWebApp(note: Note): Promise<void> {
 }
 
 /**
- * Whether `shown` is a notification of the same urgent message as `tag`. A tag begins with the message's log position.
+ * Whether the notification `shown` is about the same urgent message as the one with `tag`. Tags begin with the message's log position.
  */
 function isStepOf(tag: string, shown: Notification): boolean {
   return shown.data?.isUrgent === true && shown.tag.split('-')[0] === tag.split('-')[0];

@@ -52,7 +52,10 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'bad-text': ERR.NOTEXTTOSEND,
 };
 
-/** Sends a chat error as a numeric reply. @param about the command's targets, as the client wrote them */
+/**
+ * Sends a chat error as a numeric reply.
+ * @param about the command's targets, as the client wrote them
+ */
 export function refuse(reply: Reply, { code, message }: Refusal, ...about: string[]): void {
   reply.numeric(REFUSALS[code] ?? ERR.UNKNOWNERROR, ...about, message);
 }

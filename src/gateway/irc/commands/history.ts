@@ -157,7 +157,7 @@ async function indexNear(connection: Connection, room: string, anchor: HistoryAn
   return (events.at(-1)?.index ?? 0) + 1;
 }
 
-/** @returns 0 if the text is not a whole number */
+/** Parses a numeric parameter of an IRC command. @returns 0 if the text is not a whole number */
 function numberIn(text = ''): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 0;
 }

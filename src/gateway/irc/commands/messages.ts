@@ -105,7 +105,7 @@ function post(
     const say = (sent: Command) =>
       connection.session.say(sent, (posted, { resends }) => connection.delivery.echo(posted, reply, resends));
     let outcome = await say(command);
-    // An announcements room accepts a reply only if it is shown in its thread alone. IRC cannot express that, so resend a refused reply so.
+    // An announcements room accepts only thread-only replies. IRC clients cannot request that, so resend a refused reply as thread-only.
     if (outcome.type === 'error' && outcome.code === 'announcements' && message.target)
       outcome = await say({ ...command, inRoom: false });
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);

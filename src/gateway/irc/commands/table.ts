@@ -23,7 +23,10 @@ const COMMANDS: Commands = {
   HELPOP: { help: 'HELPOP [command]: the same as HELP', run: help },
 };
 
-/** @param name the command's name, in upper case */
+/**
+ * Looks up the handler of an IRC command.
+ * @param name the command's name, in upper case
+ */
 export function findCommand(name: string): CommandEntry | undefined {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
 }
