@@ -36,7 +36,7 @@ const NOT_FOUND = 127;
 /** Signals that are forwarded to the command, in addition to SIGINT, SIGTERM and SIGHUP. */
 const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 
-/** @returns the exit status */
+/** Acquires the lock, runs the command, and releases the lock. @returns the exit status */
 export async function lock(name: string, command: readonly string[], flags: LockFlags): Promise<number> {
   const target = chatTargetOf(flags);
   if (command[0] === '') throw usageError('the command is empty; give it after --');
@@ -116,7 +116,7 @@ class LockedRun {
     const child = spawn(program, args, { stdio: 'inherit', env });
     this.child = child;
     this.watch();
-    // If the watchdog process exits, kill the command from here: the watchdog may never have received the command's PID.
+    // If the watchdog process (lock-guard.ts) exits, kill the command here, because the watchdog may have died before it could do so.
     void guard.ended.then(() => child.kill('SIGKILL'));
     const end = await new Promise<number | NodeJS.Signals | NodeJS.ErrnoException>((resolve) => {
       child.once('exit', (status, signal) => resolve(signal ?? status ?? 0));

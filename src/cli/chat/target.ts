@@ -70,8 +70,8 @@ export function chatTargetOf(
   if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy the whole output of synod bot add');
-  // Never use a token with the chat saved from the last link. Anybody may have written that link, and its balancer
-  // could ask for the token's secret.
+  // Never fall back to the chat that was saved from an invitation link. An attacker may have written that link, and their
+  // balancer would then receive the token's secret.
   const { SYNOD_CONFIG, SYNOD_KEY } = process.env;
   if (!(token.clientKey || flags.config || flags.key || SYNOD_CONFIG || SYNOD_KEY) && joinedKey())
     throw new ExitError(EXIT.config, 'SYNOD_TOKEN: it lacks the address of its chat; copy all of it, or add --key');
@@ -141,7 +141,10 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   };
 }
 
-/** Builds the target from a client key file alone. @param from the key's origin, for error messages */
+/**
+ * Builds the target from a client key file alone.
+ * @param from the key's origin, for error messages
+ */
 function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: readonly string[]): Target {
   const target = targetOfKey(from, key);
   const addresses = knownAddresses({ url: key.url, balancers: target.endpoints, gateways: [] }, target);
@@ -170,7 +173,11 @@ export function connectionTo(target: Target, onName: OnName = () => {}) {
   return { ...where, cluster, limits: limits.client, transport, machine: thisMachine };
 }
 
-/** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */
+/**
+ * Validates and normalizes a room's name.
+ * @param source the argument that the error names
+ * @throws ExitError
+ */
 export function roomOf(name: string, { chat }: Limits, source = `--room ${name}`): string {
   const room = roomName(name, chat);
   if (room === undefined) throw usageError(`${source}: ${explain(badRoom(name, chat)).message}`);

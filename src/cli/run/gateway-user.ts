@@ -20,11 +20,11 @@ export class GatewayUser {
   private readonly folder = process.env.RUNTIME_DIRECTORY ?? '';
   private readonly uid: number;
   private readonly gid: number;
-  /** The path of each original, by the name of its copy. */
+  /** Maps the name of each file that is copied for the gateway to the path of its original. */
   private readonly originals = new Map<string, string>();
   private readonly copied = new Map<string, string>();
 
-  /** @throws ExitError */
+  /** Prepares to run the gateway as the system user `name`. @throws ExitError */
   constructor(name: string) {
     const idOf = (flag: string) => Number(execFileSync('id', [flag, name], { stdio: 'pipe' }));
     if (!this.folder) throw usageError('--gateway-user: works only in synod.service; leave it out');

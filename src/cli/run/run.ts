@@ -46,7 +46,11 @@ const ALL = 'the chat';
 
 const log = logOf('synod');
 
-/** @returns the exit status @throws ConfigError, StorageError */
+/**
+ * Runs `synod run`.
+ * @returns the exit status
+ * @throws ConfigError, StorageError
+ */
 export async function run(flags: HostFlags): Promise<number> {
   closeSecrets(configOf(flags), flags);
   await refuseOldData(configOf(flags));
@@ -105,8 +109,8 @@ class Host {
       for (const part of this.parts.values()) part.checkForHang();
       this.gatewayUser?.refresh();
     });
-    // Report readiness only after `welcome` has finished. `synod deploy` then creates its own invitation for the first
-    // admin, and a later one from this host would invalidate it.
+    // Tell systemd that the service is ready only after the first admin's invitation link has been created here. `synod deploy` creates
+    // its own link once the service is ready, and a link created after that would invalidate it.
     let isWelcomed = false;
     const health = () => (isWelcomed || !this.health().isReady ? this.health() : { isReady: false, state: 'starting' });
     const welcomed = this.welcome().then(() => {
@@ -137,7 +141,10 @@ class Host {
     void keepBackingUp(wanted, this.gatewayUser?.confine(command, false) ?? command, variables);
   }
 
-  /** @throws before anything is stopped, if the configuration cannot be used */
+  /**
+   * Rereads the configuration, and restarts the child processes that need it.
+   * @throws if the configuration cannot be used, before any process is stopped
+   */
   private async reloadNow(): Promise<void> {
     const config = configOf(this.flags);
     const wanted = partsOf(config, this.flags);
@@ -181,8 +188,8 @@ class Host {
   }
 
   /**
-   * The command line of each part, by its name. If the gateway runs as a separate user, this also copies its files for
-   * it.
+   * The command line of each of this host's servers, balancers and gateway, by name. If the gateway runs as a separate user, this also
+   * copies the files that it needs to where that user can read them.
    */
   private commandsOf(config: ClusterConfig, wanted: readonly HostPart[]): ReadonlyMap<string, readonly string[]> {
     const flagsOf = ({ kind, flags }: HostPart) =>
@@ -200,7 +207,10 @@ class Host {
     await this.until(() => parts.every(({ isReady }) => isReady), READY_MS);
   }
 
-  /** Starts a child process. @param isNeeded whether to stop all other children if this one fails and is not restarted */
+  /**
+   * Starts a child process.
+   * @param isNeeded whether to stop all other children if this one fails and is not restarted
+   */
   private add(name: string, command: readonly string[], isNeeded = true): void {
     const part = new Part(name, command, this.gatewayUser?.confine(synod(command), name === GATEWAY) ?? synod(command));
     this.parts.set(name, part);
@@ -243,7 +253,7 @@ class Host {
     await this.until(() => !this.isEnding && this.health().isReady);
     const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
     log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config)}`);
-    // Each new link invalidates the previous one, so in a cluster of several hosts no host prints one.
+    // With several hosts, print no invitation link for the first admin, because each host's link would invalidate the others'.
     if (!hasGateway || config.firstNick === undefined || hostsIn(config).length > 1) return;
     const { inviteFirstAdmin } = await import('./first-admin');
     await inviteFirstAdmin(config, config.firstNick, this.flags.log === 'json', log);

@@ -54,7 +54,7 @@ export interface ServerFlags extends ConfigFlags, MonitorFlags {
   readonly keygen?: boolean;
 }
 
-/** @returns the exit status */
+/** Runs `synod server`. @returns the exit status */
 export async function server(flags: ServerFlags): Promise<number> {
   const config = configOf(flags);
   exitWithParent();
@@ -62,7 +62,7 @@ export async function server(flags: ServerFlags): Promise<number> {
   return untilSignal(startServer(flags, config), config.limits.process);
 }
 
-/** @throws ConfigError, ExitError, StorageError */
+/** Starts a server in this process. @throws ConfigError, ExitError, StorageError */
 export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
   let config = first;
   const self = serverOf(config, flags.id);
@@ -229,8 +229,8 @@ async function repair(
   }
   const code = damage instanceof StorageError && damage.code;
   const moveData = async () => {
-    // Record the disk event before moving the data. It keeps the next erasure from deleting them, even after a crash in
-    // between.
+    // Record the disk event before moving the data aside. The record protects those data from being deleted the next time that messages
+    // are erased, so it must exist even if this process crashes right after the move.
     if (code === 'differs') await noteFork(disk, id, path.join(dataDir, await nextAside(disk, dataDir)));
     return setAside(disk, dataDir, code !== 'corrupt');
   };

@@ -13,7 +13,7 @@ export class Reply {
   /** The ID of the labeled batch; '' until there are several responses. */
   private batch = '';
 
-  /** @param label the command's `label` tag, cleared when the reply ends. Without a label, responses are not buffered */
+  /** @param label the command's IRCv3 `label` tag, which is cleared when the reply ends. Without a label, responses are sent at once */
   constructor(
     private readonly client: Connection,
     private label = '',
@@ -30,7 +30,10 @@ export class Reply {
     for (const part of joinWithin(items, separator, bytes)) this.numeric(command, ...params, part);
   }
 
-  /** Sends an IRCv3 standard reply. @param params its context, and then its description */
+  /**
+   * Sends an IRCv3 standard reply.
+   * @param params its context, and then its description
+   */
   fail(command: string, code: string, ...params: readonly string[]): void {
     this.send({ command: 'FAIL', params: [command, code, ...params] });
   }
@@ -73,7 +76,7 @@ export class Reply {
   }
 }
 
-/** The response's own tags win, so that a line of an inner batch stays in that batch. */
+/** Adds tags to a response without overwriting its own, so that a line of a nested batch keeps its `batch` tag. */
 function tagged(response: OutgoingMessage, tags: Tags): OutgoingMessage {
   return { ...response, tags: { ...tags, ...response.tags } };
 }

@@ -37,7 +37,8 @@ export type { WebSocket };
 
 /**
  * Offers a new WebSocket to a service that has its own protocol, such as Slack's Socket Mode.
- * @param admit marks the connection as authenticated @returns whether the service took the socket
+ * @param admit marks the connection as authenticated
+ * @returns whether the service took the socket
  */
 export type OnWebSocket = (socket: WebSocket, path: string, address: string, admit: () => void) => boolean;
 
@@ -78,7 +79,7 @@ function serve(
   const handlers = onClient({
     address,
     protocol,
-    // Otherwise any website that is open in a browser on this host could read a loopback-only chat as an anonymous user.
+    // Require a login from pages of other origins. Otherwise any website open on this host could join a loopback-only chat anonymously.
     needsLogin: isLoopback(address) && headers.origin !== undefined && !LOCAL_ORIGIN.test(headers.origin),
     first: /\?first=([a-z-]+)$/.exec(url)?.[1],
     send: (lines, onWritten) => {

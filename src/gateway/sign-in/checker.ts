@@ -24,7 +24,8 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
   const claim = await session.post({ type: 'claim-checks', issuer, batch });
   if (claim.type === 'error') warn(`the servers refuse this gateway: ${claim.message}`);
   const rows = (claim.type === 'ack' && (await session.query('claimed-checks', { batch }))) || [];
-  // Skip the checks if half of the lease is over. Another gateway may then use the same tokens, and providers may revoke a reused token.
+  // Skip the checks if half of their lease has passed. If it expired, another gateway would use the same refresh tokens, and a
+  // provider may revoke a refresh token that is used twice.
   const isLate = clock.monotonicMs() - startMs > CHECK_LEASE_MS / 2;
   const checks = rows.map(async ({ id, token }) => {
     const stored = sealer.open<Grant>(id, token);
@@ -42,7 +43,11 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
   return (await Promise.all(checks)).includes(true) && rows.length === CHECK_BATCH;
 }
 
-/** Encrypts a refresh token for the log. @param id the ID of the person's identity @returns '' if there is none, or it is too long */
+/**
+ * Encrypts a refresh token for the log.
+ * @param id the ID of the person's identity
+ * @returns '' if there is none, or it is too long
+ */
 export function sealGrant(sealer: Sealer, id: string, grant: Grant | undefined): string {
   const sealed = grant ? sealer.seal(id, grant) : '';
   return sealed.length > MAX_SEALED_TOKEN_UNITS ? '' : sealed;
