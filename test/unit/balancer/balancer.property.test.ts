@@ -188,7 +188,7 @@ test('servers, clients and the balancer always agree on who is assigned where', 
   );
 });
 
-test('each assignment of a client to a server has a new number, which the server learns first', () => {
+test('each assignment of a client to a server gets a new number, and the server is told that number before the client is', () => {
   const check = ({ effects }: World) => {
     const numbers = givenNumbers(effects);
     expect(new Set(numbers).size).toBe(numbers.length);

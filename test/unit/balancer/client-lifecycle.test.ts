@@ -1,4 +1,4 @@
-/** How the balancer notices that a client has left, and what it does with clients that do not read. */
+/** Tests how the balancer notices that a client has left, and what it does with clients that do not read their sockets. */
 import { FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from '../../../src/config/balancer-limits';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
@@ -8,7 +8,7 @@ const BYTES = Uint8Array.of(1, 2, 3);
 const types = ({ told }: FakeClient) => told.map(({ type }) => type);
 
 describe('the balancer, when a client leaves,', () => {
-  test("ends the client's assignment at its goodbye", () => {
+  test("ends the client's assignment to its server as soon as the client sends a goodbye message", () => {
     const world = World.open();
     const client = world.join('alice');
     world.fromClient(client, { type: 'bye', assignment: client.assignment });
@@ -45,7 +45,7 @@ describe('the balancer, when a client leaves,', () => {
     expect(world.effects).toEqual([]);
   });
 
-  test('probes a limited number of connections per tick, and each only once', () => {
+  test('probes a limited number of connections per tick to find the closed one, and probes each only once', () => {
     const count = 2 * PROBES_PER_TICK + 5;
     const world = World.open({ limits: { clients: count } });
     const clients = world.joinMany(count);
@@ -79,7 +79,7 @@ describe('the balancer, when a client leaves,', () => {
     }
   });
 
-  test('detects the closed connection within a few ticks, however many others come and go', () => {
+  test('detects the closed connection within a few ticks, however many other clients connect and disconnect meanwhile', () => {
     const count = 3 * PROBES_PER_TICK;
     const world = World.open({ limits: { clients: 2 * count } });
     const clients = world.joinMany(count);
@@ -94,7 +94,7 @@ describe('the balancer, when a client leaves,', () => {
     ).toEqual([expect.objectContaining({ frame: { type: 'unknown' } })]);
   });
 
-  test("requires a new hello if it was the client's own server that ended the assignment", () => {
+  test("ends the assignment only if the client's own server asks for that, and then requires a new hello from the client", () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
@@ -145,7 +145,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(world.info().clients).toBe(1);
   });
 
-  test('gets a new assignment on its server when it can be written to again', () => {
+  test('gets a new assignment to the same server once the balancer can write to its socket again', () => {
     const world = World.open();
     world.join('somebody');
     const client = world.join('alice');
@@ -161,7 +161,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(world.server(2).assigned.has(client.assignment)).toBe(true);
   });
 
-  test('gets another server if its own has died', () => {
+  test('is assigned to another server if its own server has died', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);
@@ -174,7 +174,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(lastOf(client, 'assigned')).toMatchObject({ server: 3, reason: 'lost' });
   });
 
-  test('gets another server if its own cannot serve', () => {
+  test('is assigned to another server if its own server cannot serve', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);
@@ -184,7 +184,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(client.server).toBe(2);
   });
 
-  test('has no lasting preference for its first server after it was moved to another', () => {
+  test('is not sent back to its original server by preference once it has been moved to another server', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);
@@ -202,7 +202,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(client.server).toBe(3);
   });
 
-  test('is retried only rarely, even while it is waiting for a server', () => {
+  test('is offered a new assignment only rarely, even while it is waiting for a server', () => {
     const world = new World({ limits: { clientDeadAfterMs: 10 ** 9 } });
     const client = world.join('alice');
     client.runs = false;
@@ -217,7 +217,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(attempts(world, client)).toBeLessThan(20);
   });
 
-  test('is retried with exponential backoff until it reads again', () => {
+  test('is offered a new assignment with exponential backoff until it reads again', () => {
     const world = World.open({ limits: { clientDeadAfterMs: 10 ** 9 } });
     const client = world.join('alice');
     stall(world, client);
@@ -242,7 +242,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(triedWithin(1000)).toBe(3);
   });
 
-  test('is retried in turn with other such clients, a limited number per tick', () => {
+  test('is offered a new assignment in turn with other such clients, of which the balancer tries a limited number per tick', () => {
     const count = 2 * RETRIES_PER_TICK + 1;
     const world = World.open({ limits: { clients: count } });
     const clients = world.joinMany(count);
@@ -270,7 +270,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(attempts(world, client)).toBe(0);
   });
 
-  test('is retried at once if it sends a hello message', () => {
+  test('is offered a new assignment at once if it sends a hello message', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);
@@ -282,7 +282,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     expect(client.assignment).toBe(assignment);
   });
 
-  test('is not retried after it has sent a goodbye message', () => {
+  test('is not offered a new assignment after it has sent a goodbye message', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);

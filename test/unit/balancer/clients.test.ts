@@ -1,4 +1,4 @@
-/** Which server a client gets, and what it is told while it waits. */
+/** Tests which server the balancer assigns to a client, and what the client is told while it waits. */
 import { PROTOCOL_VERSION, versionsUpTo } from '../../../src/protocol/wire/frames';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
@@ -39,7 +39,7 @@ describe("the balancer's assignment of a client to a server", () => {
     ]);
   });
 
-  test('ends with `hasLeft` if the client closes its socket', () => {
+  test('ends when the client closes its socket, and the server is told that the client has left (`hasLeft`)', () => {
     const world = World.open();
     const { assignment, peer } = world.join('alice');
     world.perform(world.balancer.onUndelivered('client', peer, 'gone', world.nowMs));
@@ -97,7 +97,7 @@ describe("a client's hello to the balancer", () => {
     expect(client.told.at(-1)).toEqual({ type: 'refused', reason });
   });
 
-  test('is refused at the limit on clients, until one of them leaves', () => {
+  test('is refused while the balancer has its maximum number of clients, until one of them leaves', () => {
     const world = World.open({ limits: { clients: 2 } });
     const [first] = world.joinMany(2);
     const third = world.join('third');

@@ -46,7 +46,7 @@ describe('at the balancer, a client that never reads its socket', () => {
     expect(world.info().clients).toBe(1);
   });
 
-  test('gets no new assignment, whatever it sends', () => {
+  test('gets no new assignment to a server, whatever it sends', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
@@ -140,7 +140,7 @@ describe('at the balancer, a client that never reads its socket', () => {
   });
 });
 
-describe('many clients that read nothing', () => {
+describe('at the balancer, many clients that never read their sockets', () => {
   test('queue at most twice the global byte limit, and do not displace a client that reads', () => {
     const world = World.open();
     const all = Array.from({ length: 40 }, (_, index) => silent(world, `silent ${index}`));
@@ -202,7 +202,7 @@ describe('at the balancer, a client that keeps reading its socket', () => {
 });
 
 describe('flow-control tokens', () => {
-  test('are valid once, and confirm everything that was sent before them', () => {
+  test('are each valid only once, and confirm that the client has read everything that was sent before the token', () => {
     const { flow, account } = opened();
     const tokens = [1, 2, 3].map(() => {
       flow.onSent(account, 1000);
@@ -215,7 +215,7 @@ describe('flow-control tokens', () => {
     expect(account.read).toBe(account.sent);
   });
 
-  test('are stored only up to a limit', () => {
+  test('are stored by the balancer only up to a limit', () => {
     const { flow, account } = opened();
     const tokens = Array.from({ length: 3 * MAX_CHECKS }, () => {
       flow.onSent(account, 10);

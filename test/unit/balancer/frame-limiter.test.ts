@@ -13,7 +13,7 @@ function answered(world: World, client: FakeClient, pings: number): number {
   return pongs() - before;
 }
 
-describe('a client that sends too fast', () => {
+describe('at the balancer, a client that sends too fast', () => {
   test('has its frames handled only at the allowed rate', () => {
     const world = World.open();
     const client = world.join('alice');
@@ -38,7 +38,7 @@ describe('a client that sends too fast', () => {
     expect(lines[0]).toBe(`dropped 1 frames from clients that send more than ${framesPerSec} a second`);
   });
 
-  test('may send fewer frames if its frames are large', () => {
+  test('is allowed fewer frames if its frames are large', () => {
     const world = World.open();
     const client = world.join('alice');
     const payload = new Uint8Array(9 * frameBytes + 1);
@@ -50,7 +50,7 @@ describe('a client that sends too fast', () => {
     expect(passed).toHaveLength(Math.floor((framesAtOnce - 1) / 10));
   });
 
-  test('regains rate budget from refunds by its own server, and not by other servers', () => {
+  test('may send more frames when its own server refunds part of its rate limit, but not when another server does', () => {
     const world = World.open();
     const client = world.join('alice');
     answered(world, client, framesAtOnce);
@@ -59,7 +59,7 @@ describe('a client that sends too fast', () => {
     expect(answered(world, client, 100)).toBe(7);
   });
 
-  test('makes the balancer pause briefly, in proportion to the dropped data', () => {
+  test('makes the balancer pause briefly, for a time that grows with the amount of data that the balancer has dropped', () => {
     const world = World.open();
     const client = world.join('alice');
     const rests = () => world.effects.filter(({ type }) => type === 'pause').length;

@@ -1,4 +1,4 @@
-/** After the balancer was killed or stopped, no client is lost or moved. */
+/** Tests that no client is lost or moved to another server after the balancer was killed or paused. */
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 describe('a restarted balancer', () => {
@@ -33,7 +33,7 @@ describe('a restarted balancer', () => {
     },
   );
 
-  test('continues with a majority, and moves the clients of a dead server to the others', () => {
+  test('continues after a timeout if only a majority of servers is back, and moves the clients of the dead server to the others', () => {
     const { world, clients, before } = restarted();
     Object.assign(world.server(3), { runs: false, connected: false });
     helloAll(world, clients);

@@ -1,4 +1,4 @@
-/** Which servers are accepted, which are refused, and when a server counts as dead. */
+/** Tests which servers the balancer accepts or refuses, and when it treats a server as dead. */
 import { PADDING, REFUSAL_TEXTS, type RefuseReason } from '../../../src/protocol/wire/frames';
 import { type Beat, type FakeClient, type FakeServer, LIMITS, lastOf, World } from './world';
 
@@ -137,7 +137,7 @@ describe('when a server registers, the balancer', () => {
   });
 });
 
-describe('the death of a server', () => {
+describe('at the balancer, the death of a server', () => {
   const sixOn = (world: World) => {
     const clients = world.joinMany(6);
     expect(world.occupancy()).toEqual([2, 2, 2]);
@@ -173,7 +173,7 @@ describe('the death of a server', () => {
     expect(world.effects).toEqual([]);
   });
 
-  test('is detected by a silence timeout, and its clients are told how long it was silent', () => {
+  test("is detected by a silence timeout, and the server's clients are told how long the server was silent", () => {
     const world = World.open();
     const clients = sixOn(world);
     world.pass(1000);
@@ -191,13 +191,16 @@ describe('the death of a server', () => {
   test.each([
     [false, 'left'],
     [true, 'differed'],
-  ])('moves its clients if it announces its exit (diverged: %s), with the reason "%s"', (differs, reason) => {
-    const world = World.open();
-    const clients = sixOn(world);
-    world.fromServer(world.server(2), { type: 'leaving', differs });
-    expect(world.occupancy()).toEqual([3, 0, 3]);
-    expect(lastOf(clients[1] as FakeClient, 'assigned')).toMatchObject({ reason, unservedMs: 0 });
-  });
+  ])(
+    'moves its clients at once if the server announces its exit (its data has diverged: %s), and the clients are told the reason "%s"',
+    (differs, reason) => {
+      const world = World.open();
+      const clients = sixOn(world);
+      world.fromServer(world.server(2), { type: 'leaving', differs });
+      expect(world.occupancy()).toEqual([3, 0, 3]);
+      expect(lastOf(clients[1] as FakeClient, 'assigned')).toMatchObject({ reason, unservedMs: 0 });
+    },
+  );
 
   test('spreads its clients evenly over the others', () => {
     const world = World.open({ servers: 5 });
@@ -206,7 +209,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([0, 10, 10, 10, 10]);
   });
 
-  test('leaves an imbalance that is corrected after its restart, by assigning all new clients to it', () => {
+  test('leaves the load uneven until the server restarts and is assigned all new clients', () => {
     const world = World.open();
     world.joinMany(30);
     expect(world.occupancy()).toEqual([10, 10, 10]);
@@ -337,7 +340,7 @@ test('frames that cannot be decoded are counted, and logged at most once per sec
   ]);
 });
 
-test('an idle balancer ticks slowly, but still drops a silent server on time', () => {
+test('an idle balancer runs its timer less often, but still drops a silent server on time', () => {
   const world = World.open({ servers: 1 });
   world.pass(3000);
   expect(world.balancer.tickMs).toBe(600);

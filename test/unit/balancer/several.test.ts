@@ -22,7 +22,7 @@ describe('one of several balancers', () => {
     expect([lastOf(client, 'info')?.info.phase, client.server]).toEqual(['waiting', 1]);
   });
 
-  test('keeps answering status requests from an unassigned peer that reads the answers', () => {
+  test('keeps answering status requests from a client without a server assignment, as long as that client reads the answers', () => {
     const world = World.open({ hasSiblings: true });
     const client = world.join('anna');
     world.fromClient(client, { type: 'bye', assignment: 0 });
@@ -41,7 +41,7 @@ describe("a gateway that prefers its own host's servers", () => {
     expect(clients.map(({ server }) => server)).toEqual([2, 3, 1]);
   });
 
-  test('can be impersonated by any client, but that moves no other client, and later clients are sent to the other servers', () => {
+  test('can be imitated by any client that states a preferred server, but this moves no other client, and later clients go to the other servers', () => {
     const world = World.open({ hasSiblings: true });
     const earlier = world.joinMany(3).map((client) => [client, client.server] as const);
     for (let count = 0; count < 20; count += 1) world.join(`mallory ${count}`, 0, [2]);
@@ -50,7 +50,7 @@ describe("a gateway that prefers its own host's servers", () => {
     for (const [client, server] of earlier) expect(client.server).toBe(server);
   });
 
-  test('gets another server while its own cannot serve, and is not moved back by the balancer', () => {
+  test('gets another server while the server on its host cannot serve, and is not moved back by the balancer', () => {
     const world = World.open({ hasSiblings: true });
     world.beat(world.server(2), { serving: false });
     const gateway = world.join('gateway', 0, [2]);
@@ -60,7 +60,7 @@ describe("a gateway that prefers its own host's servers", () => {
     expect(gateway.server).toBe(1);
   });
 
-  test('is told for how long its server has been able to serve without a break', () => {
+  test('is told how long the server on its host has been able to serve without interruption', () => {
     const world = World.open({ hasSiblings: true });
     const gateway = world.join('gateway');
     const servingMs = (...servers: number[]) => {
@@ -89,7 +89,7 @@ describe('when the servers change', () => {
     expect([world.info().connected, world.join('new').server]).toEqual([[2, 3, 4], 4]);
   });
 
-  test("a process that was waiting to take over a removed server's ID is not registered", () => {
+  test('a process that was waiting to take over the ID of a running server is not registered once that ID is removed from the cluster', () => {
     const world = World.open();
     world.startServer(1);
     world.perform(world.balancer.setServers([2, 3], world.nowMs));

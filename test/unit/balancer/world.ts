@@ -101,7 +101,7 @@ export class World {
     this.balancer = this.create();
   }
 
-  /** Creates a world in which all servers are running and can serve, so that clients can connect. */
+  /** Creates a simulated cluster in which all servers are running and can serve, so that clients can connect. */
   static open(options: { servers?: number; hasSiblings?: boolean; limits?: Partial<BalancerLimits> } = {}): World {
     const world = new World(options);
     for (const id of world.ids) world.startServer(id);
@@ -259,13 +259,13 @@ export class World {
     throw new Error('no answer');
   }
 
-  /** How many clients think that they are on each server. */
+  /** Counts the clients of each server, according to the clients themselves. */
   occupancy(): readonly number[] {
     return this.ids.map((id) => [...this.clients.values()].filter(({ server }) => server === id).length);
   }
 
   /**
-   * Asks the balancer which of these assignments are on this server, and who has them. Delivers nothing.
+   * Asks the balancer which of these assignments belong to this server, and which client has each. No frames are delivered.
    * @returns undefined if the balancer does not know the server
    */
   held(server: FakeServer, assignments: readonly Assignment[]): ReadonlyMap<Assignment, PeerKey> | undefined {

@@ -19,7 +19,7 @@ test("an account's key is derived only from its name, its password and the gatew
   for (const other of await Promise.all(others)) expect(other).not.toBe(key);
 });
 
-test("the key of a generated password depends on the gateway's secret but not on the username, and is not queued behind slow hashes", async () => {
+test("the login key for a generated password depends on the gateway's secret but not on the username, and is derived without waiting for slow password hashes", async () => {
   const password = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGGG';
   const slow = keyOfPassword(SECRET, 'alice', 'sesame');
   const key = await Promise.race([slow, keyOfPassword(SECRET, 'alice', password)]);

@@ -1,4 +1,4 @@
-/** How a gateway determines a client's address, with and without proxies. */
+/** Tests how a gateway determines a client's address, with and without proxies. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import fc from 'fast-check';
@@ -42,7 +42,7 @@ describe('the PROXY protocol header', () => {
     binary('21 11 ffff'),
   ])('is rejected if malformed (case %#)', (header) => expect(readProxyHeader(header)).toBe('malformed'));
 
-  test('parser never throws on arbitrary bytes', () => {
+  test('can consist of arbitrary bytes without making the parser throw', () => {
     const start = fc.constantFrom(
       V1.subarray(0, 6),
       V1.subarray(0, 11),

@@ -1,4 +1,4 @@
-/** The limit on concurrent work when many clients connect at once. */
+/** Tests the limit on concurrent work that applies when many clients connect at once. */
 import { ConcurrencyLimiter } from '../../../src/gateway/sessions/concurrency-limiter';
 import { systemTimers } from '../../../src/lib/machine';
 
@@ -26,7 +26,7 @@ test("the concurrency limiter runs 128 tasks at a time, favours logged-in client
   jest.useRealTimers();
 });
 
-test('the concurrency limiter reports `isCrowded` until its tasks finish, even after their slots time out', async () => {
+test('the concurrency limiter reports itself as crowded until its tasks finish, even after slow tasks have given up their slots', async () => {
   jest.useFakeTimers();
   const limiter = new ConcurrencyLimiter(systemTimers);
   for (let count = 0; count < 100; count += 1)

@@ -30,12 +30,12 @@ function withSleeper() {
   return { handlers, socket, outputs, ticksIn };
 }
 
-test('an idle connection has a single timer, and is not ticked until its idle time has passed', () => {
+test('an idle connection needs only one timer, and its handler is not called until the idle time that it announced has passed', () => {
   const { ticksIn } = withSleeper();
   expect([ticksIn(1000), ticksIn(50_000), jest.getTimerCount(), ticksIn(11_000)]).toEqual([1, 0, 1, 1]);
 });
 
-test('an idle connection is woken by an incoming line, and by a deferred outgoing line', () => {
+test('an idle connection becomes active again when it receives a line, or when a line is queued to be sent to it later', () => {
   const { handlers, outputs, ticksIn } = withSleeper();
   ticksIn(1000);
   handlers.onLine('PONG x');

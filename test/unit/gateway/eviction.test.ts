@@ -26,7 +26,7 @@ function newPort() {
 
 const stillOpen = (connections: ReturnType<ReturnType<typeof newPort>>) => connections.filter(({ isOpen }) => isOpen());
 
-test('all clients eventually log in when there are more than the limit for unauthenticated connections, even if evicted ones reconnect at once', () => {
+test('if more clients connect than the limit for unauthenticated connections allows, all of them eventually log in, even if evicted clients reconnect at once', () => {
   const connect = newPort();
   let outside = 2 * MAX_UNAUTHENTICATED;
   let loggingIn = connect(outside);

@@ -39,7 +39,7 @@ test('the delay before a gateway moves back to its own host doubles after each f
   expect([leave(), leave()]).toEqual([3, 6]);
 });
 
-test("a gateway that has failed over answers its home balancer's checks, and moves back only once its home server has served for long enough", () => {
+test("a gateway that has failed over to another host answers the checks of its own host's balancer, and moves back only once the server there has served for long enough", () => {
   const { state, homing, answer } = gateway();
   for (const _ of [1, 2]) homing.onServed('home', 2);
   state.nowMs += 1e6;
@@ -49,7 +49,7 @@ test("a gateway that has failed over answers its home balancer's checks, and mov
   expect(state.returns).toBe(0);
 });
 
-test('a gateway on a host without a server stops trying to move back once it uses its own balancer, whichever server it gets', () => {
+test('a gateway on a host without a server stops trying to move back once it uses the balancer on its own host, whichever server it is assigned to', () => {
   const { state, homing } = gateway([]);
   homing.onServed('other', 2);
   expect(state.deliver).toBeDefined();

@@ -1,4 +1,4 @@
-/** The order in which a gateway relays the requests of its clients. */
+/** Tests the order in which a gateway relays the requests of its clients. */
 
 import { Multiplexer } from '../../../src/gateway/multiplexer/multiplexer';
 import type { UpstreamOptions } from '../../../src/gateway/multiplexer/upstream';
@@ -8,7 +8,7 @@ import { LIMITS } from '../server/harness';
 
 jest.mock('../../../src/gateway/multiplexer/upstream');
 
-test('the request that is attached to a `hello` is relayed first, even if the client sends another as soon as it is assigned', () => {
+test("a request that is attached to a client's `hello` is relayed first, even if the client sends another request as soon as it is assigned a server", () => {
   const multiplexer = new Multiplexer({ machine: thisMachine, cluster: 'test' } as UpstreamOptions, LIMITS.balancer);
   multiplexer.upstream.server = 1;
   const connection = multiplexer.open(

@@ -92,7 +92,10 @@ export class TestGateway {
     for (const timer of find()) timer.act();
   }
 
-  /** Connects a fake IRC client. @param isWritten false simulates a client that does not read, so that writes never complete */
+  /**
+   * Connects a fake IRC client.
+   * @param isWritten pass false to simulate a client that does not read, so that writes to it never complete
+   */
   client(isWritten = true, needsLogin = false) {
     const lines: string[] = [];
     const nothing = () => {};
@@ -250,7 +253,7 @@ export async function withGateway(
   }
 }
 
-/** Creates the account Bob with a password, by connecting once and quitting. @returns the IRC lines that log in as Bob */
+/** Creates an account "bob" with a password, by connecting once and quitting. @returns the IRC lines that log in to that account */
 export async function register(
   gateway: TestGateway,
   entering: readonly string[],

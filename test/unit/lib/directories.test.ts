@@ -16,7 +16,7 @@ afterEach(() => {
 });
 
 test.each([1, 2, 3, 4, 5].flatMap((call) => ['a', 'a/b', 'a/b/c'].map((made) => [made, call] as const)))(
-  'makeFolder succeeds if another process creates %s right after mkdir number %i',
+  'makeFolder("a/b/c") succeeds if another process creates the folder %s right after mkdir call number %i',
   (made, call) => {
     let calls = 0;
     jest.spyOn(fs, 'mkdirSync').mockImplementation((target, options) => {

@@ -10,7 +10,7 @@ function linesOf(min: LogLevel, text = 'it happened'): readonly string[] {
   return lines;
 }
 
-test('a log line names its component, and its level unless that is info', () => {
+test('a log line names its component, and also its level unless the level is info', () => {
   expect(linesOf('debug')).toEqual([
     'server 1 debug: it happened\n',
     'server 1: it happened\n',

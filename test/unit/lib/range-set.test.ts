@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { has, type RangeSet, sizeOf, withRange } from '../../../src/lib/range-set';
 
-test('a range set agrees with a list of flags after any changes, and has no empty or adjacent ranges', () => {
+test('after any sequence of changes, a range set has the same members as a plain array of booleans, and has no empty or adjacent ranges', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(11), fc.nat(11), fc.boolean())), (changes) => {
       const flags = Array<boolean>(13).fill(false);

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { Texts } from '../../../src/chat/values/text';
 import type { Of, Schema } from '../../../src/lib/schema';
 
-/** Includes texts that encoders tend to get wrong. */
+/** Generates texts, including those that encoders tend to get wrong. */
 const texts = fc.oneof(
   fc.string({ unit: 'binary' }),
   fc.string({ unit: 'grapheme', minLength: 100, maxLength: 300 }),
@@ -70,7 +70,7 @@ function build(schema: Schema<unknown>): fc.Arbitrary<unknown> {
   }
 }
 
-/** Small and large counts with equal probability, and the bounds themselves. */
+/** Generates small counts and large counts with equal probability, and also the bounds themselves. */
 function countsFrom(min: number, max: number): fc.Arbitrary<number> {
   const small = Math.min(max, min + 200);
   return fc.oneof(

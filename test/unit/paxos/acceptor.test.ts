@@ -29,7 +29,7 @@ describe('a Paxos acceptor', () => {
     expect(ofType(later, 'loopback')).toHaveLength(1);
   });
 
-  test('repeats its vote for a repeated Accept, after all earlier writes and without a new one', () => {
+  test('answers a duplicate Accept with its vote again, but only once its earlier disk writes are durable, and does not store the value twice', () => {
     const bench = new Bench();
     bench.step(2, accept(ballot(1, 2), 0, 'a'));
     const again = bench.step(2, accept(ballot(1, 2), 0, 'a'));
@@ -38,7 +38,7 @@ describe('a Paxos acceptor', () => {
     expect(sent(bench.flush(), 'Accepted')).toHaveLength(2);
   });
 
-  test('refuses ballots below its promise in both phases, and names the promise', () => {
+  test('refuses a Prepare or an Accept whose ballot is below the promised one, and includes the promised ballot in the refusal', () => {
     const bench = new Bench();
     bench.sendRequest(3, prepare(ballot(2, 3)));
     bench.flush();
@@ -79,7 +79,7 @@ describe('a Paxos acceptor', () => {
     expect(rest?.next).toBe(-1);
   });
 
-  test('sends a value that is larger than a page as a page of its own', () => {
+  test('reports an accepted value that exceeds the page size of a promise in a page of its own', () => {
     const large = 'x'.repeat(1000);
     const held = [0, 1].map((round) => accepted(round, ballot(1, 2), large));
     const bench = new Bench({ state: { promised: ballot(1, 2) }, accepted: held });
@@ -88,7 +88,7 @@ describe('a Paxos acceptor', () => {
   });
 
   test.each(['new', 'recovering'] as const)(
-    'makes no promise and gives no vote or pre-vote while it is %s',
+    'makes no promise and gives no vote or pre-vote while its status is "%s"',
     (standing) => {
       const bench = new Bench({ state: { standing } });
       bench.step(2, accept(ballot(1, 2), 0, 'a'));

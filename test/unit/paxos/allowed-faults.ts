@@ -5,7 +5,10 @@
 import { compareBallots, type ServerId } from '../../../src/paxos/ballot';
 import type { Memory } from '../../../src/paxos/memory';
 
-/** Whether one more server may lose its disk. @param othersLost how many other servers have lost data and cannot vote yet */
+/**
+ * Returns whether one more server may lose its disk, in a cluster that tolerates `f` failures.
+ * @param othersLost how many other servers have lost data and cannot vote yet
+ */
 export function mayLoseDisk(othersLost: number, f: number): boolean {
   return othersLost < f;
 }
@@ -23,7 +26,10 @@ export interface BeforeRollback {
 
 export type RollbackVerdict = 'safe' | 'safe if all answer' | 'unsafe';
 
-/** Judges whether a rollback is safe. Assumes `mayLoseDisk`, and that no server restarts or loses its disk until this one votes. */
+/**
+ * Judges whether rolling back a server's disk is safe. It assumes that `mayLoseDisk` holds, and that no server restarts or loses
+ * its disk until the rolled-back server votes again.
+ */
 export function judgeRollback(
   id: ServerId,
   { lastVote, generation, members, servers }: BeforeRollback,

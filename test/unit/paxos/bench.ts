@@ -256,7 +256,7 @@ export class Bench {
   }
 }
 
-/** All messages of one type that were sent, without their `requester`. Does not include those that wait for a write. */
+/** Returns the sent messages of one type, without their `requester` field. Messages that still wait for a disk write are left out. */
 export function sent<T extends PaxosMessage['type']>(effects: readonly Effect[], type: T): Of<T>[] {
   const found: Of<T>[] = [];
   for (const effect of effects) {

@@ -3,7 +3,7 @@ import { accepted, Bench, ballot, sent } from './bench';
 const acceptsOf = (effects: Parameters<typeof sent>[0]) =>
   sent(effects, 'Accept').map(({ round, value }) => `${round}:${Buffer.from(value).toString() || 'nop'}`);
 
-describe('Paxos phase 1', () => {
+describe('a candidate in Paxos phase 1', () => {
   test('sends a Prepare that starts at the first uncommitted round', () => {
     const held = ['a', 'b'].map((text, round) => accepted(round, ballot(1, 2), text));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 2 }, accepted: held });
@@ -28,7 +28,7 @@ describe('Paxos phase 1', () => {
     }
   });
 
-  test("is won with a majority of promises, the candidate's own included", () => {
+  test('wins with a majority of promises, including its own', () => {
     for (const [servers, needed] of [
       [3, 1],
       [5, 2],
@@ -91,7 +91,7 @@ describe('Paxos phase 1', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'leader', ballot: second });
   });
 
-  test("discards a peer's promise when that peer turns out to have a newer incarnation, and asks the peer again", () => {
+  test("discards a peer's promise when that peer turns out to have lost its data since (it has a newer incarnation), and asks the peer again", () => {
     const bench = new Bench({ servers: 5 });
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { vector: [1, 1, 1, 1, 1] });
@@ -106,7 +106,7 @@ describe('Paxos phase 1', () => {
     expect(bench.replica.view().role).toBe('leader');
   });
 
-  test('does not combine pages from two incarnations of a peer into one promise', () => {
+  test('does not combine pages that a peer sent before and after it lost its data into one promise', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { next: 4, vector: [1, 1, 1] });
@@ -114,7 +114,7 @@ describe('Paxos phase 1', () => {
     expect(bench.replica.view().role).toBe('candidate');
   });
 
-  test('ignores a promise with rounds that are far ahead', () => {
+  test("ignores a promise that reports values for rounds far ahead of the candidate's log", () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.promise(2, own, [accepted(10_000_000, ballot(0, 2), 'a')]);

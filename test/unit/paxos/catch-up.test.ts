@@ -79,7 +79,7 @@ describe('a replica that is catching up', () => {
     [2, 80, 3],
     [3, 280, 2],
   ])(
-    'soon asks another peer if its connection to the one that it asked (server %d) closes',
+    'soon asks another peer if the connection closes to the peer that it has asked (server %d)',
     (gone, requestedAfterMs, other) => {
       const bench = new Bench();
       bench.step(2, heartbeat(3));
@@ -99,7 +99,7 @@ describe('a replica that is catching up', () => {
   });
 });
 
-describe('a lagging replica, told that a peer has truncated the rounds that it lacks,', () => {
+describe('a lagging replica that learns that a peer has already truncated the rounds it is missing', () => {
   const cutOff = (from: number, first: number) => ({ type: 'Values', from, values: [], committed: 30, first }) as const;
   const behind = (effects: Parameters<typeof ofType>[0]) =>
     ofType(effects, 'behind').map(({ peer, first }) => `${peer} from ${first}`);
@@ -127,7 +127,7 @@ describe('a lagging replica, told that a peer has truncated the rounds that it l
     expect(bench.replica.view().behind).toBe(30);
   });
 
-  test('reports its need for a snapshot once, and again only when a different peer says so', () => {
+  test('reports once that it needs a snapshot, and again only when a different peer answers that those rounds are truncated', () => {
     const bench = requesting();
     bench.step(2, cutOff(0, 20));
     for (let times = 0; times < 3; times += 1) expect(behind(answers(bench, 2, cutOff(0, 20)))).toEqual([]);
@@ -152,14 +152,14 @@ describe('a lagging replica, told that a peer has truncated the rounds that it l
     expect(behind(answers(bench, 3, cutOff(0, 20)))).toEqual(['3 from 20']);
   });
 
-  test('reports no need for a snapshot if the rounds have arrived meanwhile', () => {
+  test('does not ask for a snapshot if the missing rounds have arrived in the meantime', () => {
     const bench = requesting();
     bench.step(3, values(0, 4, 30));
     expect(behind(bench.step(2, cutOff(0, 4)))).toEqual([]);
     expect(behind(answers(bench, 2, cutOff(4, 5)))).toEqual(['2 from 5']);
   });
 
-  test('reports its need for a snapshot if it is recovering, but not while it is new', () => {
+  test('reports that it needs a snapshot while it recovers from data loss, but not while its status is still "new"', () => {
     const bench = requesting({ standing: 'new' });
     expect(behind(bench.step(2, cutOff(0, 20)))).toEqual([]);
     const other = requesting({ standing: 'recovering' });

@@ -114,7 +114,7 @@ describe('a cluster', () => {
     expect(leader.leaders).toHaveLength(1);
   });
 
-  test('elects another leader if the present one can send but not receive', () => {
+  test('elects another leader if the current leader can send messages but not receive any', () => {
     const cluster = new Cluster(3, 3).startAll();
     const leader = cluster.elect();
     for (const id of others(cluster, leader.id)) cluster.cut(id, leader.id);
@@ -191,7 +191,7 @@ describe('a cluster', () => {
   });
 });
 
-describe('the invariant checks', () => {
+describe('the invariant checks of the cluster simulator', () => {
   test('notice a replica with a broken invariant', () => {
     const broken = (change: (bench: Bench) => void) => () => {
       const bench = new Bench();

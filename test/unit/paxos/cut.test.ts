@@ -20,7 +20,7 @@ const full = () => new Bench({ state: { promised: LED, committed: 5 }, accepted:
 const short = () => new Bench({ state: { promised: LED, committed: 5 }, first: 3, accepted: held(3, 3) });
 
 describe('a replica with a truncated log', () => {
-  test('keeps later rounds, the promise and accepted values, and persists the truncation once', () => {
+  test('keeps its later rounds, its promised ballot and its accepted values, and writes the truncation to disk once', () => {
     const bench = full();
     const { log } = bench.replica.context.memory;
     expect(writes(bench.cut(3)).map(({ cut }) => cut)).toEqual([3]);
@@ -58,13 +58,13 @@ describe('a replica with a truncated log', () => {
     expect(bench.replica.view()).toMatchObject({ first: 3, committed: 5 });
   });
 
-  test('starts at the truncation point, even if the stored committed count lags behind', () => {
+  test('starts at the truncation point, even if the number of committed rounds on its disk is lower', () => {
     const bench = new Bench({ state: { promised: LED, committed: 1 }, first: 3, accepted: held(4, 1) });
     expect(bench.replica.view()).toMatchObject({ first: 3, committed: 3 });
     expect(bench.replica.context.memory.log.get(4)?.value).toEqual(bytes('v4'));
   });
 
-  test('answers a request for truncated rounds with its first round number, and still serves later rounds', () => {
+  test('answers a request for truncated rounds with the number of the first round that it still has, and still serves later rounds', () => {
     const bench = short();
     for (const from of [0, 2]) {
       const answer = bench.sendRequest(3, { type: 'RequestValue', from });
@@ -176,7 +176,7 @@ describe('installing a snapshot on a replica', () => {
     expect(bench.replica.learner.counting).toBe(0);
   });
 
-  test('is followed at once by a request for the rounds after it', () => {
+  test('makes the replica request the rounds after the snapshot at once', () => {
     const bench = gapped();
     bench.step(2, beat(20));
     const effects = bench.install(10);
@@ -184,7 +184,7 @@ describe('installing a snapshot on a replica', () => {
     expect(sent(effects, 'RequestValue')).toEqual([{ type: 'RequestValue', from: 10 }]);
   });
 
-  test('does not prevent it from committing later rounds from a catch-up response that it requested earlier', () => {
+  test('does not prevent the replica from committing later rounds that it had requested before the snapshot', () => {
     const bench = gapped();
     bench.step(2, beat(9));
     bench.wait(80);
@@ -193,7 +193,7 @@ describe('installing a snapshot on a replica', () => {
     expect(bench.committed).toEqual(['v4', 'v5']);
   });
 
-  test('that is the leader makes it step down', () => {
+  test('makes the replica step down if it is the leader', () => {
     const bench = new Bench();
     bench.lead();
     bench.propose('mine');
@@ -209,7 +209,7 @@ describe('installing a snapshot on a replica', () => {
     expect(bench.becomeCandidate()).toEqual(ballot(2, 1));
   });
 
-  test('that is a candidate makes it a follower, and its next Prepare starts after the snapshot', () => {
+  test('turns a candidate into a follower, whose next Prepare starts after the snapshot', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.install(3);
@@ -219,7 +219,7 @@ describe('installing a snapshot on a replica', () => {
     expect(sent(bench.done, 'Prepare').at(-1)).toMatchObject({ from: 3 });
   });
 
-  test('advances the limit beyond which rounds are ignored as too far ahead', () => {
+  test('lets the replica accept rounds that it previously ignored as too far ahead of its log', () => {
     const bench = gapped();
     bench.step(2, accept(2 + 65_536, 2));
     expect(bench.ignored('too far ahead')).toBe(1);

@@ -32,7 +32,7 @@ describe('a quorum', () => {
     }
   });
 
-  test('counts each server once, and only in its latest incarnation', () => {
+  test('counts each server once, and only in its latest incarnation (its life since the last data loss)', () => {
     const membership = new Membership(1, [1, 2, 3, 4, 5]);
     const quorum = new Quorum(membership);
     for (const server of [1, 2, 2]) quorum.add(server, 1);
@@ -124,7 +124,7 @@ describe("a replica's durable state", () => {
     expect(memory.takeWrite().state?.vector).toEqual([1, 2, 0]);
   });
 
-  test("keeps a peer's highest ballot and vote count until that peer has a new incarnation", () => {
+  test('remembers the highest ballot and the vote count that it has seen from a peer, until that peer recovers from data loss as a new incarnation', () => {
     const memory = new Memory(0, 3, undefined);
     memory.become('new', 1);
     memory.merge([0, 2, 0]);
@@ -146,7 +146,7 @@ describe("a replica's durable state", () => {
     expect(() => memory.promise(ballot(1, 3))).toThrow(/promised/);
   });
 
-  test('refuses the stored state of a cluster with another number of servers, and notices a missing round', () => {
+  test('is refused at startup if it was stored by a cluster of a different size, or if a round is missing', () => {
     const state = {
       promised: ballot(0, 0),
       committed: 0,
@@ -201,7 +201,7 @@ describe('the backlog of commands to propose', () => {
     expect(takeBatch([backlog], 1000)).toEqual([]);
   });
 
-  test('takes one command of each server in turn', () => {
+  test('takes commands from the servers in turn, one from each', () => {
     const long = new Backlog(10_000);
     const short = new Backlog(10_000);
     const none = new Backlog(10_000);

@@ -9,7 +9,7 @@ export class Disk {
   private state: HardState | undefined;
   /** The first round of the log. */
   first = 0;
-  /** The snapshot: everything that was applied up to its round. */
+  /** The server's snapshot, which consists of all values that were applied up to the snapshot's round. */
   snapshot: readonly AcceptedValue[] = [];
   private readonly accepted = new Map<number, AcceptedValue>();
   readonly under: { write: DurableWrite; then: readonly Effect[] }[] = [];

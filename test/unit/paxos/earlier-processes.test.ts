@@ -37,7 +37,7 @@ describe('a restarted server that receives delayed replies meant for its earlier
     expectWaitsForFirst(cluster);
   });
 
-  test('does not mistake a second wipe of its disk for the first one, from which it has already recovered', () => {
+  test('does not mistake a second wipe of its disk for an earlier wipe from which it has already recovered', () => {
     const cluster = new Cluster(3).startAll();
     cluster.elect();
     cluster.forget(3);
@@ -49,7 +49,7 @@ describe('a restarted server that receives delayed replies meant for its earlier
     expectWaitsForFirst(cluster);
   });
 
-  test('does not treat those replies as confirmation that its rolled-back disk is up to date', () => {
+  test('does not treat the delayed replies as confirmation that its rolled-back disk is up to date', () => {
     const cluster = new Cluster(3).startAll();
     cluster.elect();
     cluster.save(3);
@@ -79,18 +79,21 @@ test.each<PaxosRequest>([
   { type: 'RequestValue', from: 0 },
   { type: 'Forward', serial: 1, commands: [] },
   { type: 'Recover', incarnation: 0, from: 0 },
-])('the reply to %j names the process that asked, and another process ignores it', (request) => {
-  const peer = new Bench();
-  for (const requester of ['earlier', 'later']) peer.sendRequest(2, { ...request, requester });
-  peer.flush();
-  const [earlier, later] = ofType(peer.done, 'reply').map(({ message }) => message) as [PaxosReply, PaxosReply];
-  const bench = new Bench({ me: 2, options: { processId: 'later' } });
-  expect(bench.step(1, earlier)).toEqual([]);
-  bench.step(1, later);
-  expect(bench.ignored('other process')).toBe(1);
-});
+])(
+  'the reply to the Paxos request %j carries the ID of the requesting process, and a restarted process ignores a reply with an old ID',
+  (request) => {
+    const peer = new Bench();
+    for (const requester of ['earlier', 'later']) peer.sendRequest(2, { ...request, requester });
+    peer.flush();
+    const [earlier, later] = ofType(peer.done, 'reply').map(({ message }) => message) as [PaxosReply, PaxosReply];
+    const bench = new Bench({ me: 2, options: { processId: 'later' } });
+    expect(bench.step(1, earlier)).toEqual([]);
+    bench.step(1, later);
+    expect(bench.ignored('other process')).toBe(1);
+  },
+);
 
-test('a follower sends its commands again if the leader only confirmed those of an earlier process', () => {
+test("a restarted follower forwards its commands again if the leader's confirmation was meant for the follower's previous process", () => {
   const bench = new Bench();
   bench.step(2, { type: 'Heartbeat', ballot: LEADER, committed: 0, beat: 1, clients: 0 });
   bench.propose('a');

@@ -29,7 +29,7 @@ describe('a follower', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'candidate', leader: 0, ballot: ballot(1, 1) });
   });
 
-  test('follows the leader that it hears, reports that once, and answers each heartbeat', () => {
+  test('follows the leader whose heartbeats it receives, reports the new leader once, and answers each heartbeat', () => {
     const bench = new Bench();
     const effects = [...bench.step(2, heartbeat(1, 2, 0, 7)), ...bench.step(2, heartbeat(1, 2, 0, 8))];
     expect(ofType(effects, 'role')).toEqual([
@@ -129,7 +129,7 @@ describe('a pre-vote', () => {
     expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: true });
   });
 
-  test('is granted despite a recent heartbeat if the leader has disconnected or is itself the requester', () => {
+  test('is granted despite a recent heartbeat if the leader has disconnected, or if the leader itself asks for the pre-vote', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     expect(bench.sendRequest(2, preVote(5, 2))).toMatchObject({ granted: true });
@@ -139,7 +139,7 @@ describe('a pre-vote', () => {
     expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: false });
   });
 
-  test('is refused for a ballot that is not above the promise', () => {
+  test("is refused for a ballot that is not higher than the voter's promised ballot", () => {
     const bench = new Bench({ state: { promised: ballot(4, 3) } });
     expect(bench.sendRequest(2, preVote(4, 2))).toMatchObject({ granted: false, promised: ballot(4, 3) });
     expect(bench.sendRequest(3, preVote(4, 3))).toMatchObject({ granted: false });
@@ -190,7 +190,7 @@ describe('a pre-vote', () => {
     expect(requestsTo(bench.wait(80), 'RequestValue')).toEqual([3]);
   });
 
-  test('refused by the leader itself makes the candidate follow that leader', () => {
+  test('that the leader itself refuses makes the candidate follow that leader', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     bench.step(2, refusal(1, { leader: ballot(4, 2), promised: ballot(4, 2) }));
@@ -219,7 +219,7 @@ describe('a pre-vote', () => {
     expect(sent(bench.flush(), 'Prepare')).toHaveLength(2);
   });
 
-  test('ignores a grant that was given for a different ballot', () => {
+  test('does not count if it was granted for a different ballot', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     bench.step(2, { ...refusal(9), granted: true });
@@ -344,7 +344,7 @@ describe('a leader', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'leader', majority: true });
   });
 
-  test('steps down after a long pause if it hears only stale heartbeat replies and non-voters', () => {
+  test('steps down after a long pause if it gets only outdated heartbeat replies, or replies from servers that may not vote', () => {
     const bench = new Bench();
     bench.lead();
     bench.wait(60);
@@ -371,7 +371,7 @@ describe('a leader', () => {
 });
 
 describe('after a follower promised a higher ballot to a candidate,', () => {
-  test('it tells the old leader of that ballot only once the candidate has timed out', () => {
+  test('the follower tells the old leader about the higher ballot only once the candidate has timed out', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
@@ -381,7 +381,7 @@ describe('after a follower promised a higher ballot to a candidate,', () => {
     expect(sent(bench.step(2, heartbeat(1, 2, 0, 5)), 'Alive')).toMatchObject([{ ballot: ballot(2, 3), beat: 5 }]);
   });
 
-  test("it does not answer the old leader's heartbeats if the candidate has won", () => {
+  test("the follower does not answer the old leader's heartbeats if the candidate has won", () => {
     const bench = new Bench();
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
     bench.flush();
@@ -391,7 +391,7 @@ describe('after a follower promised a higher ballot to a candidate,', () => {
     expect(sent(bench.step(2, heartbeat(1, 2)), 'Alive')).toEqual([]);
   });
 
-  test('the old leader that learns of it stands for election again with a still higher ballot', () => {
+  test('the old leader stands for election again with an even higher ballot once it learns of the promise', () => {
     const bench = new Bench();
     bench.lead();
     const effects = bench.step(2, alive(4, 3, 9));
@@ -402,7 +402,7 @@ describe('after a follower promised a higher ballot to a candidate,', () => {
   });
 });
 
-describe('a change of role reports its reason', () => {
+describe('a replica reports why its role has changed', () => {
   const lastReason = (bench: Bench) => ofType(bench.done, 'role').at(-1)?.reason;
 
   test('when a candidate gets no majority of promises', () => {

@@ -44,7 +44,7 @@ describe('a follower', () => {
     expect(forwards(bench.step(2, { type: 'Taken', serial: 2 }))).toEqual(['3:c']);
   });
 
-  test('drops its queued commands when the leader changes, because the caller proposes them again', () => {
+  test('drops its queued commands when the leader changes, because the server above the Paxos layer proposes them again', () => {
     const bench = follower();
     bench.propose('a');
     bench.propose('b');

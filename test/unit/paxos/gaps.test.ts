@@ -126,7 +126,7 @@ describe('a server that has lost a committed round, and has voted in a later und
     expect([log.committed, log.get(1)]).toEqual([1, stored.accepted[0]]);
   });
 
-  test('does not fill the lost round with the first value of a new log', () => {
+  test('does not bootstrap a new log by proposing a first value in the lost round', () => {
     const { replica, nowMs } = new Bench({ ...stored, unanswered: true });
     expect(replica.beginWith(bytes('another log'), nowMs)).toEqual([]);
   });

@@ -62,7 +62,7 @@ interface Delivery {
   readonly requestId: RequestId | undefined;
 }
 
-/** How many messages to each process are kept for `redeliver`: enough for its start and an election. */
+/** How many messages to each process are kept for `redeliver`. This is enough to cover the start of the process and an election. */
 const KEPT_MESSAGES = 40;
 
 /** What happens after a snapshot is copied: it is installed, or the server crashes just before or just after installing it. */
@@ -84,7 +84,7 @@ export class Node {
   saved: Disk | undefined;
   /** Counts the starts of this server. Timers and writes that belong to an earlier start are discarded. */
   life = 0;
-  /** The first messages that were sent to each of its processes, for `redeliver`. */
+  /** The first messages that were sent to each process of this server, which `redeliver` delivers again. */
   readonly received: Delivery[][] = [];
   paused = false;
   overloaded = false;
@@ -105,7 +105,7 @@ export class Node {
   promisedAloud: Ballot = NO_BALLOT;
   /** For each round, the ballot of the last vote that this server has sent. */
   votedAloud = new Map<number, Ballot>();
-  /** The highest incarnation in which this server could vote: now, and at the time of its last wipe. */
+  /** The highest incarnation in which this server was allowed to vote, both as of now and as of its last wipe. */
   voterIncarnation = 0;
   wipedIncarnation = 0;
 
@@ -129,9 +129,9 @@ export class Cluster {
   filter: (from: number, to: number, message: PaxosMessage) => boolean = () => true;
   /** The chosen value of each round. */
   readonly chosen = new Map<number, string>();
-  /** The proposed value for each round and ballot. There is never more than one. */
+  /** The proposed value for each round and ballot. Paxos allows only one value for each such pair. */
   private readonly proposed = new Map<string, string>();
-  /** The voters of each round and ballot. Not checked once a server has lost its data, because its votes may be void then. */
+  /** The servers that voted in each round and ballot. They are not checked once a server has lost its data, and its votes with it. */
   private readonly votes = new Map<string, Set<number>>();
   private everForgot = false;
   readonly random: Random;
@@ -247,7 +247,7 @@ export class Cluster {
     this.everForgot = true;
   }
 
-  /** Takes a snapshot of a fraction of the newly applied rounds, and truncates a fraction of the log up to that snapshot. */
+  /** Snapshots the fraction `snapshotShare` of the newly applied rounds, and truncates the fraction `cutShare` of the log before it. */
   cutLog(id: number, snapshotShare = 1, cutShare = 1): void {
     const node = this.node(id);
     if (!node.replica) return;
@@ -259,7 +259,7 @@ export class Cluster {
     this.carry(node, node.replica.cut(first + Math.floor((round - first) * cutShare), this.nowMs));
   }
 
-  /** Copies the snapshot of a peer, which is durable at once. */
+  /** Copies a peer's snapshot to another server. The copy is durable at once. */
   copySnapshot(from: number, to: number, fate: CopyFate = 'install'): void {
     const node = this.node(to);
     const { snapshot } = this.node(from).disk;
@@ -302,7 +302,7 @@ export class Cluster {
     for (const delivery of this.node(id).received.slice(0, -1).flat()) this.arrive(id, delivery);
   }
 
-  /** Loses all messages in this direction. */
+  /** Drops all messages from the server `from` to the server `to`. */
   cut(from: number, to: number): void {
     this.cuts.add(`${from}>${to}`);
   }

@@ -46,7 +46,7 @@ test('a server that cannot catch up stores only a bounded amount of newer rounds
 
 describe('an overloaded server', () => {
   test.each(['leader', 'follower'])(
-    'in the role of %s applies no new rounds while the others continue, and catches up later',
+    'that is a %s applies no new rounds while the other servers continue, and catches up later',
     (role) => {
       const cluster = healthy(3, 1);
       const slow = cluster.living.find(({ replica }) => replica?.view().role === role)!;
@@ -87,7 +87,7 @@ function countElections(cluster: Cluster): () => number {
 }
 
 describe('a leader whose heartbeats are answered, but which commits nothing', () => {
-  test.each([3, 5])('is replaced permanently if its Accepts are lost, among %i servers', (count) => {
+  test.each([3, 5])('is replaced permanently if its Accept messages are lost, in a cluster of %i servers', (count) => {
     const cluster = healthy(count, count);
     const leader = cluster.leader()!.id;
     const elections = countElections(cluster);
@@ -152,7 +152,7 @@ test('a follower that gets heartbeats but no proposed values reports a stall, un
 
 describe('with slow disks', () => {
   test.each([400, 1000, 4000])(
-    'a cluster whose syncs take %i ms elects another leader when the first one dies',
+    'a cluster whose disk syncs take %i ms elects a new leader when its leader dies',
     (syncMs) => {
       for (const count of [3, 5]) {
         const cluster = healthy(count, syncMs + count);
@@ -253,7 +253,7 @@ describe('with connections that are cut in one direction', () => {
     expect(cluster.leader()).toBeDefined();
   });
 
-  test('a connected majority always has a serving server, every serving server gets commands committed, and the leader is stable', () => {
+  test('as long as a majority is connected, some server serves clients, every serving server gets commands committed, and the leader is stable', () => {
     for (const seed of seeds(RUNS)) {
       const random = seededRandom(seed);
       const cluster = healthy(pick(random, [3, 5]), seed);

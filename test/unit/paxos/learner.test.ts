@@ -75,7 +75,7 @@ describe('a Paxos learner', () => {
     expect(ofType(bench.done, 'commit').map(({ round }) => round)).toEqual([0, 1, 2]);
   });
 
-  test("commits a value of the leader's ballot that the leader says is committed", () => {
+  test("commits a value that it has accepted in the leader's ballot once the leader's heartbeat announces that round as committed", () => {
     const bench = new Bench();
     bench.step(2, accept(ballot(1, 2), 0, 'a'));
     bench.step(2, heartbeat(ballot(1, 2), 1));
@@ -121,7 +121,7 @@ describe('a Paxos learner', () => {
     expect(bench.committed).toEqual(['a', 'agreed']);
   });
 
-  test("discards votes from a peer's earlier incarnation, whether they arrive late or were already counted", () => {
+  test('discards votes that a peer cast before it lost its data, whether they arrive late or were already counted', () => {
     for (const order of ['counted before', 'late']) {
       const bench = new Bench({ servers: 5 });
       bench.step(2, accept(ballot(1, 2), 0, 'a'));

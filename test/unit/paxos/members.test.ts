@@ -23,7 +23,7 @@ test.each([
   ['votes', { type: 'Accepted', ballot: OLD, rounds: [{ from: 0, to: 1 }], vector: [1, 1, 1], votes: 0 }],
   ['catch-up', { ...TOLD, values: VALUES }],
 ] as const)(
-  'committing a membership change (learned from %s) discards later rounds of the old members for good',
+  'a server that commits a membership change (learned from %s) permanently discards later rounds that the old members had proposed',
   (_, message) => {
     const bench = server('first');
     for (const value of VALUES) bench.step(2, { type: 'Accept', ...value, committed: 0 });
@@ -42,7 +42,7 @@ test.each([
   ['starting', 'first', 'second'],
   ['recovering', 'second', 'second'],
 ])(
-  'a server that consented to a membership change has the status "%s" if it learns of the change with its %s disk in its %s process',
+  'a server that has consented to a membership change votes at once only if it was neither restarted nor wiped since (status "%s" with its %s disk and %s process)',
   (standing, disk, process) => {
     const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
     bench.step(2, TOLD);
@@ -104,7 +104,7 @@ test('a removed server does not vote, but still serves committed values', () => 
 
 test.each([
   ['an empty disk', { empty: true, options: { generation: 0 } }],
-  ['an older copy', { options: { generation: 1 } }],
+  ['an older copy of its disk', { options: { generation: 1 } }],
 ])('the first server of a cluster that has since grown does not elect itself if restarted with %s', (_, options) => {
   const bench = server('second', { servers: 1, ...options });
   bench.wait(3000);
@@ -115,7 +115,7 @@ test('a printed ballot is prefixed with the number of membership changes, unless
   expect([OLD, NEW].map(showBallot)).toEqual(['1.2', '1:1.4']);
 });
 
-test('a late confirmation of commands from before a membership change does not confirm later ones', () => {
+test('a follower resends forwarded commands after a membership change if the only confirmation is a late one for commands from before the change', () => {
   const bench = server('first');
   bench.step(2, { type: 'Heartbeat', ballot: OLD, committed: 0, beat: 1, clients: 0 });
   const before = bench.waitFor('Forward');

@@ -37,7 +37,7 @@ describe('a Paxos proposer', () => {
     expect(acceptsOf(bench.jump(wake?.afterMs ?? 0))).toEqual(['1:b c']);
   });
 
-  test('waits for more commands after a batch of several, but not after a single command', () => {
+  test('briefly waits for more commands if its previous batch had several, but proposes at once if that batch had only one', () => {
     const bench = new Bench();
     const own = bench.lead();
     const commit = (round: number) => [...bench.flush(), ...bench.vote(2, own, round)];
@@ -51,7 +51,7 @@ describe('a Paxos proposer', () => {
     expect(acceptsOf(bench.wait(10))).toEqual(['4:f']);
   });
 
-  test('sends a full batch as soon as the window allows, and limits its size', () => {
+  test('sends a full batch as soon as the limit on rounds in flight allows, and limits the size of the batch', () => {
     const bench = new Bench({ limits: { batchBytes: 8, windowRounds: 4 } });
     bench.lead();
     bench.propose('a');
@@ -63,14 +63,14 @@ describe('a Paxos proposer', () => {
     expect(bench.replica.proposer.inFlight).toBe(4);
   });
 
-  test('never has more rounds in flight than the window', () => {
+  test('never has more uncommitted rounds in flight than its configured window', () => {
     const bench = new Bench({ limits: { batchBytes: 1 } });
     bench.lead();
     const rounds = acceptsOf(bench.propose(...Array.from({ length: 50 }, (_, index) => `c${index}`)));
     expect(rounds).toHaveLength(8);
   });
 
-  test('gets one vote message for rounds that become durable together', () => {
+  test('sends its own votes for several rounds in one message if those rounds become durable together', () => {
     const bench = new Bench({ limits: { batchBytes: 1 } });
     bench.lead();
     bench.propose('a', 'b', 'c');
@@ -88,7 +88,7 @@ describe('a Paxos proposer', () => {
     expect(acceptsOf(bench.wait(20))).toEqual(['1:b']);
   });
 
-  test('resends pending Accepts at once, one time, when newly connected peers first respond', () => {
+  test('resends its pending Accepts once, without waiting for the timeout, when a newly connected peer first responds', () => {
     const bench = new Bench({ servers: 5 });
     const alive = { type: 'Alive', ballot: bench.lead(), committed: 0, beat: 1, clients: 0, busy: false } as const;
     const afterAnswers = (ms: number) =>

@@ -28,7 +28,7 @@ function recovering(servers = 3): Bench {
 }
 
 describe('a server with an empty disk', () => {
-  test('asks all peers whether they know it, and does not vote meanwhile', () => {
+  test('asks all peers whether they have a record of it, and does not vote while it waits for their replies', () => {
     const bench = new Bench({ empty: true });
     expect(bench.replica.view().standing).toBe('new');
     expect(requestsTo(bench.flush(), 'Recover')).toEqual([2, 3]);
@@ -78,7 +78,7 @@ describe('a server with an empty disk', () => {
     expect(stateOf(bench)).toMatchObject({ standing: 'recovering', incarnation: 4 });
   });
 
-  test('that a peer remembers starts recovery with a higher incarnation number once f+1 voters have replied', () => {
+  test('recovers from data loss if a peer remembers it, and takes a higher incarnation number once f+1 voters have replied', () => {
     const bench = new Bench({ servers: 5, empty: true });
     bench.step(2, told(0, [1, 1, 1, 1, 1], { known: 1 }));
     bench.step(3, told(0, [1, 1, 1, 1, 1], { known: 1, standing: 'recovering' }));
@@ -155,7 +155,7 @@ describe('a server that is recovering from data loss', () => {
     expect(bench.replica.view().standing).toBe('recovering');
   });
 
-  test('ignores an answer to another incarnation or for another page', () => {
+  test('ignores a reply that is meant for another of its incarnations, or that has a different page than it requested', () => {
     const bench = recovering();
     bench.step(2, told(1, [2, 1, 1]));
     bench.step(3, told(2, [2, 1, 1]));
@@ -189,7 +189,7 @@ describe('a server that is recovering from data loss', () => {
     expect(sent(bench.flush(), 'Recover')).toEqual([recover(5), recover(5)]);
   });
 
-  test('waits for catch-up before it asks for the next page if it is far behind', () => {
+  test("first catches up on committed rounds if it is far behind, and only then requests the next page of a peer's reply", () => {
     const bench = recovering();
     bench.flush();
     const page = [accepted(0, ballot(1, 2), 'a')];
@@ -256,7 +256,7 @@ describe('a recovering server whose peers have truncated their logs', () => {
     expect(bench.replica.context.memory.log.get(9)).toEqual(accepted(9, ballot(7, 3), 'open'));
   });
 
-  test('votes once f+1 peers that still have its missing rounds have replied', () => {
+  test('votes without a snapshot once f+1 other peers have replied whose logs still have the rounds that it lacks', () => {
     const bench = recovering(5);
     bench.step(2, told(2, vector, { first: 4, next: 4 }));
     bench.wait(160);
@@ -281,7 +281,7 @@ describe('a recovering server whose peers have truncated their logs', () => {
     expect(standing(bench)).toBe('voter');
   });
 
-  test("keeps requesting from its own committed round if the peers' logs start far ahead", () => {
+  test("keeps requesting state from its own first uncommitted round until it has installed a snapshot, even if the peers' logs start far ahead", () => {
     const bench = recovering();
     bench.flush();
     const far = { first: 1_000_000, next: 1_000_000, committed: 1_000_010 };
@@ -296,7 +296,7 @@ describe('a recovering server whose peers have truncated their logs', () => {
 });
 
 describe('a server that gets a Recover request from a peer that lost its data', () => {
-  test("sends the peer's last known incarnation but no values, while the peer has no incarnation", () => {
+  test('replies with the last incarnation number that it knows for the peer, but with no values, until the peer has chosen a new number', () => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { promised: ballot(1, 2), vector: [1, 1, 4] }, accepted: held });
     expect(bench.sendRequest(3, recover(0))).toBeUndefined();
@@ -389,7 +389,7 @@ describe('when too many servers have lost their data,', () => {
     expect(halts[0]?.reason).not.toMatch(/\n/);
   });
 
-  test('a recovering server does not halt after only one set of replies, which may be outdated', () => {
+  test('a recovering server does not halt after the first set of replies that says so, because those replies may be outdated', () => {
     const bench = recovering();
     bench.step(2, lost());
     bench.step(3, told(2, [2, 2, 1]));
@@ -495,7 +495,7 @@ describe('a cluster', () => {
   });
 });
 
-test('a candidate steps down if a peer knows a higher incarnation number for it than its own', () => {
+test('a candidate steps down if a peer has recorded a higher incarnation number for it than the one on its own disk', () => {
   const bench = new Bench({ state: { standing: 'voter', incarnation: 1, vector: [1, 1, 1] } });
   const own = bench.becomeCandidate();
   bench.promise(2, own, [], { vector: [2, 1, 1] });
@@ -507,7 +507,7 @@ test('a candidate steps down if a peer knows a higher incarnation number for it 
   expect(sent(bench.done, 'Accept')).toEqual([]);
 });
 
-test('a server stops voting if a peer knows a higher incarnation number for it than its own', () => {
+test('a server stops voting if a peer has recorded a higher incarnation number for it than the one on its own disk', () => {
   const bench = new Bench({ state: { standing: 'voter', incarnation: 1, vector: [1, 1, 1] } });
   bench.flush();
   bench.step(2, { type: 'Accepted', ballot: ballot(5, 2), rounds: [], vector: [2, 1, 1], votes: 0 });
@@ -584,7 +584,7 @@ describe('a server that starts with its data', () => {
     },
   );
 
-  test('learns from a peer the ballot of a Prepare that it sent before the restart', () => {
+  test('can learn from a peer the ballot of a Prepare that the server itself sent before its restart', () => {
     const bench = new Bench();
     bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.sendRequest(2, recover(0));
@@ -644,7 +644,7 @@ describe('one server whose disk is restored from a backup', () => {
   test.each([
     ['that was made while it ran', false],
     ['that was made before its last start', true],
-  ])('loses no value that only it and the leader had accepted, for a backup %s', (_, restarts) => {
+  ])('loses no value that only this server and the leader had accepted, with a backup %s', (_, restarts) => {
     for (const seed of seeds(20)) {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect().id;

@@ -159,7 +159,7 @@ describe('a server that lacks rounds which all others have truncated', () => {
     expect(viewOf(away).first).toBe(0);
   });
 
-  test('deposes no leader and wins no election while it is behind', () => {
+  test('does not disturb the current leader, and wins no election, while it is behind', () => {
     const { cluster, leader, away } = leftBehind(5);
     for (const { id } of cluster.living) cluster.cutLog(id);
     cluster.transfers = false;

@@ -100,7 +100,7 @@ test.each(['@channel', '@here'])(
   },
 );
 
-test('a member cannot post text to an announcements room by using the reason of a lock or of a leave command', () => {
+test('a member cannot get text into an announcements room by giving it as the reason for requesting a lock or for leaving', () => {
   const scene = new Scene();
   expect(scene.does(BOB, { type: 'join', room: 'dev' }, { ...LOCK, room: '' })).toEqual([]);
   expect(scene.lastEvent()?.text).toBe('news');

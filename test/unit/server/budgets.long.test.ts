@@ -81,7 +81,7 @@ class Crowd {
     return done;
   }
 
-  /** Returns the total posts and queries of Mal's bots, as multiples of one person's limit. */
+  /** Returns the total posts and queries of the malicious member's bots, as multiples of one person's limit. */
   inPeople(done: ReturnType<Crowd['race']>): readonly number[] {
     const sum = (what: 'posts' | 'queries') => this.greedy.reduce((all, who) => all + (done.get(who)?.[what] ?? 0), 0);
     return [sum('posts') / POSTS_OF_ONE, sum('queries') / QUERIES_OF_ONE].map(Math.round);

@@ -104,7 +104,7 @@ test('no response contains a deleted message or its edits, before, during or aft
 describe.each<[string, Command, (text: string) => Command]>([
   ['an edit', say(SECRET), (text) => edit(1, text)],
   ['a new topic', { type: 'topic', room: 'lobby', text: SECRET }, (text) => ({ type: 'topic', room: 'lobby', text })],
-])('replacing a text by %s', (_, first, replace) => {
+])('replacing a stored text with %s', (_, first, replace) => {
   test('removes the earlier texts from all responses at once', () => {
     const scene = new Scene().does(ANN, first, say('other')).does(ANN, replace(`${SECRET} again`), replace('harmless'));
     expect(scene.answers()).not.toContain(SECRET);
@@ -121,7 +121,7 @@ describe.each<[string, Command, (text: string) => Command]>([
     expect(await scene.inFiles()).toContain('harmless');
   });
 
-  test('many times in a row triggers at most one disk erasure per two `erasePauseMs` intervals', async () => {
+  test('triggers at most one disk erasure per two `erasePauseMs` intervals, even if the text is replaced many times in a row', async () => {
     const scene = new Scene().does(ANN, first);
     for (let turn = 0; turn < 7; turn += 1) {
       scene.does(ANN, replace(`text ${turn}`)).pass(LIMITS.server.erasePauseMs / 2, 1000);
@@ -131,7 +131,7 @@ describe.each<[string, Command, (text: string) => Command]>([
   });
 });
 
-test('a replayed message has the mentions of its latest edit, before and after the erasure', async () => {
+test('an edited message that is replayed to a client has the mentions of its latest edit, both before and after its old text is erased', async () => {
   const scene = new Scene().does(BOB, say('hello')).does(BOB, edit(1, 'hello @ann'));
   for (let turn = 0; turn < 2; turn += 1) {
     scene.request(ANN, { type: 'read', after: 0 });
@@ -148,7 +148,7 @@ test('a replayed message has the mentions of its latest edit, before and after t
   }
 });
 
-test('a member who has reached the quota of edits awaiting erasure can still shorten or delete messages, and others can still edit', async () => {
+test('a member with the maximum amount of edits that await erasure from disk can still shorten or delete messages, and other members can still edit', async () => {
   const scene = new Scene().does(BOB, ...Array.from({ length: 65 }, () => say('x'))).does(ANN, say('x'));
   const long = 'y'.repeat(MAX_EDIT_BYTES_OF_ONE / 64 - EDIT_BYTES);
   for (let index = 1; index <= 65; index += 1) scene.does(BOB, edit(index, long));
@@ -211,7 +211,7 @@ test('each invalid edit, deletion or reply is refused with a specific message', 
   expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted message']);
 });
 
-test('commands keep their order while a message is looked up on the disk', async () => {
+test("a client's commands keep their order while one of them waits for its target message to be read from disk", async () => {
   const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say('old'), say('x'.repeat(2000)));
   await scene.settle();
   scene.does(BOB, edit(1, 'first')).does(BOB, say('between')).does(BOB, edit(1, 'second'));
@@ -227,7 +227,7 @@ test('an admin cannot delete the notice that tells a member that the admin has r
   expect(scene.refusals(ANN)).toEqual(['you can only delete your own messages, and message 1 is not yours']);
 });
 
-test('erasures run at most once per `erasePauseMs`, and leave no small segments behind', async () => {
+test('deleted texts are erased from disk at most once per `erasePauseMs`, and the erasures leave no small history segments behind', async () => {
   const scene = new Scene();
   for (let index = 1; index <= 12; index += 1) {
     scene
@@ -247,7 +247,7 @@ test('erasures run at most once per `erasePauseMs`, and leave no small segments 
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test('a member who has reached the quota of deletions awaiting erasure does not block deletions by others', async () => {
+test('a member with the maximum number of deletions that await erasure from disk does not block deletions by other members', async () => {
   const scene = new Scene();
   for (let from = 1; from <= MAX_UNERASED_OF_ONE + 1; from += 128) {
     const indexes = Array.from({ length: 128 }, (_, at) => from + at);
@@ -293,7 +293,7 @@ test('erase-person without confirmation only reports how many messages it would 
   expect(await scene.page()).toEqual(['stays', '-', '-']);
 });
 
-test('a late duplicate of an erased post triggers another erasure', async () => {
+test('if a late duplicate of a deleted post reaches the log, the server erases the text from disk a second time', async () => {
   const scene = new Scene().does(BOB, say(SECRET)).does(BOB, remove(1));
   await scene.settle();
   scene.forward(BOB, 2, [say(SECRET)]);

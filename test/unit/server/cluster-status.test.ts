@@ -1,4 +1,4 @@
-/** How a server answers queries about the state of all servers. */
+/** Tests how a server answers queries about the state of all servers. */
 import { ServerHarness, say } from './harness';
 import { VirtualCluster } from './virtual';
 

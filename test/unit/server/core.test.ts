@@ -76,7 +76,7 @@ test('nothing is confirmed or delivered before it is durable', () => {
   ).toEqual(['', 'hello']);
 });
 
-test('a group of posts reaches the room in one delivery, which also acknowledges them to their author', () => {
+test("a group of posts is sent to the room's members in one message, which also serves as the acknowledgement to the author", () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.enter(8, 2, 'bob');
@@ -118,7 +118,7 @@ test('a resent command is acknowledged with its original result, and is posted o
   ).toHaveLength(1);
 });
 
-test('resent commands whose results the client has already confirmed are not proposed forever', () => {
+test('the server does not keep proposing a resent command whose result the client has already confirmed', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.submit(7, 1, 2, [say('one')]);
@@ -131,7 +131,7 @@ test('resent commands whose results the client has already confirmed are not pro
   expect(server.core.status().committed).toBe(committed);
 });
 
-test('commands for another session than the open one are refused', () => {
+test('the server refuses commands that name a session other than the one that is open on the connection', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.submit(7, 2, 1, [say('forged')]);
@@ -162,7 +162,7 @@ test('a resumed client gets no live events until it has caught up, and misses no
   ).toEqual(['and now']);
 });
 
-test('a caught-up client keeps getting live events after a late or duplicate read of old pages', () => {
+test('a client that has caught up keeps getting live events after a late or duplicate request for old events', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   for (let seq = 2; seq <= LIMITS.server.pageEvents + 2; seq += 1) server.submit(7, 1, seq, [say(`line ${seq}`)]);
@@ -173,7 +173,7 @@ test('a caught-up client keeps getting live events after a late or duplicate rea
   expect(server.toldTo(7, 'deliver')).toHaveLength(length + 1);
 });
 
-test('a caught-up client keeps getting live events after a duplicate `open`', () => {
+test('a client that has caught up keeps getting live events after a duplicate request to open its session', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.open(7, 1, 'alice');
@@ -182,7 +182,7 @@ test('a caught-up client keeps getting live events after a duplicate `open`', ()
   expect(server.toldTo(7, 'deliver')).toHaveLength(length + 1);
 });
 
-test('a client that resumes with a position from a different log is refused with a specific error code', () => {
+test('a client that resumes its session with an event position from a different cluster log is refused with a specific error code', () => {
   const server = new ServerHarness();
   server.assign(7);
   const resumed = { nick: 'alice', position: 9, logId: '00'.repeat(8), resume: true };
@@ -225,7 +225,7 @@ test('a client that disappears goes offline after a while, unless it comes back 
   expect(told()).toContainEqual(gone);
 });
 
-test('when the clock of a single server jumps, no room loses messages and nobody goes offline', () => {
+test('a jump of the wall clock on a single server neither expires any messages nor marks anybody as offline', () => {
   const server = new ServerHarness();
   const retain = {
     type: 'retain',
@@ -267,7 +267,7 @@ describe('events that are no longer in memory', () => {
     return server;
   }
 
-  test('are read from the store, page by page, until the client is live', async () => {
+  test('are read from disk page by page, until the client has caught up with the live events', async () => {
     const server = await longAgo();
     server.assign(9);
     server.open(9, 2, 'bob', { position: 2, resume: true });
@@ -447,7 +447,7 @@ describe('a server with a budget of one query per tick', () => {
     return server;
   }
 
-  test('does not go idle until all queries are answered', () => {
+  test('does not switch to its slow idle timer until all queries are answered', () => {
     const server = withQueries(400);
     server.pass(3000);
     expect([server.toldTo(7, 'history').length, server.core.isIdle]).toEqual([301, false]);
@@ -498,7 +498,7 @@ test('a server reports itself as not serving while it gets no heartbeats from th
   expect(says()).toBe(true);
 });
 
-test('messages from non-member servers with another log ID are only logged', () => {
+test('a message with a different log ID from a server that is not a cluster member is logged, and has no other effect', () => {
   const { core } = new ServerHarness();
   const effects = [4, 5].flatMap((id) => core.onPeer(id, '00'.repeat(8), { type: 'RequestValue', from: 0 }));
   expect(effects.map(({ type }) => type)).toEqual(['log', 'log']);

@@ -55,7 +55,7 @@ class Story {
 }
 
 test.each(['deliver', 'history'] as const)(
-  'in a "%s" response, each reader sees only their own reason for being notified',
+  'in a "%s" response, each message carries only the reader\'s own notification reason (such as mention or keyword), and nobody else\'s',
   (how) => {
     const story = new Story().does(BOB, { type: 'keyword', text: 'deploy', on: true }, say('may I?'));
     story.does(ANN, say('bob'), say('Deploy!')).does(ANN, say('@bob @all'), reply(1), say('@here'));
@@ -70,13 +70,13 @@ test.each(['deliver', 'history'] as const)(
   },
 );
 
-test('a person who joins a room is notified of earlier messages that mention them by name, but not of an earlier @channel', () => {
+test('a person who joins a room is notified of earlier messages that mention them by name, but not of an earlier @channel mention', () => {
   const story = new Story().does(ANN, say('@bob')).does(BOB, { type: 'leave', room, text: '' });
   story.does(ANN, say('@bob'), say('@channel')).does(BOB, { type: 'join', room });
   expect([story.details(ANN)[1], story.unread(BOB)]).toEqual([{}, [2]]);
 });
 
-test('an edit notifies only newly mentioned people, even if they had read the message', () => {
+test('editing a message notifies only the people whom the edit newly mentions, even if they had already read the message', () => {
   const story = new Story().does(ANN, say('@bob')).does(BOB, read(1)).does(EVE, read(1)).does(ANN, edit('@bob @eve'));
   expect([story.unread(BOB), story.unread(EVE), story.does(EVE, read(1)).unread(EVE)]).toEqual([[], [1], []]);
   expect(story.does(ANN, edit('no, @eve')).rows(BOB, 'notifications')).toEqual([]);
@@ -161,7 +161,7 @@ test.each<Command>([
   { type: 'react', room, index: 2, emoji: 'x', on: true },
   later(2),
 ])(
-  'the command "$type" on an @channel message clears that notification only for the member who sent the command, until it is marked unread',
+  'a member\'s "$type" command on an @channel message clears the notification for that member only, and marking the message unread restores it',
   (command) => {
     const story = new Story().does(ANN, say('@bob'), say('@channel'), say('@bob')).does(BOB, command);
     expect([story.unread(BOB), story.unread(EVE)]).toEqual([[1, 3], [2]]);
@@ -186,7 +186,7 @@ test('a person who is added to a room gets a notice, and is notified once of the
   expect(story.does(BOB, { ...leave, room: 'ops' }, { type: 'join', room: 'ops' }).unread(BOB)).toEqual([]);
 });
 
-test('a person can save a limited number of messages for later, even from rooms they have left, and deleted messages still count', () => {
+test('a person can save only a limited number of messages for later, also from rooms that they have left, and deleted messages count toward the limit', () => {
   const story = new Story().does(BOB, leave);
   for (let index = 1; index <= MAX_REMINDERS + 1; index += 1) story.does(ANN, say('to do')).does(BOB, later(index));
   expect(story.server.toldTo(BOB, 'failed')).toMatchObject([{ message: expect.stringContaining('the most allowed') }]);

@@ -28,7 +28,7 @@ test('search indexing skips nick change events without copying them in memory', 
   expect(await copiedAfter([...changes, IN_EACH_ROOM])).toBeLessThan(2 * ROOMS.length);
 });
 
-test('search indexing does not copy messages of many interleaved rooms again at each step', async () => {
+test('search indexing does not repeatedly copy the same messages in memory when the messages of many rooms are interleaved', async () => {
   const groups = Array.from({ length: 100 }, () => IN_EACH_ROOM);
   expect(await copiedAfter(groups)).toBeLessThan(2 * groups.flat().length);
 });

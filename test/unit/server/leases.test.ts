@@ -1,4 +1,4 @@
-/** The leader expires a lease that was not renewed, but never before the holder's own timer would. */
+/** Tests that the leader expires a lock's lease that was not renewed, but never before the lease has run out for its holder. */
 import type { Command } from '../../../src/chat/api/commands';
 import { ServerHarness } from './harness';
 import { VirtualCluster } from './virtual';
@@ -88,7 +88,7 @@ describe('in a cluster', () => {
     return { cluster, leader, server, sentMs, endMs };
   }
 
-  test('a new leader expires a lease, but not early', async () => {
+  test("after a leader change, the new leader expires a lock's lease, but not before the lease has run out", async () => {
     const { cluster, leader, sentMs, endMs } = await holding();
     cluster.kill(leader);
     expect((await endMs()) - sentMs).toBeGreaterThanOrEqual(LEASE_MS);

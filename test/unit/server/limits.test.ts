@@ -14,7 +14,7 @@ function logged(core: ServerCore): number {
   return core.status().committed;
 }
 
-test("a new leader's configured limits are logged once and apply on all servers, even restarted ones", async () => {
+test('a new leader writes its configured limits to the log once, and they apply on all servers, even after a restart', async () => {
   const cluster = await VirtualCluster.start({ limits: {}, chat: (server) => ({ textBytes: textBytes(server) }) });
   const leader = cluster.leader();
   await cluster.enter(leader, 1);

@@ -147,31 +147,34 @@ describe.each([
 });
 
 describe.each([1, 3])('when the clocks of a majority of %d servers jump', (count) => {
-  test.each([60 * DAY_MS, -60 * DAY_MS])('by %d ms, timestamps follow but monotonic time does not', (aheadMs) => {
-    const cluster = new Cluster(count);
-    const set = (ms: number) => {
-      for (const server of cluster.servers.slice(0, 2)) server.aheadMs = ms;
-    };
-    set(aheadMs);
-    cluster.pass(3 * HOUR_MS);
-    expect(cluster.error).toEqual([aheadMs / 1000, 0]);
-    cluster.lead(count);
-    cluster.pass(2 * HOUR_MS);
-    expect(cluster.error).toEqual([aheadMs / 1000, 0]);
-    set(0);
-    cluster.pass(2 * HOUR_MS);
-    expect(cluster.error).toEqual([0, 0]);
-    const how = aheadMs > 0 ? ['ahead', 'back'] : ['back', 'ahead'];
-    const said = how.map(
-      (where) => `the clocks of most servers jumped 60 days ${where}: new messages get the new time`,
-    );
-    const warnings = [cluster.server(1), cluster.server(count)].map((server) => server.warnings);
-    expect(warnings[0]).toContainEqual(expect.stringContaining(said[0] ?? ''));
-    expect(warnings[1]).toContainEqual(expect.stringContaining(said[1] ?? ''));
-  });
+  test.each([60 * DAY_MS, -60 * DAY_MS])(
+    "by %d ms, message timestamps follow the jump, but the log's monotonic time does not",
+    (aheadMs) => {
+      const cluster = new Cluster(count);
+      const set = (ms: number) => {
+        for (const server of cluster.servers.slice(0, 2)) server.aheadMs = ms;
+      };
+      set(aheadMs);
+      cluster.pass(3 * HOUR_MS);
+      expect(cluster.error).toEqual([aheadMs / 1000, 0]);
+      cluster.lead(count);
+      cluster.pass(2 * HOUR_MS);
+      expect(cluster.error).toEqual([aheadMs / 1000, 0]);
+      set(0);
+      cluster.pass(2 * HOUR_MS);
+      expect(cluster.error).toEqual([0, 0]);
+      const how = aheadMs > 0 ? ['ahead', 'back'] : ['back', 'ahead'];
+      const said = how.map(
+        (where) => `the clocks of most servers jumped 60 days ${where}: new messages get the new time`,
+      );
+      const warnings = [cluster.server(1), cluster.server(count)].map((server) => server.warnings);
+      expect(warnings[0]).toContainEqual(expect.stringContaining(said[0] ?? ''));
+      expect(warnings[1]).toContainEqual(expect.stringContaining(said[1] ?? ''));
+    },
+  );
 });
 
-test('a clock jump in an idle cluster does not advance the monotonic time under the next leader', () => {
+test("if the clocks jump while the cluster is idle, the next leader does not add the jump to the log's monotonic time", () => {
   const cluster = new Cluster(3);
   cluster.isIdle = true;
   cluster.pass(MINUTE_MS);
@@ -206,7 +209,7 @@ describe('downtime of the whole cluster', () => {
     expect(cluster.error).toEqual([0, 0]);
   });
 
-  test('excludes a clock error at startup that is corrected within the hour', () => {
+  test('does not include the error of a clock that is wrong at startup and is corrected within an hour', () => {
     const cluster = back(1, 60 * DAY_MS);
     cluster.pass(30 * MINUTE_MS);
     cluster.server(1).aheadMs = 0;
@@ -214,7 +217,7 @@ describe('downtime of the whole cluster', () => {
     expect(cluster.error).toEqual([0, 0]);
   });
 
-  test('is not added when only one server was restarted while the others kept running', () => {
+  test("is not added to the log's monotonic time if only one server was restarted while the others kept running", () => {
     const cluster = new Cluster(3);
     cluster.server(3).isUp = false;
     cluster.pass(DAY_MS / 8);
@@ -253,7 +256,7 @@ test("one delayed message does not cause a warning about the sender's clock", ()
   expect(cluster.servers.flatMap(({ warnings }) => warnings)).toEqual([]);
 });
 
-test('a new leader adopts a later monotonic time from a round of the previous leader', () => {
+test('a new leader advances its monotonic time if it applies a round of the previous leader that has a later one', () => {
   const { clock } = new Server(1, [1, 2, 3], () => START_MS, new ChatMachine());
   clock.onLeader(true);
   const later = clock.now.monotonicTime + HOUR_MS;
@@ -262,7 +265,7 @@ test('a new leader adopts a later monotonic time from a round of the previous le
 });
 
 test.each([9 * DAY_MS, -9 * DAY_MS])(
-  "in a new log, a leader whose clock differs from its peer's by %d ms uses the earlier time, and a third clock causes no monotonic jump",
+  'the first leader of a new cluster uses the earlier of two clocks that differ by %d ms, and its monotonic time does not jump when a third clock is heard',
   (aheadMs) => {
     let nowMs = START_MS;
     const { clock } = new Server(1, [1, 2, 3], () => nowMs, new ChatMachine());

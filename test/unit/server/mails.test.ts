@@ -30,7 +30,7 @@ const urgent = (text: string): Command => ({ type: 'say', room: 'lobby', text, k
 const direct = (text: string): Command => ({ type: 'say', room: '@bob', text, kind: 'message' });
 const codeOf = (mail: number) => `CODE${mail}`;
 
-/** Ann, an admin, and Bob are in the lobby. A gateway sends mail. */
+/** A scenario with the admin Ann and the member Bob in the lobby, and a gateway that sends mail. */
 class Story {
   readonly server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
     ...OPEN_TO_ALL,
@@ -203,8 +203,8 @@ describe('unread messages', () => {
   test.each<[string, number, Command]>([
     ['was read', BOB, { type: 'read', room: 'lobby', index: 1 }],
     ['was deleted', ANN, { type: 'delete', room: 'lobby', index: 1 }],
-    ['is in a room that the person has lost', ANN, { type: 'kick', room: 'lobby', who: 'bob', text: '' }],
-    ['is no longer wanted', BOB, { type: 'mail-unread', on: false }],
+    ['is in a room from which the recipient was kicked', ANN, { type: 'kick', room: 'lobby', who: 'bob', text: '' }],
+    ['arrived before the recipient turned off mail about unread messages', BOB, { type: 'mail-unread', on: false }],
   ])('are mailed without a message that %s', (_, who, command) => {
     const story = Story.withMailMethod(UNREAD).does(ANN, say('@bob one'), direct('two'));
     story.mails();
@@ -259,7 +259,7 @@ describe("a member's e-mail address", () => {
       expect(story.refusalOf(BOBS_PHONE, { type: 'set-mailbox', email })).toMatch(/can only chat/);
   });
 
-  test('that a thief has set causes a security notice which the thief cannot dismiss, and is removed when the device is reported stolen', () => {
+  test("that a thief has set causes a security notice that the thief cannot dismiss, and is removed when the thief's device is reported stolen", () => {
     const story = new Story().addsToBob('invite').does(BOB, subscribing('laptop'));
     story.confirms(BOBS_PHONE, 'thief@example.org');
     story.does(BOBS_PHONE, { type: 'read', room: '@bob', index: 1 }, { type: 'pause', minutes: 60 });
@@ -273,7 +273,7 @@ describe("a member's e-mail address", () => {
     [undefined, '', /^You get no more mail/],
     [false, ADDRESS, /^Your mail still goes/],
   ])(
-    'that was set by a device which is then removed (stolen: %s) becomes "%s", and the member gets a notice',
+    'is removed with the device that set it, unless that device is declared not stolen, and the member gets a notice (stolen: %s, address afterwards: "%s")',
     (stolen, email, notice) => {
       const story = new Story().addsToBob('invite').confirms(BOBS_PHONE);
       story.does(BOB, { type: 'remove-device', device: '*', stolen });
@@ -282,7 +282,7 @@ describe("a member's e-mail address", () => {
     },
   );
 
-  test('that a thief set before signing out causes a notice, and is removed when the signed-out device is reported stolen', () => {
+  test('that a thief has set before signing out causes a security notice, and is removed when the signed-out device is reported stolen', () => {
     const story = new Story().addsToBob('invite').confirms(BOBS_PHONE, 'thief@example.org');
     const device = String(story.rows(BOBS_PHONE, 'devices').find(({ current }) => current)?.id);
     story.does(BOBS_PHONE, { type: 'remove-device', device, stolen: false });
@@ -313,7 +313,7 @@ describe("a member's e-mail address", () => {
   });
 });
 
-test('a page whose mail is waiting for a retry is dropped when the sender of the urgent message is removed', () => {
+test('a page by mail that is waiting for a retry is dropped when the sender of the urgent message is removed from the chat', () => {
   const story = new Story().confirms(ANN).does(BOB, urgent('@ann wake up'));
   expect(story.mails('deferred')).toHaveLength(1);
   story.does(ANN, { type: 'remove-person', who: 'bob', text: '' }).passMinutes(1);
@@ -416,7 +416,7 @@ describe('the list of delivery problems for admins', () => {
     expect(story.problems()).toEqual([]);
   });
 
-  test("includes a mail failure that a gateway reported until a later mail is accepted, and does not blame a member's address for it", () => {
+  test("includes a gateway's failure to send mail until a later mail is accepted, and does not blame the recipient's address", () => {
     const story = onCall(Story.withMailMethod()).does(ANN, urgent('@oncall'));
     story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' }).mails('unreachable');
     expect(story.problems()).toEqual(['the latest mail was not sent: no']);
@@ -424,12 +424,12 @@ describe('the list of delivery problems for admins', () => {
     expect(story.problems()).toEqual([]);
   });
 
-  test('includes a group whose member can be reached only while their chat window is open, but a sender gets no warning about it', () => {
+  test('includes an on-call group whose only member has no contact method but is online, although somebody who pages the group gets no warning', () => {
     const story = new Story().does(ANN, { type: 'set-group', group: 'oncall', nicks: ['bob'] });
     expect([story.problems(), story.unreachable()]).toEqual([[`${NOBODY} once they close the chat`], []]);
   });
 
-  test('includes a group whose only member is online only with a token, and a sender gets a warning about it too', () => {
+  test('includes an on-call group whose only member is connected with a token but no device, and somebody who pages the group is warned too', () => {
     const story = onCall(new Story().addsToBob('add-token'));
     expect([story.problems(), story.unreachable()]).toEqual([[NOBODY], ['no-device']]);
   });

@@ -66,7 +66,7 @@ test('direct messages from before 0.5.0 expire by their own age, are erased from
 
 const NOW = 100 * DAY_MS;
 
-/** Mocks a leader with a retention of one day. Each of its conversations has three messages and no retention marks. */
+/** Mocks a leader with a retention of one day. Each conversation has three messages, and no marks that record when they were posted. */
 function leaderWith(conversations: number, history: object, propose = jest.fn()): ServerContext {
   const rooms = Array.from({ length: conversations }, (_, at) => ({
     key: conversationKey(personKey(1), personKey(at + 2)),
@@ -94,24 +94,27 @@ test('conversations with an unreadable history do not prevent the leader from ch
 });
 
 test.each([
-  ['a recent one does not expire', NOW, 1],
-  ['an expired one expires too', 2, 3],
-])('a message that was lost to disk damage and comes before %s', (_, time, floor) => {
-  const room = conversationKey(personKey(1), personKey(2));
-  const events = new Events(0);
-  const message = (index: number) =>
-    ({ ...EXPIRED_FIELDS, kind: 'message', room, index, position: index, time: 1, texts: Texts.of(['a']) }) as const;
-  for (const run of [message(1), { ...message(2), kind: 'lost' }, { ...message(3), time }] as const) events.add(run);
-  const history = {
-    sourcesWith: () => [events],
-    open: () => done({ partsOf: () => [{ chunkWith: () => 0 }] }),
-    read: () => done([...events.blocks()]),
-  };
-  const propose = jest.fn();
-  expireOverdueMessages(leaderWith(1, history, propose));
-  const to = { position: floor, index: floor, time: floor === 1 ? 1 : time, nextTime: time };
-  expect(propose).toHaveBeenCalledWith([encodeEntry({ type: 'expire-messages', room, to })]);
-});
+  ['a recent message does not expire', NOW, 1],
+  ['an expired message expires together with that message', 2, 3],
+])(
+  'under a retention limit, a message whose time is unknown because of disk damage and that comes before %s',
+  (_, time, floor) => {
+    const room = conversationKey(personKey(1), personKey(2));
+    const events = new Events(0);
+    const message = (index: number) =>
+      ({ ...EXPIRED_FIELDS, kind: 'message', room, index, position: index, time: 1, texts: Texts.of(['a']) }) as const;
+    for (const run of [message(1), { ...message(2), kind: 'lost' }, { ...message(3), time }] as const) events.add(run);
+    const history = {
+      sourcesWith: () => [events],
+      open: () => done({ partsOf: () => [{ chunkWith: () => 0 }] }),
+      read: () => done([...events.blocks()]),
+    };
+    const propose = jest.fn();
+    expireOverdueMessages(leaderWith(1, history, propose));
+    const to = { position: floor, index: floor, time: floor === 1 ? 1 : time, nextTime: time };
+    expect(propose).toHaveBeenCalledWith([encodeEntry({ type: 'expire-messages', room, to })]);
+  },
+);
 
 /** Wraps a result as file work that finishes without any disk access. */
 function* done<Result>(result: Result) {

@@ -45,21 +45,24 @@ describe.each([
   test.each<[string, Command]>([
     ['posts', say('mine')],
     ['closes its session', { type: 'close' }],
-  ])('receives no later message of the same round, even if it %s in that round', (_, own) => {
-    const server = two();
-    server.inOneRound(
-      () => {
-        for (const seq of [2, 3]) server.submit(1, 1, seq, [say('before')]);
-      },
-      () => {
-        server.submit(2, 2, 2, [own]);
-        server.submit(1, 1, 4, [command, say('after')]);
-      },
-    );
-    const after = eventsIn(server.toldTo(1, 'deliver')).find(({ text }) => text === 'after');
-    expect(server.acked(2, 2).at(-1)).toMatchObject({ firstSeq: 2, round: after?.round });
-    expect(eventsIn(server.toldTo(2, 'deliver')).map(({ text }) => text)).not.toContain('after');
-  });
+  ])(
+    'receives no message that follows the end of its session in the same log round, even if the client %s in that round',
+    (_, own) => {
+      const server = two();
+      server.inOneRound(
+        () => {
+          for (const seq of [2, 3]) server.submit(1, 1, seq, [say('before')]);
+        },
+        () => {
+          server.submit(2, 2, 2, [own]);
+          server.submit(1, 1, 4, [command, say('after')]);
+        },
+      );
+      const after = eventsIn(server.toldTo(1, 'deliver')).find(({ text }) => text === 'after');
+      expect(server.acked(2, 2).at(-1)).toMatchObject({ firstSeq: 2, round: after?.round });
+      expect(eventsIn(server.toldTo(2, 'deliver')).map(({ text }) => text)).not.toContain('after');
+    },
+  );
 
   test('causes only a few log rounds, even if it reconnects many times', () => {
     const server = two();
@@ -73,7 +76,7 @@ describe.each([
   });
 });
 
-test('the first client of a closed cluster is refused, unless it is the first admin', () => {
+test('a new invitation-only cluster refuses its very first client, unless that client is the configured first admin', () => {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, mode: 'closed', firstAdmin: personKey(1) });
   server.enter(2, 2, 'bob');
   server.enter(1, 1, 'alice');
@@ -103,7 +106,7 @@ test('an account recovery with a server key is applied only once if it is repeat
   expect(server.core.rescueReport({ ...rescue, nick: 'b0b' }).refusal).toEqual(refuse('nick-lookalike', 'b0b', 'bob'));
 });
 
-test('catching up shows room names and nicks as they were at the time, and history shows the current ones', () => {
+test('a client that catches up on events sees room names and nicks as they were at the time, but a history query shows the current ones', () => {
   const server = two();
   const { position } = server.core.status();
   server.told.length = 0;
@@ -128,7 +131,7 @@ test('catching up shows room names and nicks as they were at the time, and histo
   ]);
 });
 
-test('a deleted room yields only its room-deleted event, and no old messages when its name is reused', () => {
+test('a client that catches up gets only the `room-deleted` event of a deleted room, and none of its messages even if the name is reused', () => {
   const server = two();
   server.submit(1, 1, 2, [say('secret'), { type: 'delete-room', room: 'lobby', confirmed: true }]);
   server.told.length = 0;

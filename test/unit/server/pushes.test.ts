@@ -1,4 +1,4 @@
-/** Which push notifications a server hands to the gateway, when, and when they are dismissed. */
+/** Tests which push notifications a server hands to the gateway, when it does so, and when they are dismissed. */
 
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { ACTIVE_MS } from '../../../src/chat/features/notifications/push';
@@ -13,7 +13,7 @@ const ANN = 1;
 const BOB = 2;
 const GATEWAY = 9;
 
-/** Ann and Bob are in the lobby, and Bob has a push subscription. */
+/** A scenario with the members Ann and Bob in the lobby, in which Bob has a push subscription. */
 class Story {
   readonly server: ServerHarness;
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
@@ -100,7 +100,7 @@ describe('a message causes a push notification', () => {
     expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
   });
 
-  test('once for an edit that adds a mention, and for replies only in followed threads', () => {
+  test('only once if an edit adds a mention, and for a thread reply only if the recipient follows the thread', () => {
     const edit = (text: string): Command => ({ type: 'edit', room: 'lobby', index: 1, text });
     const reply = { ...say('yes'), target: 1, inRoom: false };
     const story = new Story().does(BOB, level('all')).does(ANN, say('hi'), reply);
@@ -166,7 +166,7 @@ describe('access control for push notifications', () => {
 
   test.each<[string, Command]>([
     ['is kicked', KICK],
-    ['loses the room as it is deleted', { type: 'delete-room', room: 'den', confirmed: true }],
+    ['loses access because the room is deleted', { type: 'delete-room', room: 'den', confirmed: true }],
   ])('a shown notification is withdrawn when its recipient %s', (_, command) => {
     const story = withBob(secret(new Story())).does(ANN, say('@bob', 'den'));
     story.pushes();
@@ -209,7 +209,7 @@ describe('access control for push notifications', () => {
 describe('while the recipient is active on a device, a push notification waits', () => {
   test.each<[string, (story: Story) => unknown]>([
     ['has been idle for a while', (story) => story.pass(ACTIVE_MS)],
-    ['has left a screen that goes dark much later', (story) => story.pass(ACTIVE_MS).active(false)],
+    ['has walked away from a screen that goes dark only much later', (story) => story.pass(ACTIVE_MS).active(false)],
     ['closes the chat', (story) => story.does(BOB, { type: 'close' })],
   ])('until the person %s, even if their client has marked the message read automatically', (_, goes) => {
     const story = new Story().active().does(ANN, say('@bob')).does(BOB, read(1));
@@ -238,12 +238,12 @@ describe('a notification is dismissed', () => {
     return story;
   };
 
-  test('when its message is marked read and the person is active, not by the read marker alone', () => {
+  test('only once the person is active on a device, and not merely because a client has marked the message as read', () => {
     const story = shown().does(BOB, read(1));
     expect([story.pushes(), story.active().pushes(), story.pushes()]).toEqual([[], ['read 1'], []]);
   });
 
-  test('without a push if the message was read in the web app that shows the notification', () => {
+  test('without a further push if the message was read in the same web app that shows the notification', () => {
     expect(shown({ form: 'web' }).active().does(BOB, read(2)).pushes()).toEqual([]);
   });
 
@@ -253,14 +253,14 @@ describe('a notification is dismissed', () => {
 });
 
 describe('to keep push notifications cheap,', () => {
-  test('without a subscription, the gateway is not signalled and activity reports cause no log round', () => {
+  test('the gateway is not signalled, and reports of user activity are not written to the log, as long as nobody has a push subscription', () => {
     const story = new Story('none');
     story.sendQuery();
     const { rounds } = story.does(ANN, ...MESSAGES);
     expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
   });
 
-  test("the gateway is signalled once until it polls again, and a subscriber's activity reports are throttled", () => {
+  test("the gateway is signalled only once until it polls again, and reports of a subscribed user's activity are written to the log at a limited rate", () => {
     const story = new Story();
     story.sendQuery();
     const { rounds } = story.does(ANN, say('one')).does(ANN, say('two'));
@@ -278,7 +278,7 @@ test('a health notice is pushed to an admin like a direct message', () => {
   expect(story.pass(500).pushes()).toEqual(['@_synod: full']);
 });
 
-test('a reminder whose message has expired is pushed, and says so', () => {
+test('a reminder for an expired message is still pushed, and says that the message has expired', () => {
   const story = new Story({}, personKey(ANN)).does(ANN, say('secret'));
   const at = 1_700_000_000_000 + story.server.nowMs + 90_000;
   story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true });
@@ -286,7 +286,7 @@ test('a reminder whose message has expired is pushed, and says so', () => {
   expect(story.pass(110_000).pushes()).toEqual(['lobby: This message has expired.']);
 });
 
-test('a reminder whose message was deleted is pushed, and says so', () => {
+test('a reminder for a deleted message is still pushed, and says that the message was deleted', () => {
   const story = new Story().does(ANN, say('secret'));
   const at = 1_700_000_000_000 + story.server.nowMs + 90_000;
   story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true });

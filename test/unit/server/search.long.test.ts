@@ -138,7 +138,7 @@ describe('in a cluster', () => {
     return { cluster, leader, other: (leader % 3) + 1 };
   }
 
-  test('a server that missed an erasure rebuilds its index before it reports the erasure as done', async () => {
+  test('a server that was down during an erasure of deleted messages rebuilds its search index before it reports the erasure as done', async () => {
     const { cluster, leader, other } = await withMessages();
     cluster.kill(other);
     await cluster.do(leader, 1, 302, { type: 'delete', room: 'lobby', index: 76 });
@@ -159,7 +159,7 @@ describe('in a cluster', () => {
     });
   });
 
-  test('a few new messages are not indexed until the next search', async () => {
+  test('a small number of new messages is not added to the search index until the next search', async () => {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
     const tasks = jest.spyOn(cluster.index(leader), 'run');

@@ -1,6 +1,6 @@
 /**
- * Servers on a virtual network with virtual clocks and disks, all in one process. Messages can get lost, and servers
- * can be killed and wiped.
+ * Runs a cluster of servers in one process, with a virtual network, virtual clocks and virtual disks. A test can drop messages,
+ * and can kill and wipe servers.
  */
 
 import { type Command, toGroupCommands } from '../../../src/chat/api/commands';
@@ -70,7 +70,7 @@ export class VirtualCluster {
   private requests = 0;
   private readonly requested = new Map<number, number>();
   private lives = 0;
-  /** The servers that have started before. Only the first start gets a permit to bootstrap a cluster. */
+  /** The servers that have started before. A server may bootstrap a new cluster only at its first start. */
   private readonly hasStarted = new Set<number>();
   readonly told: { readonly server: number; readonly message: ServerMessage }[] = [];
   /** Servers that stopped because their data differs from that of the others, with the reason that they gave. */

@@ -25,10 +25,12 @@ import { code } from '../chat/world';
 import { valuesOf } from '../lib/values';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
-/** Ann is an admin, stays in all rooms, and posts the secrets. Mal has invited Ivy. */
+/** The people who read. Ann is an admin, stays in all rooms, and posts the secrets. The member Mal has invited the member Ivy. */
 const PEOPLE = ['ann', 'bea', 'mal', 'ivy'] as const;
 const BOTS = ['helper', 'robot', 'alerts'] as const;
-/** Members who write secrets but never read. The neighbour is in the first room, the leaver has left both, the absentee is offline. */
+/**
+ * Members who write secrets but never read. `neighbour` is in the first room, `leaver` has left both rooms, and `absentee` is offline.
+ */
 const WRITERS = ['neighbour', 'leaver', 'absentee'];
 const GATEWAY = 99;
 const SECRET = /secret\d+x/g;
@@ -88,7 +90,7 @@ class Model {
     return name;
   }
 
-  /** Creates a secret username, display name, title or away text. The invitee was added to the second room, but has not signed in. */
+  /** Creates a secret username, display name, title or away text. `invitee` was added to the second room, but has not signed in. */
   newFactAbout(who: 'neighbour' | 'leaver' | 'absentee' | 'invitee'): string {
     const [first, second] = this.firstRooms as [Room, Room];
     const rules: Record<typeof who, Rule> = {
@@ -210,7 +212,7 @@ class Scene {
   private readonly refused = new WeakMap<ServerMessage, readonly string[]>();
   private readonly nicks: Record<'leaver' | 'absentee' | 'invitee', string>;
 
-  /** Creates two public rooms that contain all people and bots, except that Mal has left the first room. */
+  /** Creates two public rooms that contain all people and bots, except that the member Mal has left the first room. */
   constructor() {
     const { model, server } = this;
     server.assign(GATEWAY);
@@ -295,7 +297,10 @@ class Scene {
     return true;
   }
 
-  /** Issues a token for a bot. @param room the first room of a new or re-added bot; if omitted, the bot's token is renewed */
+  /**
+   * Issues a token for a bot.
+   * @param room the first room of a new or re-added bot. If it is omitted, the bot's token is renewed.
+   */
   giveToken(owner: string, nick: string, room?: Room): void {
     const type = nick === 'alerts' ? 'add-webhook' : 'add-bot';
     if (!this.letsIn(owner, nick, (code) => ({ type, nick, room: room?.name ?? '', renew: !room, code }))) return;
@@ -348,7 +353,7 @@ class Scene {
     }
   }
 
-  /** Subscribes to the shared queries about every room and every account, and to one that is not shared. */
+  /** Subscribes to each room's member list and each account's profile, whose results the server shares, and to some personal queries. */
   private subscribe({ number }: Device): void {
     const calls = [
       ...(['own-settings', 'levels', 'threads', 'rooms'] as const).map((what) => queryOf(what)),
@@ -491,7 +496,7 @@ class Scene {
       this.sends(this.gateway, { type: 'mail-code', id: letter?.id ?? 0, hash: code('mailed') });
       this.sends(device, { type: 'confirm-mailbox', code: 'mailed' });
     }
-    // A consumer keeps an account's past memberships, so that it can replay them.
+    // An event consumer makes the server remember the account's past memberships for replays, so it is one more way to leak.
     this.sends(device, { type: 'add-consumer', name: 'main' });
   }
 
@@ -532,7 +537,7 @@ function secretsIn(value: unknown, found: string[] = []): readonly string[] {
   return found;
 }
 
-/** Actions that revoke or renew tokens are more frequent, as a leak needs several of them in the right order. */
+/** These actions revoke or renew tokens. They are chosen more often, because a leak needs several of them in the right order. */
 const FREQUENT = (['privacy', 'recover', 'renew'] as const).flatMap((act) => new Array<Step['act']>(5).fill(act));
 const step: fc.Arbitrary<Step> = fc.record({
   act: fc.noBias(fc.constantFrom(...(Object.keys(ACTS) as Step['act'][]), ...FREQUENT)),
@@ -542,7 +547,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   on: fc.noBias(fc.constantFrom(true, true, false)),
 });
 
-test('whatever happens to rooms, people and bots, every read path gives each account only what it may read', async () => {
+test('after any sequence of changes to rooms, people and bots, every kind of request gives each account only what it may read', async () => {
   const property = fc.asyncProperty(fc.noBias(fc.array(step, { maxLength: 24, size: 'max' })), async (steps) => {
     const scene = new Scene();
     for (const one of steps) {

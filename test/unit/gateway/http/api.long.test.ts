@@ -1,4 +1,4 @@
-/** Webhooks and the API over real HTTP, with a gateway on a real cluster. */
+/** Tests webhooks and the HTTP API over real connections, with a gateway on a real cluster. */
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -147,7 +147,7 @@ async function sendTogether({ waiting }: Awaited<ReturnType<typeof sceneOf>>, ..
 }
 
 describe('cards and alerts', () => {
-  test('post and edit take cards instead of a text, also as an urgent reply with an idempotency key', () =>
+  test('the post and edit operations accept cards instead of a text, even for an urgent reply with an idempotency key', () =>
     withPrograms(async ({ call, room, texts }) => {
       await call('post', { room, text: 'deploy' });
       const cards = [{ color: 'red', title: 'failed', fields: [{ name: 'owner', value: '@op' }] }];
@@ -272,7 +272,7 @@ describe('a webhook that receives alerts from a monitoring system', () => {
       expect(counts).toEqual([1, 1, 1, 0, 1]);
     }));
 
-  test('applies a large trigger event before the resolve event that follows it, and ignores a routing key inside its custom details', () =>
+  test("applies a large PagerDuty trigger event before the resolve event that follows it, and ignores a routing key inside the event's custom details", () =>
     withPrograms(async (scene) => {
       const { enqueue, open } = monitorOf(scene);
       const custom_details = { log: '\\"}'.repeat(5000), routing_key: invented(2) };
@@ -358,7 +358,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(Array(2).fill('ann pushed 1 commit to main\n- abc Fix'));
     }));
 
-  test('responds with exactly "ok", and posts a repeated body again', () =>
+  test('responds with exactly "ok", and posts a second message if the same body is sent again', () =>
     withPrograms(async ({ webhook, call, room, webhookNick }) => {
       for (const body of ['done', 'done', '{"text":"from Slack"}']) {
         const answer = await webhook(body);
@@ -406,7 +406,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'after']);
     }));
 
-  test('that times out after submission gets `unconfirmed`, and an idempotent retry posts once', () =>
+  test('whose request times out after it was submitted to the cluster gets the error `unconfirmed`, and an idempotent retry posts the message only once', () =>
     withPrograms(async ({ gateway, webhook, texts }) => {
       const send = () => webhook('alert', { headers: { 'idempotency-key': 'one' } });
       await webhook('before');
@@ -421,7 +421,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert']);
     }));
 
-  test("charges all parsing time to the webhook's owner, and parses nothing for a sender without a valid token", () =>
+  test("counts all parsing time against the time budget of the webhook's owner, and parses nothing for a sender without a valid token", () =>
     withPrograms(async ({ webhook, webhookPath, call, url, room }) => {
       const run = jest.spyOn(Pacer.prototype, 'run');
       const chargedBy = async (send: () => Promise<unknown>) => {
@@ -451,20 +451,22 @@ describe('a webhook', () => {
     ['compressed', () => [gzipSync('first'), { headers: { 'content-encoding': 'gzip' } }]],
     ['multipart', () => [formOf({ text: 'first' })]],
     ['multipart with a file', () => [formOf({ text: 'first', file: new File(['x'], 'x.txt') })]],
-  ])('posts a request that is %s before a later plain one', (_, first) =>
-    withPrograms(async (scene) => {
-      const { webhook, texts } = scene;
-      await webhook('before');
-      await sendTogether(
-        scene,
-        () => webhook(...first()),
-        () => webhook('second'),
-      );
-      expect(await texts()).toEqual(['before', 'first', 'second']);
-    }),
+  ])(
+    'posts messages in the order of their requests, even if the first request is %s and the second is plain',
+    (_, first) =>
+      withPrograms(async (scene) => {
+        const { webhook, texts } = scene;
+        await webhook('before');
+        await sendTogether(
+          scene,
+          () => webhook(...first()),
+          () => webhook('second'),
+        );
+        expect(await texts()).toEqual(['before', 'first', 'second']);
+      }),
   );
 
-  test('is delayed rather than refused after a request that was expensive to parse, and gets the reason if it then times out', () =>
+  test('is delayed rather than refused after a request that was expensive to parse, and is told the reason if the delayed request times out', () =>
     withPrograms(async ({ gateway, webhook, texts }) => {
       const parse = JSON.parse;
       const slow = jest.spyOn(JSON, 'parse').mockImplementation((text) => {
@@ -555,7 +557,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['a']);
     }));
 
-  test('whose file is refused still posts its text, with a note', () =>
+  test('whose file is refused still posts its text, with a note that the file was left out', () =>
     withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
       await webhook('before');
       const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
@@ -571,21 +573,23 @@ describe('a webhook', () => {
   test.each([
     [0, ['alert\n[files were left out: no space]']],
     [1, ['alert', 'b']],
-  ])('posts nothing twice on an idempotent retry if a file upload fails in attempt number %i', (failing, posted) =>
-    withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
-      await webhook('before');
-      const upload = jest.spyOn(gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '').session, 'upload');
-      const form = formOf({ text: 'alert', a: new File(['a'], 'a'), b: new File(['b'], 'b') });
-      for (const attempt of [0, 1]) {
-        if (attempt === failing)
-          upload.mockResolvedValueOnce({ type: 'error', code: 'over-quota', message: 'no space' });
-        expect((await webhook(form, { headers: { 'idempotency-key': 'one' } })).status).toBe(200);
-      }
-      expect(await texts()).toEqual(['before', ...posted]);
-    }),
+  ])(
+    'posts no message twice when a form with files is retried with its idempotency key, and a file upload fails in attempt number %i',
+    (failing, posted) =>
+      withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
+        await webhook('before');
+        const upload = jest.spyOn(gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '').session, 'upload');
+        const form = formOf({ text: 'alert', a: new File(['a'], 'a'), b: new File(['b'], 'b') });
+        for (const attempt of [0, 1]) {
+          if (attempt === failing)
+            upload.mockResolvedValueOnce({ type: 'error', code: 'over-quota', message: 'no space' });
+          expect((await webhook(form, { headers: { 'idempotency-key': 'one' } })).status).toBe(200);
+        }
+        expect(await texts()).toEqual(['before', ...posted]);
+      }),
   );
 
-  test('whose file takes too long still posts its text, with a note', () =>
+  test('whose file upload takes too long still posts its text, with a note that the file was left out', () =>
     withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
       await webhook('before');
       const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
@@ -597,7 +601,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: the upload took too long]']);
     }));
 
-  test('whose file upload is stuck delays a later request only until the upload timeout, even if it has no text', () =>
+  test('whose file upload hangs delays its next request only until the upload times out, even if the hanging request has no text', () =>
     withPrograms(async ({ gateway, webhook, texts, waiting }) => {
       const upload = jest.spyOn(ChatSession.prototype, 'upload').mockReturnValue(new Promise(() => {}));
       const stuck = webhook(formOf({ file: new File(['x'], 'x.txt') }));
@@ -611,7 +615,7 @@ describe('a webhook', () => {
       await stuck;
     }));
 
-  test('with a file and a text gets 503 after one shared timeout if the cluster is unreachable', () =>
+  test('that sends a file and a text while the cluster is unreachable gets 503 after a single timeout, not after one for each', () =>
     withPrograms(async ({ gateway, webhook }) => {
       await webhook('before');
       gateway.cutSilently();
@@ -752,7 +756,7 @@ describe('in the HTTP API,', () => {
       expect(read.all).toMatch(/^retry: 1000\nevent: ready\nid: (\d+)\ndata: {"type":"ready","position":\1}\n\n:\n$/);
     }));
 
-  test('an event consumer that answers the same event twice gets 409, and an answer that is refused still advances the consumer', () =>
+  test('an event consumer that replies to the same event twice gets 409, and a refused reply still moves the consumer past that event', () =>
     withPrograms(async ({ call, room, stream, does, texts }) => {
       await call('add-consumer', { name: 'c' });
       for (const text of ['ping', 'again']) await does({ type: 'say', room, text, kind: 'message' });
@@ -768,7 +772,7 @@ describe('in the HTTP API,', () => {
       expect(await texts()).toEqual(['ping', 'again', 'pong']);
     }));
 
-  test('a lock reports its holder and an increasing fencing number', () =>
+  test('a lock reports its holder, and a fencing number that increases with each holder', () =>
     withPrograms(async ({ call, room }) => {
       const claim = (id: string) => ({ name: room, claim: id });
       const first = await call('lock', { ...claim('a'), leaseMs: 600_000 });
@@ -791,7 +795,7 @@ describe('in the HTTP API,', () => {
       expect(await call('renew', claim)).toMatchObject({ holds: true });
     }));
 
-  test('URL parameters are type-checked, repeated ones form a list, and `name` is an alias of the first argument', () =>
+  test("URL parameters are type-checked, repeated parameters form a list, and `name` is an alias for an operation's first parameter", () =>
     withPrograms(async ({ call, room }) => {
       const { nick, person } = await call('me');
       for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`, `profiles?name=${nick}`])
@@ -1070,7 +1074,7 @@ describe('given bad HTTP input,', () => {
       socket.destroy();
     }));
 
-  test("one member's many tokens cannot starve another webhook", () =>
+  test("requests with one member's many tokens cannot starve somebody else's webhook", () =>
     withPrograms(async ({ gateway, url, webhook, room, make, raw }) => {
       const add = (at: number) => make({ type: 'add-webhook', nick: `many${runs}x${at}`, room, renew: false });
       const paths = await Promise.all(Array.from({ length: 10 }, (_, at) => add(at)));
@@ -1123,7 +1127,7 @@ describe('with a group that a bot manages,', () => {
       await story(scene, group, invitee);
     });
 
-  test('an urgent post lists the unreachable members, is posted once per idempotency key, and keeps its first acknowledgement', () =>
+  test("an urgent post returns the group's unreachable members, is posted once per idempotency key, and keeps only its first acknowledgement", () =>
     withGroup(async ({ call, does, room, texts }, group, nick) => {
       const { index: target } = await call('post', { room, text: 'deploying' });
       const post = () =>
@@ -1158,7 +1162,7 @@ describe('with a group that a bot manages,', () => {
       ]);
     }));
 
-  test('the response to a mention or a direct message lists unreachable recipients, and other posts skip that lookup', () =>
+  test('the response to a mention or a direct message lists the unreachable recipients, and other posts cause no query for them', () =>
     withGroup(async ({ call, room }, group, nick) => {
       const checks = jest.spyOn(Mentions.prototype, 'onOwnMessage');
       for (const post of [
@@ -1173,7 +1177,7 @@ describe('with a group that a bot manages,', () => {
       expect([queries.mock.calls, checks.mock.calls]).toEqual([[], []]);
     }));
 
-  test("a committed post succeeds, marked as incomplete, if the queries for the response's details fail or time out", () =>
+  test('a committed post is reported as successful but incomplete if the queries for the details of the response fail or time out', () =>
     withGroup(async ({ call, room, gateway }, group) => {
       const queries = jest.spyOn(ChatSession.prototype, 'sendQuery');
       const post = () => call('post', { room, text: `@${group} down`, urgent: true });
@@ -1197,7 +1201,7 @@ describe('with a group that a bot manages,', () => {
         expect((await call(query, undefined, {}, secret)).rows ?? []).toEqual([]);
     }));
 
-  test("an event consumer's urgent answer is posted only once, and an ordinary answer in the same request still mentions the group", () =>
+  test("an event consumer's urgent reply is posted only once, and an ordinary reply in the same request still mentions the group", () =>
     withGroup(async ({ call, room, texts }, group) => {
       await call('add-consumer', { name: 'main' });
       const [{ position: from }] = (await call('consumers')).rows;

@@ -61,7 +61,7 @@ test('a download of 40 parts takes 16 round trips to the server', async () => {
   expect([await serve(), counts]).toEqual([16, { read: FILE_PARTS, written: FILE_PARTS, closed: 0 }]);
 });
 
-test('no download reads ahead while there are more downloads than the gateway has slots for reads', async () => {
+test('the gateway reads ahead for no download while there are more downloads than it may have concurrent reads', async () => {
   const { start, serve, counts } = gateway();
   for (let count = 0; count < 8; count += 1) start();
   for (let count = 0; count < 8; count += 1) start(5);

@@ -1,6 +1,6 @@
 import { FairBudget, FairQueue } from '../../../../src/gateway/http/fairness';
 
-test('FairBudget evicts the oldest entries of the owner with the most bytes when it is exceeded', () => {
+test('when a FairBudget is exceeded, it evicts the oldest entries of the owner who holds the most bytes', () => {
   const evicted: string[] = [];
   const budget = new FairBudget<string>(10, (holder) => evicted.push(holder));
   budget.set('modest', 'm1', 2);

@@ -31,7 +31,7 @@ function pacerScene() {
   return { pacer, clock, began, spend, work, wake };
 }
 
-test('an owner whose requests are expensive to parse is limited to a quarter of the CPU time, and does not delay other owners', async () => {
+test("a member whose requests are expensive to parse is limited to a quarter of the gateway's CPU time, and does not delay other members", async () => {
   const { began, work, wake } = pacerScene();
   await work('max', 'toy', 100);
   for (const _ of [1, 2]) void work('max', 'toy', 100);
@@ -59,7 +59,7 @@ test('a flood of requests to one webhook does not starve another webhook of the 
 test.each([
   ['throws', (spend: () => void) => [spend()].map(() => JSON.parse('{'))],
   ['is asynchronous', async (spend: () => void) => nextTurn().then(spend)],
-])("parsing work that %s also counts against its owner's time budget", async (_, run) => {
+])('parsing work that %s also counts against the time budget of the member who owns the request', async (_, run) => {
   const { pacer, began, spend, work, wake } = pacerScene();
   await Promise.allSettled([pacer.run<unknown>('max', 'toy', () => run(() => spend(100)))]);
   void work('max', 'toy', 0);
@@ -67,14 +67,14 @@ test.each([
   expect(began).toEqual(['toy at 200']);
 });
 
-test('an owner is delayed by at most three seconds, even if the process was suspended for a minute while parsing their request', async () => {
+test("a member's requests are delayed by at most three seconds, even if the process was suspended for a minute while it parsed one of them", async () => {
   const { began, work, wake } = pacerScene();
   for (const ms of [60_000, 0]) void work('ann', 'monitor', ms);
   await wake();
   expect(began.at(-1)).toBe('monitor at 63000');
 });
 
-test('a long-running conversion of a request body yields every 10 ms', () => {
+test('a long-running conversion of a request body yields to the event loop every 10 ms', () => {
   const { clock, spend } = pacerScene();
   function* convert(): Steps<string> {
     for (let count = 0; count < 25; count += 1) yield spend(1);

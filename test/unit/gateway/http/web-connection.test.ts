@@ -1,4 +1,4 @@
-/** Which frames the gateway relays between a browser and the cluster. */
+/** Tests which frames the gateway relays between a browser and the cluster. */
 
 import { defaultLimits } from '../../../../src/config/limits';
 import { Output } from '../../../../src/gateway/net/output';
@@ -86,7 +86,7 @@ function assigned(first?: string) {
   };
 }
 
-test('an unauthenticated browser can only open a session, which is marked relayed and not anonymous', () => {
+test('an unauthenticated browser can only ask to open a session, and the gateway marks that request as relayed and as not anonymous', () => {
   const { send, requests } = assigned();
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
   expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
@@ -147,7 +147,7 @@ test('an unauthenticated browser gets 200 login attempts, and is disconnected af
   expect(connection.isGone).toBe(true);
 });
 
-test('after a `bad-proof` refusal, one retry without a code is exempt from the login rate limit, but a retry with a code is not', () => {
+test('after a login is refused for a bad signature, one retry is exempt from the login rate limit, unless the retry contains a sign-in code', () => {
   const forwarded = ['', 'guess'].map((code) => {
     const { send, receive, requests } = assigned();
     const refused = codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-proof', message: '' });
@@ -160,7 +160,7 @@ test('after a `bad-proof` refusal, one retry without a code is exempt from the l
   expect(forwarded).toEqual([201, 200]);
 });
 
-test("a known device's code and passkey guesses are rate-limited, but its login by key is still forwarded", () => {
+test("guesses at sign-in codes and passkeys are rate-limited even for a known device, but that device's login with its own key is still forwarded", () => {
   const { throttle, send, requests } = assigned();
   throttle.onOutcome(keyText(OPEN.key), '', true);
   const passkey = { time: 0, clientData: Buffer.of(), signature: Buffer.of(), authenticatorData: Buffer.of(), id: '' };
@@ -250,7 +250,7 @@ function withOthersWaiting(count: number) {
   return browser;
 }
 
-test('a throttled login is forwarded once, as soon as another login from its address succeeds', () => {
+test('a throttled login is forwarded once, as soon as another login from the same address succeeds', () => {
   const { throttle, send, requests } = withOthersWaiting(200);
   for (const request of [OPEN, { type: 'greet' } as const]) send(codec.encodeRequest(request));
   throttle.onOutcome('key 0', '192.0.2.1', false);
@@ -259,7 +259,7 @@ test('a throttled login is forwarded once, as soon as another login from its add
   expect(requests()).toMatchObject([{ type: 'open' }]);
 });
 
-test('a throttled browser that disconnects leaves the queue', () => {
+test('a browser that disconnects while its login is throttled is removed from the queue of waiting logins', () => {
   const { connection, throttle, send, requests } = withOthersWaiting(200);
   send(codec.encodeRequest(OPEN));
   connection.onClose();
@@ -288,7 +288,7 @@ test.each([
 const HELLO = { type: 'hello', version: OLDEST_VERSION, cluster: 'test', previous: 0 } as const;
 const LOGIN = { type: 'login', open: OPEN, groups: [] } as const;
 
-test("a WebSocket whose URL announces `hello` is connected to the cluster at once, and reconnected only on the client's second `hello`", () => {
+test("if a WebSocket's URL announces a `hello`, the gateway connects it to the cluster in advance, and starts over only if the client sends `hello` twice", () => {
   const { connection, onConnectionChange, requests } = assigned('hello');
   onConnectionChange('up');
   expect(requests()).toEqual([{ type: 'prelogin' }]);
@@ -298,7 +298,7 @@ test("a WebSocket whose URL announces `hello` is connected to the cluster at onc
   expect(requests()).toHaveLength(2);
 });
 
-test('a `hello` for another cluster is forwarded even if the URL announced it, so that the cluster can refuse it', () => {
+test('a `hello` that names another cluster is forwarded even after the gateway has connected in advance, so that the cluster can refuse it', () => {
   const { connection, onConnectionChange, requests } = assigned('hello');
   onConnectionChange('up');
   connection.onLine(lineOf({ ...HELLO, cluster: 'other' }));
@@ -317,7 +317,7 @@ test.each([
   },
 );
 
-test('a request in the payload of `hello` is not forwarded to the server, which receives only `prelogin`', () => {
+test('the gateway does not forward a request that a browser attaches to its `hello`, and sends the server only its own `prelogin` request', () => {
   const { connection, requests } = assigned();
   connection.onLine(lineOf(HELLO) + codec.encodeRequest(OPEN).toString('base64'));
   expect(requests()).toEqual([{ type: 'prelogin' }]);

@@ -1,4 +1,4 @@
-/** The cache of the web app's files. routes.test.ts checks what is served. */
+/** Tests the cache of the web app's files. routes.test.ts checks what is served. */
 import fs from 'node:fs/promises';
 import { webAppFiles } from '../../../../src/gateway/web/web-files';
 

@@ -19,7 +19,7 @@ async function returning(gateway: TestGateway, wanted: string) {
 }
 
 describe('an IRC client that reconnects', () => {
-  test('gets JOIN and the member list for its first JOIN of a room that it is in, and nothing for a second', () =>
+  test('gets a JOIN and the member list when it first sends JOIN for a room that it is already in, and no reply when it repeats the JOIN', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const bob = await returning(gateway, 'server-time');
@@ -36,7 +36,7 @@ describe('an IRC client that reconnects', () => {
       expect(bob.lines.filter((line) => line.endsWith(`:bob${runs}: ann${runs} mentioned @channel`))).toHaveLength(1);
     }));
 
-  test('gets no second JOIN if it is irssi, which would close the window with the missed messages', () =>
+  test('gets no second JOIN if the client is irssi, because irssi would then close the window that shows the missed messages', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const got = await gateway.client().does('JOIN :', `PASS bob${runs}:sesame`, ...enter('bob'));
@@ -148,14 +148,16 @@ test.each([
   ['senpai', 'draft/chathistory labeled-response', true],
   ['a client that supports deletion', 'draft/chathistory draft/message-redaction', false],
   ['a bot', 'labeled-response', false],
-])('a reply is preceded by a quote only if the IRC client (%s) needs one', (_, capabilities, isQuoted) =>
-  withGateway(async (gateway, enter, room) => {
-    const ann = gateway.client();
-    await ann.does(...caps(`batch echo-message message-tags ${capabilities}`), ...enter('ann'));
-    const id = tagOf('msgid', withText(await ann.does(`PRIVMSG ${room} :lunch?`), 'lunch?'));
-    const reply = withText(await ann.does(`@+reply=${id} PRIVMSG ${room} :at noon`), 'at noon');
-    expect(reply?.includes('lunch?')).toBe(isQuoted);
-  }),
+])(
+  'a reply is preceded by a quote of its parent message only for IRC clients that need the quote (client: %s)',
+  (_, capabilities, isQuoted) =>
+    withGateway(async (gateway, enter, room) => {
+      const ann = gateway.client();
+      await ann.does(...caps(`batch echo-message message-tags ${capabilities}`), ...enter('ann'));
+      const id = tagOf('msgid', withText(await ann.does(`PRIVMSG ${room} :lunch?`), 'lunch?'));
+      const reply = withText(await ann.does(`@+reply=${id} PRIVMSG ${room} :at noon`), 'at noon');
+      expect(reply?.includes('lunch?')).toBe(isQuoted);
+    }),
 );
 
 test('a group direct message is a channel; typing, mentions, LEVEL and IGNORE work over IRC', () =>
@@ -188,7 +190,7 @@ test('a group direct message is a channel; typing, mentions, LEVEL and IGNORE wo
     expect(withText(ann.lines, 'word of bob')).toBeUndefined();
   }));
 
-test('CHATHISTORY keeps the tags of its first message, and omits current away messages', () =>
+test('a CHATHISTORY response keeps the reply tag on its first message, and contains no AWAY lines', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     const bob = gateway.client();
@@ -253,7 +255,7 @@ test('a NOTICE that cannot be posted gets an error reply', () =>
     expect(commandsIn(answers)).toEqual(['404', '401', '412', 'NOTICE', '411']);
   }));
 
-test('MODE accepts modes that are already set, and applies known modes among unknown ones', () =>
+test('the IRC command MODE accepts modes that are already set, and applies the known modes in a list that also has unknown ones', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'));
@@ -366,7 +368,7 @@ test('a bot that logs in to IRC with its token gets the bot mode, which any clie
     expect([':human', ':robot'].map((text) => withText(said, text)?.includes(';bot'))).toEqual([false, true]);
   }));
 
-test('LOCK queues a second client until UNLOCK, with notices in the room', () =>
+test('the IRC command LOCK makes a second client wait until the first sends UNLOCK, and the room gets notices about the lock', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     const bob = gateway.client();

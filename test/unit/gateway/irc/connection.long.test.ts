@@ -3,7 +3,7 @@ import type { Connection } from '../../../../src/gateway/irc/connection';
 import { until } from '../../../support/harness/until';
 import { register, runs, withGateway } from '../test-gateway';
 
-test('labeled posts, batches and other commands get their replies in order', () =>
+test('IRC posts, batches and other commands that carry a `label` tag get their replies in order', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     const bob = gateway.client();
@@ -23,7 +23,7 @@ test('labeled posts, batches and other commands get their replies in order', () 
     expect(ann.lines.flatMap((line) => /label=(\w+)/.exec(line)?.[1] ?? [])).toEqual(of('l'));
   }));
 
-test('a refused batch and the MOTD carry the label of their command', () =>
+test('the error for a refused IRC batch and the MOTD reply both carry the `label` tag of their command', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does('CAP REQ :labeled-response batch', 'CAP END', ...enter('ann'));
@@ -57,30 +57,32 @@ test('the last messages that an IRC client sends before it disconnects are poste
   }));
 
 test.each([
-  ['answers the last PING gets only later messages', true, ['later']],
-  ['does not answer it gets the unconfirmed messages again', false, ['before', 'later']],
-])('a shutdown finishes accepted posts, and after the restart an IRC client that %s', (_, answers, texts) =>
-  withGateway(async (gateway, enter, room) => {
-    const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
-    const ann = gateway.client();
-    const bob = gateway.client();
-    await bob.does(...login);
-    await ann.does(...enter('ann'), `PRIVMSG ${room} :before`);
-    await bob.gets('before');
-    const closed = gateway.connections.close();
-    await ann.gets('PING restart');
-    ann.send(`PRIVMSG ${room} :later`, 'PONG restart');
-    if (answers) bob.send('PONG restart');
-    await ann.gets('*closed');
-    if (!answers) await gateway.fire(2000);
-    await closed;
-    for (const { lines } of [ann, bob, gateway.client()])
-      expect(lines.slice(-2)).toEqual([expect.stringMatching(/ERROR .*reconnect in a moment/), '*closed']);
-    gateway.restart();
-    const again = gateway.client();
-    await again.does(...login);
-    expect(again.texts()).toEqual(texts);
-  }),
+  ["answered the gateway's last PING gets only later messages", true, ['later']],
+  ["did not answer the gateway's last PING gets the unconfirmed messages again", false, ['before', 'later']],
+])(
+  'a gateway shutdown finishes the posts that it has accepted, and after the restart an IRC client that %s',
+  (_, answers, texts) =>
+    withGateway(async (gateway, enter, room) => {
+      const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
+      const ann = gateway.client();
+      const bob = gateway.client();
+      await bob.does(...login);
+      await ann.does(...enter('ann'), `PRIVMSG ${room} :before`);
+      await bob.gets('before');
+      const closed = gateway.connections.close();
+      await ann.gets('PING restart');
+      ann.send(`PRIVMSG ${room} :later`, 'PONG restart');
+      if (answers) bob.send('PONG restart');
+      await ann.gets('*closed');
+      if (!answers) await gateway.fire(2000);
+      await closed;
+      for (const { lines } of [ann, bob, gateway.client()])
+        expect(lines.slice(-2)).toEqual([expect.stringMatching(/ERROR .*reconnect in a moment/), '*closed']);
+      gateway.restart();
+      const again = gateway.client();
+      await again.does(...login);
+      expect(again.texts()).toEqual(texts);
+    }),
 );
 
 test('a message that an IRC client missed during a shutdown is replayed, even if the client posted after it', () =>
@@ -113,9 +115,9 @@ test('after a gateway crash, a logged-in IRC client is sent all messages that it
   }));
 
 test.each([
-  ['were still buffered at a disconnect are replayed', false, ['stuck', 'later']],
-  ['were read before a disconnect are not replayed', true, ['later']],
-])('when an IRC client reconnects, only undelivered messages are replayed: those that %s', (_, isWritten, texts) =>
+  ['were still in the send buffer when it disconnected are replayed', false, ['stuck', 'later']],
+  ['it had read before it disconnected are not replayed', true, ['later']],
+])('when an IRC client reconnects, the messages that %s', (_, isWritten, texts) =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     const bob = gateway.client(isWritten);
@@ -256,7 +258,7 @@ test('long IRC lists are sent in full, split over several replies', () =>
     }
   }));
 
-test("confirmed messages are not replayed, even while the client's broken connection is still open", () =>
+test('messages that an IRC client has confirmed are not replayed on a new connection, even while its broken old connection is still open', () =>
   withGateway(async (gateway, enter, room) => {
     const login = await register(gateway, enter('bob'));
     const ann = gateway.client();

@@ -1,11 +1,11 @@
-/** Which messages each kind of CHATHISTORY selects. */
+/** Tests which messages each subcommand of IRC's CHATHISTORY selects. */
 
 import { ChatSession } from '../../../../src/client/session/chat-session';
 import { MAX_ROOMS } from '../../../../src/gateway/irc/commands/rooms';
 import { WorkBudgets } from '../../../../src/gateway/sessions/work-budgets';
 import { runs, withGateway } from '../test-gateway';
 
-test('CHATHISTORY takes ranges by message ID or time, and counts the limit from the first bound', () =>
+test('CHATHISTORY accepts ranges by message ID or by time, and BETWEEN returns the messages closest to its first bound if there are more than the limit', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(
@@ -46,7 +46,7 @@ test('CHATHISTORY TARGETS lists a group conversation only once', () =>
     expect(lines.filter((line) => line.includes(group))).toHaveLength(1);
   }));
 
-test('CHATHISTORY TARGETS handles more conversations than the query limit; oversized lists get 416', () =>
+test('CHATHISTORY TARGETS works with more conversations than a client may have pending queries, and other lists that are too long get the IRC error 416', () =>
   withGateway(async (gateway, enter) => {
     for (const nick of ['bob', 'cy']) await gateway.client().does(...enter(nick));
     const ann = gateway.client();
@@ -74,7 +74,7 @@ test("LIST counts the worst-case cost of its filters against the user's rate lim
     charge.mockRestore();
   }));
 
-test('LIST takes a limited number of filters, because each is tried on every room', () =>
+test('the IRC command LIST accepts only a limited number of filters, because each filter is tried on every room', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'));

@@ -1,4 +1,4 @@
-/** What an IRC client gets when rooms and people change. */
+/** Tests what an IRC client receives when rooms and people change. */
 import { register, runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
 
 async function logIn(gateway: TestGateway, name: string, password: string) {
@@ -7,7 +7,7 @@ async function logIn(gateway: TestGateway, name: string, password: string) {
   return client;
 }
 
-test('the record of delivered messages follows a renamed room, and does not apply to a new room that takes the old name', () =>
+test('the record of which messages an IRC client has received follows a renamed room, and does not apply to a new room that takes the old name', () =>
   withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
       const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
@@ -102,7 +102,7 @@ test("a person's display name is their IRC real name, and SETNAME changes it", (
       expect((await ann.does(line)).join()).toContain(name);
   }));
 
-test('an IRC client that logs in after registration is told its display name, and later changes', () =>
+test('an IRC client that logs in after it has registered its connection is told its display name, and any later changes to that name', () =>
   withGateway(async (gateway, enter) => {
     const login = await register(gateway, enter('bob'));
     const bob = gateway.client();

@@ -1,4 +1,4 @@
-/** How the gateway uses PING and PONG to learn which messages a client has received. */
+/** Tests how the gateway uses PING and PONG to learn which messages an IRC client has received. */
 import { Receipts } from '../../../../src/gateway/irc/receipts';
 
 function receipts() {
@@ -11,7 +11,7 @@ function receipts() {
   return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
 }
 
-test('a PONG confirms the messages before its PING, and the receipt is stored a minute later', () => {
+test("an IRC client's PONG confirms the messages that were sent before the PING, and the gateway stores that confirmation a minute later", () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 2);
   write('lobby', 1);
@@ -26,7 +26,7 @@ test('a PONG confirms the messages before its PING, and the receipt is stored a 
   expect(got).toEqual(['lobby 2']);
 });
 
-test('while messages are flowing, the PING is sent along with one of them', () => {
+test('while messages keep arriving for an IRC client, the gateway sends its PING together with one of those messages', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 2400);
@@ -39,7 +39,7 @@ test('while messages are flowing, the PING is sent along with one of them', () =
   expect(got).toEqual(['lobby 1']);
 });
 
-test('a clean disconnect confirms all messages that were written', () => {
+test('when an IRC client disconnects cleanly, all messages that were written to its socket count as received', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 5000);

@@ -11,7 +11,7 @@ test.each([
   ['lobby', `${ofLobby}-9`, 'tags'],
   ['lobby', 'abc-5', 'tags'],
 ])(
-  'IRC tags become a reaction only with a valid message ID of their room (room %s, ID %s, command: %s)',
+  'an IRC reaction tag becomes a reaction only if it names a valid message ID of the same room (room: %s, message ID: %s, resulting command: %s)',
   (room, id, type) => {
     expect(commandOf(room, { '+reply': id, '+draft/react': 'yes' }).type).toBe(type);
   },

@@ -56,7 +56,7 @@ test('a group mention sends each member an extra line that highlights them, unle
     expect(shown(eve)).toEqual(texts);
   }));
 
-test('a page is shown as one notice to its recipient only, and its acknowledgement as one notice to everybody in the room', () =>
+test('an IRC notice about a page goes only to the paged person, and a notice about its acknowledgement goes to everybody in the room', () =>
   withGroup(async ({ bob, eve, room, group, say }) => {
     await say(`@${group} down`, { kind: 'urgent' });
     const message = `[urgent] @${group} down`;
@@ -89,7 +89,7 @@ test('an urgent message is acknowledged by a tagged reply in a room, or by any r
     await eve.gets(`[re op: wake up] urgent message acknowledged by eve${runs}`);
   }));
 
-test('each state change of an alert is sent to IRC clients as one message, and an unchanged report as none', () =>
+test('each state change of an alert is sent to IRC clients as one message, and a report that changes nothing sends no message', () =>
   withGroup(async ({ bob, eve, room, group, say }) => {
     const report = (state: string) => {
       const alerts = [{ key: 'db', state, severity: 'error', label: '' }];

@@ -85,7 +85,7 @@ describe('a push notification', () => {
     expect(Math.ceil((claims.exp - Date.now() / 1000) / 86_400)).toBe(1);
   });
 
-  test('reuses the previous VAPID signature until that gets old', async () => {
+  test('reuses the VAPID signature of the previous push until that signature gets old', async () => {
     await send();
     await send();
     const later = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3 * 3_600_000);
@@ -185,7 +185,7 @@ describe('the push payload', () => {
     expect(said({ ...PUSH, ended: [ended('a', 1, 'read'), ended('a', 2, 'quietly')] })).toEqual({ close: ['1-1'] });
   });
 
-  test('for Safari closes notifications only for deleted messages', () => {
+  test('for Safari closes a notification only if its message was deleted', () => {
     const notifications = [ended('a', 1, 'read'), ended('a', 2, 'deleted'), ended('b', 3, 'other')];
     const message = webMessage({ ...PUSH, endpoint: 'https://web.push.apple.com/one', ended: notifications });
     expect(message).toEqual({ payload: '{"close":["2-2"]}', ended: [1, 2, 3] });

@@ -40,7 +40,7 @@ function gateway() {
   };
 }
 
-test('a gateway that the mail server has rejected keeps reporting the problem until a mail is accepted, even if its checks pass', async () => {
+test('after the mail server has rejected a gateway, the gateway reports the problem until a mail is accepted, even if its connection checks pass', async () => {
   const hear = gateway();
   const mailed = { type: 'mailed', id: 1, ended: [], result: 'unreachable', problem: REFUSAL };
   expect(await hear(0, 'you', '', LETTER)).toEqual(
@@ -51,7 +51,7 @@ test('a gateway that the mail server has rejected keeps reporting the problem un
   expect(await hear(0.6, 'you', REFUSAL)).toEqual([{ type: 'send-mail', problem: '' }]);
 });
 
-test('a gateway that the mail server has rejected takes over again from another failing gateway, but only after two minutes', async () => {
+test('a gateway that the mail server has rejected offers to send mail again if the gateway that took over fails too, but only after two minutes', async () => {
   const hear = gateway();
   await hear(0, 'you', '', LETTER);
   expect(await hear(1.9, 'another', REFUSAL)).toEqual([]);

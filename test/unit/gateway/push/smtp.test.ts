@@ -77,16 +77,19 @@ test.each([
   [550, 'relay not permitted'],
   [550, '5.7.1 <bob@example.org>... Relaying denied'],
   [550, '5.7.54 SMTP; Unable to relay recipient in non-accepted domain'],
-])('the SMTP reply "%d %s" counts as a rejection of the gateway only for an urgent mail', async (code, text) => {
-  const { sink, smtp } = await connected({ withoutTls: true });
-  sink.refusal = code;
-  sink.refusalText = text;
-  expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code, 'deferred'));
-  expect(await smtp.send({ ...MAIL, thread: '' })).not.toHaveProperty('isGatewayRefused');
-});
+])(
+  'the ambiguous SMTP reply "%d %s" is blamed on the gateway\'s configuration, not on the recipient, only if the mail is urgent',
+  async (code, text) => {
+    const { sink, smtp } = await connected({ withoutTls: true });
+    sink.refusal = code;
+    sink.refusalText = text;
+    expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code, 'deferred'));
+    expect(await smtp.send({ ...MAIL, thread: '' })).not.toHaveProperty('isGatewayRefused');
+  },
+);
 
 test.each(['554 5.7.1 Client host rejected', '550 relay not permitted'])(
-  'an SMTP reply that only quotes "%s" from the recipient\'s own server counts as a rejection of the recipient',
+  'an SMTP reply that merely quotes "%s" from the recipient\'s own mail server counts as a rejection of the recipient, not of the gateway',
   async (quoted) => {
     const text = `5.1.1 <bob@example.org>: Recipient address rejected: host mx.example.org said: ${quoted}`;
     const { sink, smtp } = await connected({ withoutTls: true });
@@ -120,7 +123,7 @@ test.each([
   { url: `smtp://chat:${PASSWORD}/@host`, from: 'chat@example.org' },
   { url: `smtp://chat:${PASSWORD}%@host`, from: 'chat@example.org' },
   { url: `smtp://chat:${PASSWORD}@host?ignoreTLS=true`, from: 'chat@example.org' },
-])('the error about the setting %j does not show the password', (mail) => {
+])('the error message about the invalid mail setting %j does not show the SMTP password', (mail) => {
   expect(() => checkConfig('cluster.json', { mail })).toThrow(/mail(\.url)?: found "…"/);
   expect(() => checkConfig('cluster.json', { mail })).not.toThrow(PASSWORD);
 });

@@ -111,26 +111,29 @@ class Team extends World {
   }
 }
 
-describe.each(Object.entries(KINDS))('with this kind of identity provider: %s,', (_, kind) => {
-  test.each([1, 2, 5])(
-    'provider faults lock nobody out of a team of %i, but a disabled person is locked out within an hour',
-    async (size) => {
-      const team = new Team(size, kind);
-      const random = seededRandom(size);
-      for (const fault of [...FAULTS, ...FAULTS]) {
-        team.fault = fault;
-        await team.run(randomInt(random, 1, 40), 3);
-        team.fault = 'none';
-        await team.run(45, 3);
-        expect([fault, team.lockedOut]).toEqual([fault, []]);
-        for (const member of team.asked) team.signIn(member);
-      }
-      team.disabled = [0];
-      await team.run(50);
-      expect(team.lockedOut).toEqual([0]);
-    },
-  );
-});
+describe.each(Object.entries(KINDS))(
+  'the periodic check of single sign-on accounts (kind of identity provider: %s):',
+  (_, kind) => {
+    test.each([1, 2, 5])(
+      'provider faults lock nobody out of a team of %i, but a disabled person is locked out within an hour',
+      async (size) => {
+        const team = new Team(size, kind);
+        const random = seededRandom(size);
+        for (const fault of [...FAULTS, ...FAULTS]) {
+          team.fault = fault;
+          await team.run(randomInt(random, 1, 40), 3);
+          team.fault = 'none';
+          await team.run(45, 3);
+          expect([fault, team.lockedOut]).toEqual([fault, []]);
+          for (const member of team.asked) team.signIn(member);
+        }
+        team.disabled = [0];
+        await team.run(50);
+        expect(team.lockedOut).toEqual([0]);
+      },
+    );
+  },
+);
 
 test('each person is checked with the identity provider four times an hour, and the checks add no chat events', async () => {
   const team = new Team(40);
@@ -140,7 +143,7 @@ test('each person is checked with the identity provider four times an hour, and 
 });
 
 test.each([2, 5])(
-  'if the identity provider refuses all %i people, admins are told, and nobody is suspended until one person signs in successfully',
+  'if the identity provider refuses all %i people, admins are told, and nobody is suspended until one successful sign-in shows that the provider works',
   async (size) => {
     const team = new Team(size);
     team.tokens.clear();

@@ -25,12 +25,15 @@ test.each([
   ['\u212aim@example.org', true, '', false],
   ['kim@notexample.org', true, 'kim@notexample.org', false],
   ['kim@evil.test@example.org', true, 'kim@evil.test@example.org', false],
-])('only a verified email in an allowed domain may join: %s, verified: %s', (given, verified, email, mayJoin) => {
-  expect(personIn(configOf({ domains: ['example.org'] }), { email: given, email_verified: verified })).toMatchObject({
-    email,
-    mayJoin,
-  });
-});
+])(
+  'single sign-on lets a person join only with a verified e-mail address in an allowed domain (address: %s, verified: %s)',
+  (given, verified, email, mayJoin) => {
+    expect(personIn(configOf({ domains: ['example.org'] }), { email: given, email_verified: verified })).toMatchObject({
+      email,
+      mayJoin,
+    });
+  },
+);
 
 test('required groups match by their exact name, and a missing groups claim matches none', () => {
   const config = configOf({ groups: ['staff'] });
@@ -39,7 +42,7 @@ test('required groups match by their exact name, and a missing groups claim matc
   expect(personIn(config, {}).inAdminGroup).toBe(false);
 });
 
-test('each configured group is represented by its own bit in the group mask', () => {
+test("each group that is configured for single sign-on is represented by its own bit in a person's group mask", () => {
   const config = configOf({ groups: ['staff', 'interns'], adminGroup: 'admins' });
   const claimed = [['admins'], ['staff'], ['staff', 'interns'], ['other']];
   expect(claimed.map((groups) => groupsIn(config, { groups }).groups)).toEqual([1, 2, 6, 0]);
@@ -58,7 +61,7 @@ test.each<[string, object, object, boolean]>([
   ['authentik', { email_verified: false }, {}, false],
   ['authentik', { email_verified: false }, { trustEmail: true }, true],
 ])(
-  'with the provider %s, the claims %j and the settings %j, the e-mail address is trusted: %s',
+  "whether single sign-on trusts an e-mail address depends on the provider's verification claims (provider: %s, claims: %j, settings: %j, trusted: %s)",
   (name, claims, settings, counts) => {
     const config = configOf({ anyone: true, ...settings });
     expect(personIn(config, { email: 'kim@example.org', ...claims }, PRESETS[name]).email !== '').toBe(counts);

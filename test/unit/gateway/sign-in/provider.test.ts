@@ -74,11 +74,14 @@ test.each<[Reply, string]>([
   [refusal(400, 'invalid_grant', 'User disabled'), 'denied'],
   [refusal(400, 'invalid_grant', 'Offline user session not found'), 'invalid'],
   [[200, 'Down for maintenance'], 'lost'],
-])('a token refresh that gets the provider response %j is classified as "%s"', async (token, result) => {
-  expect(await check({ token })).toMatchObject({ result });
-});
+])(
+  'a failed token refresh is classified by the identity provider\'s response (response: %j, classification: "%s")',
+  async (token, result) => {
+    expect(await check({ token })).toMatchObject({ result });
+  },
+);
 
-test('a token refresh refused with an unknown error code counts as expired, but a 429 as a failed check', async () => {
+test('a token refresh that is refused with an unknown error code counts as an expired token, but HTTP status 429 counts as a failed check', async () => {
   expect(await check({ token: refusal(400, 'invalid_request', '') })).toMatchObject({ result: 'expired' });
   expect(await check({ token: refusal(403, 'blocked', '') })).toMatchObject({ result: 'expired' });
   expect(await check({ token: refusal(429, 'too_many_requests', '') })).toMatchObject({ result: 'failed' });
@@ -92,7 +95,7 @@ test.each<[string, Reply, string]>([
   ['chat', [303, '', '/user/settings/change_password'], 'confirmed'],
   ['other', [303, '', '/user/settings/change_password'], 'left'],
 ])(
-  'checking a person with the token group "%s" and the userinfo response %j gives the result "%s"',
+  'the periodic account check prefers the groups in the userinfo response, and uses those in the token if userinfo is unavailable (group in the token: "%s", userinfo: %j, result: "%s")',
   async (group, userinfo, result) => {
     const tokens = tokensWith({ groups: [group] });
     expect(await check({ token: [200, tokens], userinfo })).toMatchObject({ result, grant: { refreshToken: 'new' } });
@@ -119,7 +122,7 @@ test.each([
   ['gitea', 'prompt=consent', false, '/login/oauth/authorize', '', ''],
   ['standard', 'prompt=consent', false, '/oauth/authorize', '', ''],
 ])(
-  'the provider %s is detected from its metadata, and is sent the parameters "%s" (HTTP Basic: %s, authorization path: %s)',
+  'the gateway recognizes %s as the kind of identity provider from its metadata, and adapts its requests (extra parameters: "%s", HTTP Basic: %s, authorization path: %s)',
   async (name, parameters, isBasic, page, issuer, keys) => {
     const metadata = { authorization_endpoint: config.issuer + page, jwks_uri: config.issuer + keys };
     const provider = await discoverWith(metadata, { issuer: config.issuer + issuer });
@@ -138,12 +141,15 @@ test('Entra ID\'s error code for a disabled account is classified as "denied"', 
 test.each([
   ['openid offline_access', true],
   ['openid', false],
-])('a refresh token from Keycloak with the scopes "%s" is usable: %s', async (scope, isUsable) => {
-  const provider = await discoverWith({}, { preset: 'keycloak' });
-  replies = { token: [200, { ...tokensWith({ nonce: 'nonce' }), scope }] };
-  const { grant } = await provider.signIn(new URL('https://chat.example.org/?code=c&state=state'), BINDING);
-  expect(grant !== undefined).toBe(isUsable);
-});
+])(
+  'a refresh token from Keycloak is kept only if it has the scope offline_access (scopes: "%s", kept: %s)',
+  async (scope, isUsable) => {
+    const provider = await discoverWith({}, { preset: 'keycloak' });
+    replies = { token: [200, { ...tokensWith({ nonce: 'nonce' }), scope }] };
+    const { grant } = await provider.signIn(new URL('https://chat.example.org/?code=c&state=state'), BINDING);
+    expect(grant !== undefined).toBe(isUsable);
+  },
+);
 
 test.each<[object, RegExp]>([
   [{}, /^ok: 2 of 2 linked people can be checked[^,]*$/],
@@ -152,10 +158,13 @@ test.each<[object, RegExp]>([
   [{ undecided: ['https://old.example'] }, /^problem: .*old.example/],
   [{ lack: 'the claim groups', at: 2e8 }, /warning: the last refused .* lacked the claim groups/],
   [{ lack: 'the claim groups' }, /ok: the last refused/],
-])('if the servers report the single sign-on health %j, the output of synod doctor matches %s', (given, expected) => {
-  const verdicts = [...checkHealth({ linked: 2, checked: 2, undecided: [], lack: '', at: 0, ...given }, 2e8)];
-  expect(verdicts.map(({ level, text }) => `${level}: ${text}`).join()).toMatch(expected);
-});
+])(
+  "`synod doctor` turns the servers' single sign-on statistics into a verdict (statistics: %j, expected output: %s)",
+  (given, expected) => {
+    const verdicts = [...checkHealth({ linked: 2, checked: 2, undecided: [], lack: '', at: 0, ...given }, 2e8)];
+    expect(verdicts.map(({ level, text }) => `${level}: ${text}`).join()).toMatch(expected);
+  },
+);
 
 async function complaints(given: typeof replies): Promise<string> {
   replies = { token: BAD_TOKEN, ...given };
@@ -173,9 +182,12 @@ test.each<[typeof replies, RegExp]>([
   [{ authorization: [302, '', '/sign-in/callback?error=invalid_scope'] }, /^problem.*invalid_scope$/],
   [{ '.well-known': [404, ''] }, /^problem: discovery.*404$/],
   [{ '.well-known': [200, { issuer: 'https://id.example.org' }] }, /^problem.*its issuer is "https:..id.example.org"/],
-])('synod doctor says if single sign-on works, given the provider responses %j', async (given, expected) => {
-  expect(await complaints(given)).toMatch(expected);
-});
+])(
+  "`synod doctor` reports a problem with single sign-on only if the identity provider's responses show a misconfiguration (responses: %j)",
+  async (given, expected) => {
+    expect(await complaints(given)).toMatch(expected);
+  },
+);
 
 test('synod doctor fails if the client secret file is readable by others, and only warns if the file is missing', async () => {
   chmodSync(clientSecretFile, 0o644);

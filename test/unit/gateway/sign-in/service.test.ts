@@ -46,7 +46,7 @@ async function serve(more: object = {}) {
     );
 }
 
-test('a sign-in expires after ten minutes, and attempts are limited by address', async () => {
+test('an unfinished single sign-on attempt expires after ten minutes, and attempts are rate-limited by client address', async () => {
   const send = await serve();
   const { state } = (await (await send('start')).json()) as { state: string };
   expect((await send(`callback?code=c&state=${state}`)).status).toBe(303);
@@ -91,6 +91,6 @@ test.each([
   },
 );
 
-test('with allowUnchecked, a sign-in needs no refresh token, and keeps its identity after the issuer URL has changed', async () => {
+test('with the setting allowUnchecked, a sign-in needs no refresh token, and a person keeps their identity after the issuer URL has changed', async () => {
   expect(await signIn({})).toMatchObject([200, { issuer, token: '', id: identityOf('https://old.example kim') }]);
 });

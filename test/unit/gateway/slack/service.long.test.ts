@@ -1,4 +1,4 @@
-/** Slack's Web API and Socket Mode over real sockets, with two gateways on a real cluster. test/e2e/senders.test.ts runs Bolt. */
+/** Tests Slack's Web API and Socket Mode over real sockets, with two gateways on a real cluster. test/e2e/senders.test.ts runs Bolt. */
 
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -304,7 +304,7 @@ story(
 );
 
 story(
-  'a direct conversation has the same ID before and after its first message, and receives the ephemeral messages for its user',
+  'a direct conversation has the same Slack ID before and after its first message, and ephemeral messages for a user are posted there',
   async (scene) => {
     const { call, user, addBot, nick, does, room } = scene;
     const { id: channel } = (await call('conversations.open', { channel: '', users: user })).channel;
@@ -469,7 +469,7 @@ story(
 );
 
 story(
-  'a bot gets the events of people, but no notices or bot messages that could start a loop',
+  'a Slack bot gets the events that people cause, but no notices or bot messages, which could start a loop of replies',
   async ({ call, connect, say, does, room, nick, user, addBot }) => {
     const bot = await connect();
     const asOther = { authorization: `Bearer ${await addBot(`${nick}b`)}` };
@@ -527,7 +527,7 @@ story(
 );
 
 story(
-  "a bot's event acknowledgement is saved even while it is at its query limit",
+  "a Slack bot's acknowledgement of an event is saved even while the bot has reached its limit of pending queries",
   async ({ connect, say, hangUp, gateway, token }) => {
     const first = await connect();
     await say('one');
@@ -542,17 +542,20 @@ story(
   },
 );
 
-story('events pause until a pong shows that the bot has read the earlier ones', async ({ connect, say, call }) => {
-  const bot = await connect(undefined, false);
-  const pinged = once(bot.socket, 'ping');
-  for (let count = 0; count < 10; count += 1) await say('x'.repeat(8000));
-  await say('last');
-  const [data] = await pinged;
-  await call('conversations.info');
-  expect(bot.events()).toHaveLength(8);
-  bot.socket.pong(data);
-  await bot.gets('last');
-});
+story(
+  'the gateway stops sending events to a Slack bot until a WebSocket pong shows that the bot has read the earlier events',
+  async ({ connect, say, call }) => {
+    const bot = await connect(undefined, false);
+    const pinged = once(bot.socket, 'ping');
+    for (let count = 0; count < 10; count += 1) await say('x'.repeat(8000));
+    await say('last');
+    const [data] = await pinged;
+    await call('conversations.info');
+    expect(bot.events()).toHaveLength(8);
+    bot.socket.pong(data);
+    await bot.gets('last');
+  },
+);
 
 story('a bot gets the messages of webhooks', async ({ connect, admin, room, url }) => {
   const { link } = (await admin.invite({ type: 'add-webhook', nick: 'alerts', room, renew: false })) as InvitedEvent;
@@ -563,7 +566,7 @@ story('a bot gets the messages of webhooks', async ({ connect, admin, room, url 
 });
 
 story(
-  'an unacknowledged event counts as received after two pongs, and is not sent again after a reconnect',
+  'an event that a Slack bot does not acknowledge counts as received after two WebSocket pongs, and is not sent again after a reconnect',
   async ({ connect, say, hangUp, gateway }) => {
     const first = await connect();
     for (const text of ['old', 'recent']) {
@@ -581,52 +584,58 @@ story(
   },
 );
 
-story("a bot's newest socket gets the events, and another takes over if it stalls or closes", async (scene) => {
-  const { connect, say, atOther, gateway, consumers } = scene;
-  const older = await connect();
-  const newer = await connect(atOther);
-  const confirm = async (bot: typeof older, text: string) => {
-    await bot.gets(text);
-    bot.ack();
-    await until(
-      'it is saved',
-      async () => (await consumers())[0].position === positionOfEnvelope(bot.all.at(-1).envelope_id),
+story(
+  "a Slack bot's newest socket gets the events, and another of its sockets takes over if the newest one stalls or closes",
+  async (scene) => {
+    const { connect, say, atOther, gateway, consumers } = scene;
+    const older = await connect();
+    const newer = await connect(atOther);
+    const confirm = async (bot: typeof older, text: string) => {
+      await bot.gets(text);
+      bot.ack();
+      await until(
+        'it is saved',
+        async () => (await consumers())[0].position === positionOfEnvelope(bot.all.at(-1).envelope_id),
+      );
+    };
+    await say('one');
+    await confirm(newer, 'one');
+    await say('two');
+    await newer.gets('two');
+    await until('the older one takes over', () =>
+      gateway
+        .fire(PING_MS)
+        .then(() => once(older.socket, 'ping'))
+        .then(() => older.texts().length > 0),
     );
-  };
-  await say('one');
-  await confirm(newer, 'one');
-  await say('two');
-  await newer.gets('two');
-  await until('the older one takes over', () =>
-    gateway
-      .fire(PING_MS)
-      .then(() => once(older.socket, 'ping'))
-      .then(() => older.texts().length > 0),
-  );
-  await confirm(older, 'two');
-  await say('three');
-  await confirm(older, 'three');
-  older.socket.close();
-  await once(older.socket, 'close');
-  await say('four');
-  await newer.gets('four');
-  expect([older.texts().join(), newer.texts().join()]).toEqual(['two,three', 'one,two,four']);
-});
+    await confirm(older, 'two');
+    await say('three');
+    await confirm(older, 'three');
+    older.socket.close();
+    await once(older.socket, 'close');
+    await say('four');
+    await newer.gets('four');
+    expect([older.texts().join(), newer.texts().join()]).toEqual(['two,three', 'one,two,four']);
+  },
+);
 
-story("an owner's bots share one budget for parsing requests and for converting messages", async (scene) => {
-  const { addBot, call, gateway, nick, say } = scene;
-  const other = { authorization: `Bearer ${await addBot(`${nick}-2`)}` };
-  await say('x'.repeat(4000));
-  for (let calls = 0; calls < 31; calls += 1) await call('api.test', { padding: 'x'.repeat(1024 * 1024 - 100) });
-  await call('api.test', { padding: 'x'.repeat(1024 * 1024 - 10_000) });
+story(
+  'all Slack bots of one owner share one time budget for parsing requests and for converting messages',
+  async (scene) => {
+    const { addBot, call, gateway, nick, say } = scene;
+    const other = { authorization: `Bearer ${await addBot(`${nick}-2`)}` };
+    await say('x'.repeat(4000));
+    for (let calls = 0; calls < 31; calls += 1) await call('api.test', { padding: 'x'.repeat(1024 * 1024 - 100) });
+    await call('api.test', { padding: 'x'.repeat(1024 * 1024 - 10_000) });
 
-  const waiting = jest.spyOn(TokenBucket.prototype, 'waitMs');
-  const history = call('conversations.history', {}, other);
-  await until('the conversion waits', () => waiting.mock.results.some(({ value }) => value > 0));
-  waiting.mockRestore();
-  gateway.skip(1000);
-  expect(textsOf(await history)).toHaveLength(4000);
-});
+    const waiting = jest.spyOn(TokenBucket.prototype, 'waitMs');
+    const history = call('conversations.history', {}, other);
+    await until('the conversion waits', () => waiting.mock.results.some(({ value }) => value > 0));
+    waiting.mockRestore();
+    gateway.skip(1000);
+    expect(textsOf(await history)).toHaveLength(4000);
+  },
+);
 
 story(
   'a bot that connects to one gateway directly gets a socket URL for that gateway, not for the shared address',
@@ -686,10 +695,13 @@ story('API responses include the fields that Slack bot frameworks need at startu
   expect(await call('api.test', { error: 'mine' })).toMatchObject({ ok: false, error: 'mine' });
 });
 
-story('the first messages of two rooms get different fractional parts in their `ts`', async ({ call, user }) => {
-  const fractionOf = async (args = {}) => (await call('chat.postMessage', { text: 'x', ...args })).ts.split('.')[1];
-  expect(await fractionOf({ channel: user })).not.toBe(await fractionOf());
-});
+story(
+  'the first messages of two rooms get different fractional parts in their Slack timestamps (`ts`)',
+  async ({ call, user }) => {
+    const fractionOf = async (args = {}) => (await call('chat.postMessage', { text: 'x', ...args })).ts.split('.')[1];
+    expect(await fractionOf({ channel: user })).not.toBe(await fractionOf());
+  },
+);
 
 story(
   'paging forward through the history skips no message when the server returns short pages',
@@ -751,7 +763,7 @@ story(
 );
 
 story(
-  'a mention that is streamed after an open backtick takes effect only once it turns out not to be code',
+  'a mention that follows an unclosed backtick in a streamed message takes effect only once it is clear that the mention is not in a code span',
   async ({ call }) => {
     const { ts } = await call('chat.startStream', { markdown_text: '<!here> `<!channel>' });
     expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;…');
@@ -783,21 +795,24 @@ story(
   },
 );
 
-story('appends to a stream that arrive during an edit are combined into the next edit, in order', async ({ call }) => {
-  const { ts } = await call('chat.startStream');
-  const held = deferred();
-  const pause = jest.spyOn(Lookup.prototype, 'pause').mockReturnValue(held.promise);
-  const started = jest.spyOn(METHODS as Json, 'chat.appendStream');
-  const calls: Promise<Json>[] = [];
-  for (const markdown_text of 'abcde') {
-    calls.push(call('chat.appendStream', { ts, markdown_text, chunks: markdown_text === 'c' ? '{' : '' }));
-    await until('the call has started', () => started.mock.calls.length === calls.length);
-  }
-  held.resolve();
-  expect((await Promise.all(calls)).map(({ ok }) => ok)).toEqual([true, true, false, true, true]);
-  expect(pause.mock.calls.filter(([ms]) => ms === APPEND_MS)).toHaveLength(2);
-  expect((await call('chat.stopStream', { ts })).message.text).toBe('abde');
-});
+story(
+  'text that is appended to a streamed message while an edit is in flight is combined into the next edit, in order',
+  async ({ call }) => {
+    const { ts } = await call('chat.startStream');
+    const held = deferred();
+    const pause = jest.spyOn(Lookup.prototype, 'pause').mockReturnValue(held.promise);
+    const started = jest.spyOn(METHODS as Json, 'chat.appendStream');
+    const calls: Promise<Json>[] = [];
+    for (const markdown_text of 'abcde') {
+      calls.push(call('chat.appendStream', { ts, markdown_text, chunks: markdown_text === 'c' ? '{' : '' }));
+      await until('the call has started', () => started.mock.calls.length === calls.length);
+    }
+    held.resolve();
+    expect((await Promise.all(calls)).map(({ ok }) => ok)).toEqual([true, true, false, true, true]);
+    expect(pause.mock.calls.filter(([ms]) => ms === APPEND_MS)).toHaveLength(2);
+    expect((await call('chat.stopStream', { ts })).message.text).toBe('abde');
+  },
+);
 
 story('a character that is split between two chunks of a stream arrives whole', async (scene) => {
   const { call, url, atOther, headers } = scene;
@@ -812,7 +827,7 @@ story('a character that is split between two chunks of a stream arrives whole', 
 });
 
 story(
-  'a bot at its limit of event consumers gets no new socket URL, and a socket at an earlier URL is closed after a delay',
+  'a Slack bot with the maximum number of event consumers gets no new socket URL, and a socket that it opens at an earlier URL is closed after a delay',
   async (scene) => {
     const { call, gateway, token } = scene;
     const { url } = await call('apps.connections.open');

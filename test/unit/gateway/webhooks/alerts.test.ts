@@ -38,7 +38,7 @@ function expectValid(reports: readonly AlertReport[], textBytes: number): void {
   }
 }
 
-test("a single alert uses its summary as the card's title, and also has a label in case more alerts join the card", () => {
+test("a single alert's summary becomes the title of its card, and the alert also gets a label, which is needed if more alerts join the card", () => {
   const { card, alerts } = recordedReport('alertmanager-webhook-1-fires');
   expect(card).toEqual({
     title: 'Disk of db1 is 97% full',
@@ -67,7 +67,7 @@ test('alerts with the same alertname share a card, and each keeps its own state'
   ]);
 });
 
-test('alerts without a fingerprint are keyed by their labels, in any order', () => {
+test('alerts without a fingerprint are identified by their labels, regardless of the order of those labels', () => {
   const labelSets = [{ a: '1', b: '2' }, { b: '2', a: '1' }, { a: '1' }];
   const [one, same, other] = labelSets.map((labels) => reportsOf({ alerts: [{ labels }] })[0].alerts[0]?.key);
   expect([one === same, one === other]).toEqual([true, false]);
@@ -88,7 +88,7 @@ test("values that differ between the alerts of a card appear in the alerts' labe
   expect(findMentions(textOfReport(report), () => 1).mentions).toEqual([]);
 });
 
-test("Grafana's links become buttons, and its message is shown unless it is the default", () => {
+test("Grafana's links become buttons, and its message text is shown unless it is Grafana's default text", () => {
   const alerts = [
     { labels: { alertname: 'Slow' }, values: { A: 3 }, dashboardURL: url, panelURL: '', silenceURL: url },
   ];
@@ -106,7 +106,7 @@ test.each([
   ['error', ['error', 'high', 'P2', 'odd', undefined]],
   ['warning', ['warning', 'warn', 'P3']],
   ['info', ['info', 'none', 'P4', 'P5']],
-])('the severity %s is assigned to the label values %j', (severity, names) => {
+])('an alert gets the severity %s if its severity label has one of the values %j', (severity, names) => {
   expect(names.map(severityOf)).toEqual(names.map(() => severity));
 });
 
@@ -131,7 +131,7 @@ test.each([
   },
 );
 
-test('an Events API event shows its details as fields and its links as buttons, and its timestamp is not used as the start time', () => {
+test("a PagerDuty Events API event shows its details as fields and its links as buttons, and its timestamp is not used as the alert's start time", () => {
   const payload = { summary: '[FIRING:2] Down', source: 'db1', class: 'disk', timestamp: '2020-01-01T00:00:00Z' };
   const links = { client: 'Kuma', client_url: url, links: [{ href: url, text: 'Graph' }], images: [{ src: url }] };
   const event = { event_action: 'trigger', payload: { ...payload, custom_details: { free: 3 } }, ...links };
@@ -189,7 +189,7 @@ test('an Events API event that is sent to an ordinary webhook URL is refused, so
   expect(() => read({ routing_key: 'secret', event_action: 'trigger' })).toThrow('/v2/enqueue');
 });
 
-test('alerts in a form with files are refused, since a message with a file has no card', () => {
+test('a webhook form that contains both alerts and files is refused, because a message with a file cannot have a card', () => {
   expect(() => readForm({ payload_json: '{"alerts":[{"labels":{}}]}' }, true, 64)).toThrow('cannot have files');
 });
 
@@ -352,7 +352,7 @@ describe('untrusted text from a monitoring system', () => {
     expect([linksOf(text, false), plainOf(text).replaceAll('\u2060', '')]).toEqual([[url], annotations.description]);
   });
 
-  test('gets no button for a label value that was copied to an annotation, and no link for a URL that contains a user name', () => {
+  test("does not become a button if an annotation merely copies a label's URL, and does not become a link if its URL contains a user name", () => {
     const labels = { user: url, next: 'https://bank.example@example.org/', note: 'a\nseverity: info' };
     const { card = {} } = reportsOf({ alerts: [{ labels, annotations: { account: url } }] })[0];
     expect([card.buttons, linksOf(textOfCards([card]), false)]).toEqual([undefined, [url, url]]);
@@ -384,7 +384,7 @@ describe('an oversized alert report', () => {
     expect(card?.footer).toMatch(/^Down\n.*\[the rest was left out\]$/s);
   });
 
-  test.each(surplus)('has different keys for alerts that differ only after %s', (_, before) => {
+  test.each(surplus)('gives different keys to alerts whose only difference comes after %s', (_, before) => {
     const alerts = ['1', '2'].flatMap((end) => [
       { labels: { ...before, z: end } },
       { labels: {}, fingerprint: long + end },

@@ -26,7 +26,7 @@ test.each([
   ['blue', ['#439FE0', '#00ffff', '#6f42c1']],
   ['gray', ['#000', '#ffffff', '#95a5a6']],
   [undefined, ['', '#12', 'constructor', null]],
-])('the card colour %s is assigned to the webhook colour values %j', (color, values) => {
+])("a card gets the colour %s if the webhook's colour is one of %j", (color, values) => {
   expect(values.map(colorOf)).toEqual(values.map(() => color));
 });
 
@@ -126,7 +126,7 @@ test.each<[string, object, object[] | null]>([
     { cards: [{ color: 'red', title: 'a', url: 'ssh://b', buttons: [{ label: 'c', url: 'javascript:d' }] }] },
     [{ color: 'red', text: 'a (ssh://b)\nc (javascript:d)' }],
   ],
-])('a payload with %s has the expected cards', (_, payload, cards) => {
+])('a webhook payload with %s is converted to the expected cards', (_, payload, cards) => {
   expect(cardsOf(payload)).toEqual(cards);
 });
 
@@ -162,7 +162,7 @@ test("cards from Slack's API show mentioned user IDs as usernames, and a text-on
   expect(cardsOfSlack({ text: 'a', blocks: [section('a')] }, 4096)).toBeUndefined();
 });
 
-test('an arbitrary JSON payload yields cards that the servers accept, and a text with the same content', () => {
+test('an arbitrary JSON payload is converted to cards that the servers accept, and to a plain text with the same content', () => {
   const unit = fc.constantFrom(...'a😀 \n\r\u0000\u001b\u2060\u2063`*<>@:', '\ud83d', 'https://a.org/', 'http:///');
   const leaf = fc.oneof(
     { weight: 4, arbitrary: fc.string({ unit, maxLength: 4 }) },

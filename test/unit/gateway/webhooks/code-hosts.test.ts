@@ -101,7 +101,7 @@ const POSTED: readonly (readonly [string, Request, string?])[] = [
 ];
 
 test.each(POSTED.map(([text, request, link = url]) => ({ text, request, link })))(
-  "a code host's webhook event, sent as JSON or as a form, is posted as the message $text",
+  'a webhook event from a code host such as GitHub, sent as JSON or as a form, is posted as the message $text',
   ({ text, request, link }) => {
     expect(read(request)).toBe(
       text.replace(/^([✗⚠✓] )?(.*)/, (_, sign = '', title) => `${sign}[acme/shop] ${title} (${link})`),
@@ -222,7 +222,7 @@ test("a code host's event with fields of the wrong type gives a valid message or
   );
 });
 
-test('an event over 1 MiB is refused if it has too many values to be parsed quickly', () => {
+test("a code host's event over 1 MiB is refused if it has too many JSON values to be parsed quickly", () => {
   const pushOf = (files: number) => github('push', { ...push, commits, added: Array(files).fill('a.txt') });
   expect(read(pushOf(290_000))).toContain('pushed 300 commits');
   expect(() => read(pushOf(300_001))).toThrow('more than 300000 values');

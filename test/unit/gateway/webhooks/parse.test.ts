@@ -96,7 +96,7 @@ test.each(requests)("a webhook from $sender is parsed even with a code host's he
     );
 });
 
-test('long unknown JSON is posted with its most informative fields first, followed by all fields', () => {
+test('a long JSON body in an unknown format is posted with its most informative fields first, followed by all of its fields', () => {
   const counters = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`n${at}`, at]));
   const check = { url: 'https://up.example.org/7', status: 'down', title: 'Ask @channel', log: '````\n@here' };
   const { text = '' } = read(JSON.stringify({ ...counters, check, eventType: 'outage' }));
@@ -206,7 +206,7 @@ test('a webhook form with files may have no text, and its attachment metadata is
 });
 
 test.each(['', ' \r\n', '\u001b[0m', '{}', '[]', '{"text":" ","username":"a"}', '{"content":"","embeds":[]}'])(
-  'the webhook body %j has no text',
+  'the webhook body %j is parsed as a message with an empty text',
   (body) => expect(read(body)).toEqual({ text: '' }),
 );
 
@@ -215,7 +215,7 @@ test.each(['{', '{"text":"a', '{"text":"a\nb"}', "{'text':'a'}", '[{"a"', 'paylo
   (body) => expect(read(body, JSON_TYPE)).toEqual({ problem: expect.stringContaining('like JSON') }),
 );
 
-test('an overlong text is truncated at a character boundary, with a note', () => {
+test('an overlong webhook text is truncated at a character boundary, with a note that it was truncated', () => {
   expect(read('a'.repeat(64), FORM, 64)).toEqual({ text: 'a'.repeat(64) });
   expect(read(`a${'😀'.repeat(16)}`, FORM, 64)).toEqual({ text: `a${'😀'.repeat(9)}${CUT}` });
 });
@@ -234,7 +234,7 @@ test.each<[string, () => string]>([
     'many attachments beside many words',
     () => JSON.stringify({ text: 'a '.repeat(50_000), attachments: many(40_000, { fallback: 'b' }) }),
   ],
-])('an oversized body with %s is truncated, with a note', (_, body) => {
+])('an oversized webhook body with %s is truncated, with a note that it was truncated', (_, body) => {
   expect(read(body())).toEqual({ text: expect.stringMatching(/^a.*\n\[the rest was left out\]$/s) });
 });
 

@@ -79,9 +79,12 @@ test.each<[object, string]>([
   ],
   [{ content: 'a', components: [{ components: [{ label: '@all', url: 'https://a.org' }] }] }, ''],
   [{ cards: [{ title: '@bob', fields: [{ name: 'a', value: '@here' }] }] }, '@bob,@here'],
-])('the payload %j mentions "%s"', (payload, expected) => {
-  expect(mentionsIn(read(payload)).join()).toBe(expected);
-});
+])(
+  'a webhook payload mentions people only from the fields and markup that are meant for mentions (payload: %j, mentions: "%s")',
+  (payload, expected) => {
+    expect(mentionsIn(read(payload)).join()).toBe(expected);
+  },
+);
 
 test.each<[object, string]>([
   [{ text: 'fire', link_names: false }, 'fire'],
@@ -92,9 +95,12 @@ test.each<[object, string]>([
   [{ content: 'fire', allowed_mentions: { parse: [] } }, ''],
   [{ blocks: [section('plain_text', 'a fire'), section('mrkdwn', 'error 500')] }, '500'],
   [{ blocks: [{ type: 'image', alt_text: 'fire' }, { rows: [[{ type: 'raw_text', text: 'a\nfire' }]] }] }, ''],
-])('the payload %j triggers notifications for the keywords "%s"', (payload, expected) => {
-  expect(keywords.ownersIn(read(payload)).join()).toBe(expected);
-});
+])(
+  'only the formatted parts of a webhook payload trigger keyword notifications (payload: %j, matched keywords: "%s")',
+  (payload, expected) => {
+    expect(keywords.ownersIn(read(payload)).join()).toBe(expected);
+  },
+);
 
 test.each([
   ['rm *tmp* now', 'rm `*tmp*` now'],
@@ -108,7 +114,7 @@ test.each([
   expect(read({ blocks: [section('plain_text', plain)] })).toBe(NO_KEYWORDS + expected);
 });
 
-test('no plain text without backticks is shown with emphasis', () => {
+test("a webhook's plain text is never shown as bold, italic or struck through, as long as it contains no backticks", () => {
   const unit = fc.constantFrom(...'**__~~ ab=:,("é中./\\');
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 12, size: 'max' }), (plain) => {
@@ -148,7 +154,7 @@ test('a button whose label is its URL shows it once', () => {
   expect(read({ blocks: [{ type: 'button', text: { type: 'plain_text', text: url }, url }] })).toBe(url);
 });
 
-test('a note that is appended to a message mentions nobody, nor does a code span that is truncated to make room for it', () => {
+test('neither a note that is appended to a message nor a code span that is truncated to make room for the note can mention anybody', () => {
   for (const maxBytes of [64, 200])
     expect(mentionsIn(withNote(`@bob \` @all ${'x'.repeat(50)}\``, '[@here]', maxBytes))).toEqual(['@bob']);
 });
@@ -158,7 +164,7 @@ test('code, URLs and e-mail addresses in plain text stay exactly as they were se
   expect(read({ text: sent, mrkdwn: false })).toBe(`\u2063${sent}`);
 });
 
-test('no plain text notifies anybody, however it is split, cleaned or truncated', () => {
+test("a webhook's plain text never notifies anybody, however it is split, cleaned or truncated", () => {
   const pieces = '@,＠,bob,bob:,@bob,@all,<!here>,<@bob>,<,>,&lt;,`,```,\n, ,a,_,:x:,mailto:,://,\u0001,\u001b,\u2060';
   const words = fc.array(fc.constantFrom(...pieces.split(',')), { maxLength: 50, size: 'max' });
   const property = fc.property(words, (start) => {
@@ -175,7 +181,7 @@ test('no plain text notifies anybody, however it is split, cleaned or truncated'
   fc.assert(property, { numRuns: 1000, seed: 1 });
 });
 
-test('no plain text notifies anybody, however it is spread over the parts of cards', () => {
+test("a webhook's plain text never notifies anybody, however it is spread over the parts of cards", () => {
   const unit = fc.constantFrom('@all', ' fire ', 'bob:', '`', '```', '\n', ' ', '> ', 'https://a.org/', '"', '\u0001');
   const plain = fc.string({ unit, maxLength: 4 }).map((words) => ({ type: 'plain_text', text: words }));
   const block = fc.oneof(

@@ -6,7 +6,7 @@ import { until } from '../../../support/harness/until';
 const ADDRESS = 'tcp://127.0.0.1:7400';
 const failure = (code: string) => Object.assign(new Error(code), { code });
 
-test('a port is reopened although a bind fails with EAGAIN', async () => {
+test('a listening port is reopened even if binding it first fails with EAGAIN', async () => {
   const bindSync = jest.fn().mockImplementationOnce(() => {
     throw failure('EAGAIN');
   });

@@ -11,7 +11,7 @@ function interruptedOnce(result?: unknown) {
     });
 }
 
-test('an interrupted connect or disconnect is repeated', () => {
+test('a ZeroMQ connect or disconnect that a signal interrupts is repeated', () => {
   const socket = { connect: interruptedOnce(), disconnect: interruptedOnce(), close: jest.fn() };
   const connection = new Connection(socket as never, 'tcp://127.0.0.1:7400', { security: INSECURE } as never);
   connection.connect();
@@ -19,7 +19,7 @@ test('an interrupted connect or disconnect is repeated', () => {
   expect([socket.connect, socket.disconnect, socket.close].map(({ mock }) => mock.calls.length)).toEqual([3, 2, 0]);
 });
 
-test("an interrupted start of a socket's monitor is repeated", async () => {
+test('starting the monitor of a ZeroMQ socket is repeated if a signal interrupts it', async () => {
   const socket = Object.defineProperty({}, 'events', { get: interruptedOnce({ closed: true }) });
   await expect(readMonitor(socket as never, () => {})).resolves.toBeUndefined();
 });

@@ -23,7 +23,7 @@ interface Bound {
   disconnected(connection: Connection): void;
 }
 
-/** A connecting socket. It tries again whenever somebody binds its address. */
+/** A connecting socket. It tries to connect again whenever another socket binds the address that it connects to. */
 class Connection {
   private sendToPeer: ((frames: Frames) => void) | undefined;
   private queued: Frames[] = [];
@@ -58,7 +58,7 @@ class Connection {
     if (!this.closed) this.onConnectionChange('down');
   }
 
-  /** Delivers in order. While the handler is busy, messages wait. */
+  /** Delivers the message to the socket's handler, in order. Messages are queued while the handler is busy. */
   receive(frames: Frames): void {
     this.unread.push(frames);
     if (!this.busy) void this.readAll();
@@ -311,7 +311,7 @@ class MemoryRequester implements Requester {
   }
 }
 
-/** Messages arrive in a later turn of the event loop, in order. */
+/** Delivers the message in a later turn of the event loop, after all earlier messages. */
 function deliver(to: Connection, frames: Frames): void {
   const copies = frames.map((frame) => Buffer.from(frame));
   setImmediate(() => {

@@ -66,7 +66,7 @@ function requesting(transport: Transport, host = 'peer.invalid'): () => Promise<
 const answers = (sendRequest: () => Promise<string>, host: string) =>
   until(host, async () => (await sendRequest()) === host);
 
-onLinux('a subscriber follows a name to its new address once the connection is lost', async () => {
+onLinux('a subscriber socket connects to the new address of a host name once its old connection is lost', async () => {
   const first = create();
   const second = create();
   const publishers = [await first.bindPublisher(at('127.0.0.1')), await second.bindPublisher(at('127.0.0.2'))];
@@ -110,7 +110,7 @@ test.each([
   },
 );
 
-test('a dealer socket reports an unresolvable host name, and sends its queue once the name resolves', async () => {
+test('a dealer socket reports a host name that cannot be resolved, and sends its queued messages once the name resolves', async () => {
   const heard: string[] = [];
   const states: unknown[] = [];
   await create().bindRouter(at('127.0.0.1'), {
@@ -189,21 +189,24 @@ test('each change in how a host name resolves is logged once', async () => {
   ]);
 });
 
-onLinux('hanging DNS lookups block neither other lookups nor the disk, and the doctor reports them', async () => {
-  // glibc reads HOSTALIASES before it resolves a name without dots. The file is a pipe without a writer, so the lookup hangs.
-  const folder = mkdtempSync(path.join(tmpdir(), 'synod-names-'));
-  const pipe = path.join(folder, 'aliases');
-  execFileSync('mkfifo', [pipe]);
-  process.env.HOSTALIASES = pipe;
-  const hanging = Array.from({ length: 20 }, (_, number) => lookUp(`silent-${number}`));
-  delete process.env.HOSTALIASES;
-  await Promise.all(hanging.map(({ slow }) => slow));
-  expect(await lookUp('127.1').answer).toEqual({ addresses: ['127.0.0.1'] });
-  const config = loadConfig(DEFAULT_CONFIG);
-  const { ports } = await checkHost(config, create(), [
-    { owner: '', holder: '', address: at('silent-0'), domain: 'servers' },
-  ]);
-  expect(ports).toEqual([{ address: at('silent-0'), reach: 'slow-name' }]);
-  await rm(folder, { recursive: true });
-  expect(await Promise.race([...hanging.map(({ answer }) => answer), 'all hang'])).toBe('all hang');
-});
+onLinux(
+  'hanging DNS lookups block neither other lookups nor disk access, and `synod doctor` reports them',
+  async () => {
+    // glibc reads HOSTALIASES before it resolves a name without dots. The file is a pipe without a writer, so the lookup hangs.
+    const folder = mkdtempSync(path.join(tmpdir(), 'synod-names-'));
+    const pipe = path.join(folder, 'aliases');
+    execFileSync('mkfifo', [pipe]);
+    process.env.HOSTALIASES = pipe;
+    const hanging = Array.from({ length: 20 }, (_, number) => lookUp(`silent-${number}`));
+    delete process.env.HOSTALIASES;
+    await Promise.all(hanging.map(({ slow }) => slow));
+    expect(await lookUp('127.1').answer).toEqual({ addresses: ['127.0.0.1'] });
+    const config = loadConfig(DEFAULT_CONFIG);
+    const { ports } = await checkHost(config, create(), [
+      { owner: '', holder: '', address: at('silent-0'), domain: 'servers' },
+    ]);
+    expect(ports).toEqual([{ address: at('silent-0'), reach: 'slow-name' }]);
+    await rm(folder, { recursive: true });
+    expect(await Promise.race([...hanging.map(({ answer }) => answer), 'all hang'])).toBe('all hang');
+  },
+);

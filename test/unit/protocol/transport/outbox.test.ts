@@ -57,7 +57,7 @@ describe("a socket's send queue", () => {
     expect(drops).toEqual([]);
   });
 
-  it('drops and reports new messages if too many wait, until some were sent', async () => {
+  it('drops and reports new messages while too many are queued, and accepts messages again once some have been sent', async () => {
     const { socket, drops, outbox } = outboxWith({ outboxMessages: 3, outboxBytes: 1_000_000 });
     socket.full = true;
     for (const number of numbers(0, 5)) outbox.send([bytes('route'), bytes(number)]);

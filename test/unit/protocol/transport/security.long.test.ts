@@ -102,7 +102,7 @@ describe.each(KINDS)('a listening socket of the type %s', (kind) => {
     expect(await heardBy(new TestSecurity(() => port), 'key')).toBe(false);
   });
 
-  it('refuses a key that is meant for other ports', async () => {
+  it('refuses a known key that is authorized only for another kind of port', async () => {
     const client = new TestSecurity(() => port);
     const admits = member.admits.bind(member);
     // The key is known, but it is a client's, and this port is for servers.
@@ -120,7 +120,7 @@ describe.each(KINDS)('a listening socket of the type %s', (kind) => {
     expect(await heardBy(misled, 'other key')).toBe(false);
   });
 
-  it('accepts a key that it refused before, once it is on the list', async () => {
+  it('accepts a previously refused key once that key has been added to the list of authorized keys', async () => {
     const stop = await PORTS[kind](create(member));
     const late = new TestSecurity(() => port);
     const heard: string[] = [];
@@ -194,7 +194,7 @@ describe.each(KINDS)('a socket that connects to a %s', (kind) => {
   });
 });
 
-it('a socket without encryption is told why it was refused, however the other end closes', async () => {
+it('an unencrypted socket always learns that it was refused for its security mechanism, in whichever way the listener closes the connection', async () => {
   await PORTS.ROUTER(create(member));
   const reasons: (string | undefined)[] = [];
   const stranger = create(INSECURE);
@@ -206,8 +206,8 @@ it('a socket without encryption is told why it was refused, however the other en
 describe('a connection whose data is damaged on the way', () => {
   it.each([
     ['a frame of one byte is added', (socket: Socket) => void socket.write(Buffer.of(0, 1, 7))],
-    ['it is cut', (socket: Socket) => void socket.destroy()],
-  ])('is reported as down, opened again, and reported as up: %s', async (_, damage) => {
+    ['the connection is cut', (socket: Socket) => void socket.destroy()],
+  ])('is reported as down, is reopened, and is then reported as up (damage: %s)', async (_, damage) => {
     await PORTS.ROUTER(create(member));
     const { port: number } = new URL(address.replace('tcp:', 'http:'));
     const towards: Socket[] = [];
@@ -262,7 +262,7 @@ describe.each(KINDS)('a socket that connects to a %s', (kind) => {
     expect(heard).toEqual([]);
   });
 
-  it("refuses the peer's new key until it is told of the change, and then reconnects", async () => {
+  it("refuses the peer's new key until the socket is told that the key has changed, and then reconnects", async () => {
     const first = create(member);
     const stopFirst = await PORTS[kind](first);
     const watcher = new TestSecurity(() => port);

@@ -1,4 +1,4 @@
-/** What is specific to ZeroMQ: high-water marks, sizes, foreign peers, and closing. */
+/** Tests behaviour that is specific to ZeroMQ: high-water marks, size limits, misbehaving peers, and closing. */
 import { connect, createServer, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as zmq from 'zeromq';
@@ -30,7 +30,7 @@ describe('the ZeroMQ transport', () => {
     return transport;
   };
 
-  /** A foreign socket, which may misbehave. */
+  /** Sets up a plain ZeroMQ socket that bypasses the transport, so that it can misbehave. */
   const raw = <Socket extends zmq.Socket>(socket: Socket): Socket => {
     foreign.push(socket);
     return socket;
@@ -57,7 +57,7 @@ describe('the ZeroMQ transport', () => {
     await Promise.all(opened.splice(0).map((transport) => transport.close()));
   });
 
-  it('can listen on another address than the one that others connect to', async () => {
+  it('can listen on a different address from the one that its peers connect to', async () => {
     const listening = new Map([['tcp://203.0.113.7:7101', address]]);
     const transport = createZeroMqTransport({
       limits: TEST_LIMITS,
@@ -115,7 +115,7 @@ describe('the ZeroMQ transport', () => {
     expect(new Set(undelivered.map(String))).toEqual(new Set([`${hasWriteFailed},full`]));
   });
 
-  it('ends only the connection of a peer that reads nothing for too long', async () => {
+  it('closes the connection of a peer that reads nothing for too long, and no other connection', async () => {
     const gone: string[] = [];
     let disconnected = 0;
     const { router, heard } = await recordingRouter(create({ unreadMs: 1500, zmtpHeartbeatMs: 600_000 }), {
@@ -191,7 +191,7 @@ describe('the ZeroMQ transport', () => {
     expect(from('DEALER')).not.toContain('PING');
   });
 
-  it('closes a connection that stays silent, and keeps one that sent something', async () => {
+  it('closes a connection whose peer never sends anything, and keeps a connection whose peer has sent something', async () => {
     const { router, heard } = await recordingRouter(create({ handshakeMs: 500 }));
     const states: ConnectionState[] = [];
     const got: string[] = [];
@@ -270,7 +270,7 @@ describe('the ZeroMQ transport', () => {
     expect(drops.map(({ reason }) => reason)).toEqual(['too-large', 'too-large']);
   });
 
-  it('drops messages of foreign peers with too many frames', async () => {
+  it('drops a message with too many frames from a misbehaving peer', async () => {
     const { heard } = await recordingRouter(create());
     const dealer = raw(new zmq.Dealer({ linger: 0 }));
     dealer.connect(address);
@@ -285,7 +285,7 @@ describe('the ZeroMQ transport', () => {
     ]);
   });
 
-  it('drops messages of a foreign router with too many frames', async () => {
+  it('drops a message with too many frames from a misbehaving router socket', async () => {
     const router = raw(new zmq.Router({ linger: 0 }));
     await router.bind(address);
     const got: string[][] = [];
@@ -299,7 +299,7 @@ describe('the ZeroMQ transport', () => {
     expect(got).toEqual([['good', 'one']]);
   });
 
-  it('closes only the connection of a peer that sends a frame beyond the limit', async () => {
+  it('closes the connection of a peer that sends a frame over the size limit, and no other connection', async () => {
     const { router, heard } = await recordingRouter(create());
     const states: string[] = [];
     const got: string[] = [];
@@ -452,7 +452,7 @@ describe('the ZeroMQ transport', () => {
   });
 });
 
-/** The routing id of a raw dealer. Sends a number to each peer, and reads which one arrives there. */
+/** Finds the routing ID of a plain dealer socket, by sending a number to each peer and reading which number arrives at the dealer. */
 async function routingIdOf(
   dealer: zmq.Dealer,
   router: { send(peer: PeerKey, frames: readonly Uint8Array[]): void },

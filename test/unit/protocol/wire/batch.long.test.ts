@@ -53,7 +53,7 @@ describe('decoding a command group', () => {
     for (const entry of samples(ownEntries, 30)) expect(decodeGroup(encodeEntry(entry))).toHaveProperty('bad');
   });
 
-  test('refuses no commands, too many commands, and an out-of-range sequence number', () => {
+  test('refuses an empty group, a group with too many commands, and an out-of-range sequence number', () => {
     const many = (count: number) => group(new Array<Command>(count).fill(say('')));
     expect(decodeGroup(encodeEntry(many(MAX_GROUP_COMMANDS)))).toEqual(many(MAX_GROUP_COMMANDS));
     expect(decodeGroup(encodeEntry(many(MAX_GROUP_COMMANDS + 1)))).toHaveProperty('bad');
@@ -62,7 +62,7 @@ describe('decoding a command group', () => {
     expect(decodeGroup(encodeEntry(group([say('x')], Number.MAX_SAFE_INTEGER)))).toHaveProperty('bad');
   });
 
-  test('refuses a group that claims its own commands are already acknowledged (`settled`)', () => {
+  test("refuses a group whose `settled` field claims that the group's own commands have already been acknowledged", () => {
     const known = (settled: number) => ({ ...group([say('x')], 5), settled });
     expect(decodeGroup(encodeEntry(known(4)))).toEqual(known(4));
     for (const settled of [5, 6, -1, 0.5]) expect(decodeGroup(encodeEntry(known(settled)))).toHaveProperty('bad');

@@ -5,7 +5,7 @@ import { encodeToServer } from '../../../../src/protocol/wire/frames';
 
 const bytes = fc.uint8Array().map((some) => Buffer.from(some));
 
-test('a bundle round-trips through encoding, and is not unbundled if a byte is missing or added', () => {
+test('a bundle of small messages round-trips through encoding, and is not unpacked if a byte is missing or added', () => {
   const property = fc.property(fc.array(fc.tuple(bytes, bytes), { minLength: 2 }), (messages) => {
     const [[header, body]] = bundled(messages) as [Message];
     expect(unbundled([header, body])).toEqual(messages);
@@ -15,7 +15,7 @@ test('a bundle round-trips through encoding, and is not unbundled if a byte is m
   fc.assert(property);
 });
 
-test('messages keep their order, whether they are bundled or too large for that', () => {
+test('messages keep their order when some are packed into bundles and others are too large for a bundle', () => {
   const property = fc.property(fc.array(fc.constantFrom(0, 100, 9000, 20_000)), (sizes) => {
     const route = (assignment: number) => Buffer.from(encodeToServer({ type: 'data', assignment }));
     const messages = sizes.map((size, at) => [route(at), Buffer.alloc(size, at)] as const);

@@ -41,7 +41,7 @@ function message(at: number, more: Partial<WireEvent> = {}): WireEvent {
   };
 }
 
-/** The number of MessagePack values in one encoded run. */
+/** The number of MessagePack values in one encoded run, which is a group of consecutive events that share a header. */
 const RUN_VALUES = 12;
 
 /** Encodes the events as a `deliver` message. */
@@ -99,7 +99,7 @@ test('a decoded request does not keep the receive buffer in memory', () => {
   expect(request.group.buffer.byteLength).toBe(10);
 });
 
-describe('when consecutive events are encoded as runs,', () => {
+describe('when consecutive events are encoded in groups with a shared header (runs),', () => {
   test('consecutive messages of one author share one header', () => {
     const events = Array.from({ length: 128 }, (_, at) => message(at));
     expect(runsOf(events)).toHaveLength(1);

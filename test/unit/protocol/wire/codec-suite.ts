@@ -80,7 +80,7 @@ function nameOrIdTypes(decode: () => unknown): string {
   return types;
 }
 
-/** How large an example may be, and how many there are of each kind. */
+/** The maximum size of an example value in bytes, and the number of examples of each kind. */
 const EXAMPLE_BYTES = 300;
 const EXAMPLES = 3;
 

@@ -38,7 +38,7 @@ describe.each(UNIONS)('for routing frames from $name,', ({ frames, encode, decod
   test('a frame that is truncated or has trailing bytes is refused', () => {
     for (const frame of samples(frames, 60)) {
       const bytes = encode(frame);
-      // A fan-out frame's length gives its number of recipients, so truncating it between two leaves a valid frame.
+      // The length of a frame for several clients gives their number, so truncating it between two recipients leaves a valid frame.
       const fanOut = 'to' in frame;
       for (const part of prefixes(bytes)) {
         if (!fanOut || part.length % 8 !== 1) assert.equal(decode(part), undefined);
@@ -58,7 +58,7 @@ describe.each(UNIONS)('for routing frames from $name,', ({ frames, encode, decod
     );
   });
 
-  test('frames meant for another direction are refused', () => {
+  test('a frame that is meant for another direction, such as client to balancer instead of server to balancer, is refused', () => {
     for (const other of UNIONS) {
       if (other.decode === decode) continue;
       for (const frame of samples(other.frames, 40)) expect(decode(other.encode(frame))).toBeUndefined();

@@ -85,7 +85,7 @@ export function* prefixes(bytes: Uint8Array): Generator<Uint8Array> {
   for (let end = 0; end < bytes.length; end += 1) yield bytes.subarray(0, end);
 }
 
-/** `count` examples, the same at every run. */
+/** Returns `count` sample values, which are the same in every test run. */
 export function samples<Value>(arbitrary: fc.Arbitrary<Value>, count: number): readonly Value[] {
   return fc.sample(arbitrary, { seed: 20_260, numRuns: count });
 }

@@ -12,26 +12,26 @@ const proven = {
 };
 const signature = proofOf(person(1), proven);
 
-test('a signature is valid only for its key, nonce, balancer, cluster and session', () => {
+test('a login signature is valid only for the key, nonce, balancer, cluster and session for which it was made', () => {
   expect(isProof(key, signature, proven)).toBe(true);
   expect(isProof(person(2).key, signature, proven)).toBe(false);
   for (const other of [
     { nonce: new Uint8Array(32).fill(2) },
-    // Another cluster's balancer, which could relay the nonce.
+    // This is the balancer of another cluster, which could relay the nonce to the client.
     { balancer: 'c'.repeat(40) },
     { balancer: '' },
     { balancer: proven.balancer.slice(1), cluster: `b${proven.cluster}` },
     { cluster: 'tesT' },
     { cluster: '' },
     { session: sessionOf(key, salt(2)) },
-    // The same concatenated bytes, with the boundary between two fields moved.
+    // These fields concatenate to the same bytes as the signed ones. Only the boundary between them has moved.
     { cluster: `test${proven.session.slice(0, 1)}`, session: proven.session.slice(1) },
   ]) {
     expect(isProof(key, signature, { ...proven, ...other })).toBe(false);
   }
 });
 
-test('a login signature that covers a URL is valid only for that URL, and one without a URL is valid only if no URL is given', () => {
+test('a login signature that covers a URL is valid only for that URL, and a signature without a URL is valid only if the verifier expects none', () => {
   const urls = [undefined, 'https://chat/', 'https://chat/team/', 'https://chat:8443/', 'http://localhost:1/'];
   for (const url of urls) {
     const signed = proofOf(person(1), { ...proven, url });

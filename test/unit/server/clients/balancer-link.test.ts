@@ -43,7 +43,7 @@ test('a server connects to a balancer without ZMTP heartbeats', () => {
   expect(linked().dealers).toMatchObject([{ liveness: 'tcp' }]);
 });
 
-test('a silent connection to the balancer is replaced after the same timeout that ZMTP heartbeats would use', () => {
+test("a server replaces a silent connection to the balancer after the timeout that ZeroMQ's own (ZMTP) heartbeats would use", () => {
   const { link, dealers, onUp, pass } = linked();
   dealers[0]?.change('up');
   for (let replies = 0; replies < 3; replies += 1) {

@@ -48,7 +48,7 @@ test('the server drops the clients of a balancer that goes silent, and tells the
   expect(beat(1)).toEqual([]);
 });
 
-test('a busy server pads every fourth heartbeat, an idle server pads none, and every heartbeat to a silent balancer is padded', () => {
+test('to test large packets, a server pads every fourth heartbeat while it is busy, none while it is idle, and all heartbeats to a silent balancer', () => {
   const { server, beat, assigned } = withTwo();
   const paddedShareOf = (at: number) => {
     const beats = server.effects.flatMap((effect) =>
@@ -66,7 +66,7 @@ test('a busy server pads every fourth heartbeat, an idle server pads none, and e
   }
 });
 
-test("a server resends `unassign` at the balancer's next heartbeat", () => {
+test("a server that has dropped a client repeats its `unassign` message when the balancer's next heartbeat arrives", () => {
   const server = new ServerHarness();
   const beat = (instance: string) => server.core.onBalancer({ type: 'beat', instance }, 0);
   const unassign = { type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } };
@@ -76,7 +76,7 @@ test("a server resends `unassign` at the balancer's next heartbeat", () => {
   expect(beat('first')).toContainEqual(unassign);
 });
 
-test('when a delayed heartbeat with an outdated balancer instance ID makes the server drop a client, the server tells the balancer', () => {
+test('a server that drops a client because a delayed heartbeat looked like a balancer restart tells the balancer that the client was dropped', () => {
   const { beat } = withTwo();
   beat(0, 'earlier');
   expect(beat(0)).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } });
@@ -92,7 +92,7 @@ test('the server reports itself as not serving to a balancer until that balancer
   expect(lastBeat()).toMatchObject({ frame: { serving: true } });
 });
 
-test('the server stops only when both balancers refuse it at the same time', () => {
+test('a server with two balancers stops only when both of them refuse it at the same time', () => {
   const { core, beat } = withTwo();
   const refuse = (at: number) =>
     core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at).map(({ type }) => type);
@@ -101,12 +101,12 @@ test('the server stops only when both balancers refuse it at the same time', () 
   expect([refuse(1), refuse(0)]).toEqual([['log'], ['stop']]);
 });
 
-test('the server stops with status 77 when a balancer reports another server with its ID', () => {
+test('a server exits with status 77 when a balancer reports that another server uses the same server ID', () => {
   const effects = withTwo().core.onBalancer({ type: 'refused', reason: 'duplicate-server' }, 1);
   expect(effects).toMatchObject([{ type: 'stop', status: 77, reason: expect.stringMatching(/^balancer 2 refused/) }]);
 });
 
-test('the server stops with status 79 when no balancer knows its ID', () => {
+test('a server exits with status 79 when no balancer knows its server ID', () => {
   const { core } = withTwo();
   const effects = [0, 1].flatMap((at) => core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at));
   expect(effects).toMatchObject([{ type: 'log' }, { type: 'stop', status: 79 }]);

@@ -26,7 +26,7 @@ const LATER = 5;
 const GATEWAY = 9;
 const room = '@ann';
 
-/** The admin Ann, who has used her laptop to add a tablet and a phone, and has read the resulting security notices. */
+/** A scenario in which the admin Ann has used her laptop to add a tablet and a phone, and has read the resulting security notices. */
 class Ann {
   readonly server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
     ...OPEN_TO_ALL,
@@ -100,7 +100,7 @@ describe('the security notice about a new credential', () => {
   });
 
   test.each([PHONE, TOKEN])(
-    'stays unread for the owner when a thief reads, closes and mutes the conversation with credential %i',
+    'stays unread for the owner when a thief reads, closes and mutes its conversation from the stolen device or the new token (credential %i)',
     (thief) => {
       const ann = robbed().readsAll(thief);
       ann.does(thief, { type: 'close-conversation', room, index: 2 }, { type: 'level', room, level: 'muted' });
@@ -116,7 +116,7 @@ describe('the security notice about a new credential', () => {
     expect(ann.readsAll(LAPTOP).alarmed(LAPTOP, TABLET, PHONE)).toEqual([]);
   });
 
-  test('is also unread in the read markers and the welcome message of an older device, so that the device does not dismiss it unseen', () => {
+  test('is reported as unread in the read markers and the welcome message that an older device gets, so that this device still shows it', () => {
     const { server } = robbed().readsAll(PHONE);
     server.request(TABLET, { type: 'query', id: 1, what: 'markers', args: {} });
     expect(server.toldTo(TABLET, 'answer').at(-1)?.rows).toContainEqual({ room, index: 1 });
@@ -127,19 +127,19 @@ describe('the security notice about a new credential', () => {
   });
 
   test.each(['token', 'full token'] as const)(
-    'stays unread when it is read with an older %s that the stolen device has created',
+    'stays unread for the owner when a thief reads it with a %s that the stolen device created earlier',
     (kind) => {
       const ann = new Ann().adds(PHONE, TOKEN, kind).readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
       expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
     },
   );
 
-  test('stays unread when it is read with an older chat-only token', () => {
+  test("stays unread on the owner's devices when it is read with a chat-only token that existed before the new credential", () => {
     const ann = new Ann().adds(TABLET, TOKEN, 'token').readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
     expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
 
-  test('stays unread when a thief creates the credential with a token of the stolen device, and reads the notice on that device', () => {
+  test("stays unread for the owner when a thief creates the credential with a stolen device's token, and reads the notice on the stolen device", () => {
     const ann = new Ann().adds(PHONE, TOKEN, 'full token').readsAll(LAPTOP).adds(TOKEN, LATER).readsAll(PHONE);
     expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
@@ -227,7 +227,7 @@ describe("an admin's chat-only token", () => {
     expect([LAPTOP, TOKEN].filter(isShownTo)).toEqual([LAPTOP]);
   });
 
-  test("does not see a reminder that the admin's device has saved from the audit room, and does not cause its removal", () => {
+  test('neither sees nor removes a reminder about an audit room message that the admin has saved on a device', () => {
     ann.does(LAPTOP, { type: 'later', room: '!audit', index: 1, at: 0, on: true });
     for (const who of [LAPTOP, TOKEN])
       server.request(who, { type: 'sync', id: 1, subscriptions: [{ call: queryOf('reminders'), digest: 0 }] });

@@ -15,7 +15,7 @@ const GATEWAY = 9;
 const PNG = '\x89PNG\r\n';
 const room = 'staff';
 
-/** Ann, the admin, has posted a file in a private room that she shares with Bob. */
+/** Creates a server on which the admin Ann has posted a file in a private room that she shares with the member Bob. */
 function scene() {
   const access = { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) };
   const server = new ServerHarness({}, undefined, access);
@@ -73,7 +73,7 @@ test.each<[Command, string]>([
   expect(results()).toEqual([error, error, 'salaries']);
 });
 
-test('a download ticket is invalid for another file, person or cluster', () => {
+test('a download ticket (the signed part of a link) is invalid for another file, person or cluster', () => {
   const { upload, get, link, file } = scene();
   const other = link(BOB, upload(BOB, 'own'));
   const forged = [
@@ -90,7 +90,7 @@ test('only the uploader can download a file that is not posted yet', () => {
   expect([BOB, ANN].map((who) => get(file, cookie(who)))).toEqual(['draft', 'no-such-file']);
 });
 
-test('a profile photo must be an image, needs a login, and is deleted by replacement, an admin or erasure', () => {
+test('a profile photo must be an image, is served only after a login, and is deleted when it is replaced, an admin removes it, or its owner is erased', () => {
   const { server, does, upload, get } = scene();
   const set = (file: string) => does(BOB, { type: 'set-picture', use: 'photo', file });
   expect([set(upload(BOB, '<svg/>')), set(upload(ANN, PNG))]).toEqual(['bad-file', 'no-such-file']);

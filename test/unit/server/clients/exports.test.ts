@@ -87,7 +87,10 @@ class Scene {
     return Object(this.ask(who, { type: 'content', file, isPreview: false, offset: 0, length: 99 })).bytes;
   }
 
-  /** Downloads an export, and returns the content of each file by its path. @param onEntry is called before each file is read */
+  /**
+   * Downloads an export, and returns the content of each file by its path.
+   * @param onEntry a function that is called before each file is read
+   */
   async copy(who: number, grant: number, onEntry = (_: string) => {}): Promise<Record<string, string>> {
     const download = (file: string) => this.download(who, file);
     const transfers = {
@@ -195,7 +198,7 @@ test('the paging of an export does not reveal the number or size of rooms that t
   expect(await pagesWith(70, 250)).toEqual(await pagesWith(0, 0));
 });
 
-test('a slow export scan returns empty pages with an unchanged cursor, and resumes its progress when the request is repeated', () => {
+test('an export whose history scan is slow returns empty pages with an unchanged cursor, and continues the scan when the request is repeated', () => {
   const scene = new Scene();
   for (let room = 0; room < 4; room += 1)
     for (let at = 0; at < 70; at += 1)
@@ -219,14 +222,17 @@ test('a slow export scan returns empty pages with an unchanged cursor, and resum
 test.each([
   [BOB, MAX_EXPORTS.member],
   [ANN, MAX_EXPORTS.admin],
-])('account %i can start %i exports in four hours', (who, max) => {
-  const scene = new Scene();
-  for (let at = 0; at < max; at += 1) scene.grant(who, 'bob');
-  expect(scene.tries(who, { type: 'export-person', who: 'bob' })).toBeDefined();
-  scene.server.nowMs += 4 * HOUR_MS;
-  scene.server.pass(10);
-  expect(scene.tries(who, { type: 'export-person', who: 'bob' })).toBeUndefined();
-});
+])(
+  'data exports are rate-limited by role: the account with the number %i can start only %i exports in four hours',
+  (who, max) => {
+    const scene = new Scene();
+    for (let at = 0; at < max; at += 1) scene.grant(who, 'bob');
+    expect(scene.tries(who, { type: 'export-person', who: 'bob' })).toBeDefined();
+    scene.server.nowMs += 4 * HOUR_MS;
+    scene.server.pass(10);
+    expect(scene.tries(who, { type: 'export-person', who: 'bob' })).toBeUndefined();
+  },
+);
 
 test('a person who exports their own data gets a notice about it, even with only one device', () => {
   const scene = new Scene();
@@ -258,7 +264,7 @@ test.each<[string, (scene: Scene) => unknown]>([
   expect(() => scene.download(CAT, file)).toThrow('no such file');
 });
 
-test("an export grant does not cover later, unposted or other people's files, and works only for the credential that requested it", async () => {
+test("permission for an export works only on the device that requested it, and does not cover later uploads, unposted files or other people's files", async () => {
   const scene = new Scene();
   const files = [scene.upload(BOB, 'unposted'), scene.share(CAT, '@bob', 'a', 'of cat')];
   const grant = scene.grant(ANN, 'bob');

@@ -17,7 +17,7 @@ const { key } = person(DEVICE);
 const proof = (how?: Parameters<typeof passkeyProof>[3]) => passkeyProof(PASSKEY, key, NOW, how);
 
 /**
- * Alice registers a passkey, and then a new device tries to sign in with a passkey proof or a code.
+ * Registers a passkey for the member Alice, and then lets a new device try to sign in with a passkey proof or a code.
  * @returns the username under which the device is signed in, or the error code
  */
 function outcomeOf(shown: PasskeyProof | string, registered: Command = addPasskey(PASSKEY), urls = {}) {
@@ -73,7 +73,7 @@ test("a passkey's ID is refused as a sign-in code", () => {
   expect(outcomeOf(id)).toBe('bad-code');
 });
 
-test("a passkey for the chat's former host name works only while that name is configured", () => {
+test("a passkey that was registered for the chat's former host name works only while that host name is still configured", () => {
   const url = 'https://new.example.org';
   const outcomes = [{ url, formerHost: new URL(ORIGIN).hostname }, { url }].map((urls) =>
     outcomeOf(proof(), undefined, urls),

@@ -27,7 +27,7 @@ function taken(pending: Pending, maxBytes = 1000, nowMs = 0): readonly string[] 
   return pending.take(maxBytes, nowMs).map((group) => Buffer.from(group).toString().trim());
 }
 
-test('command groups stay pending until they are in the log', () => {
+test("a server keeps a client's command groups in its pending queue until they are in the log", () => {
   const pending = new Pending(LIMITS, unlimited());
   expect(pending.add('a', 0, 1, 2, bytes('one'))).toBe(true);
   expect(pending.add('a', 0, 3, 1, bytes('two'))).toBe(true);
@@ -74,7 +74,7 @@ test("when a session's commands reach the log out of order, its pending commands
   expect(taken(pending)).toEqual([]);
 });
 
-test('pending commands are dropped after a sequence gap that only the client can fill', () => {
+test("a session's pending commands are dropped if an earlier command is missing that only the client can resend", () => {
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 4, 5, 1, bytes('five'));
   pending.overtaken('a', 3, 0, 100);
@@ -96,7 +96,7 @@ test('pending commands are limited per session and in total', () => {
   expect(pending.add('c', 0, 2, 1, bytes('c', 10))).toBe(true);
 });
 
-test('command groups are proposed up to the byte budget, round-robin across sessions', () => {
+test('pending command groups are proposed in turn across sessions, up to the size limit of a batch', () => {
   const pending = new Pending(LIMITS, unlimited());
   for (let seq = 1; seq <= 4; seq += 1) pending.add('a', 0, seq, 1, bytes(`a${seq}`, 20));
   for (let seq = 1; seq <= 2; seq += 1) pending.add('b', 0, seq, 1, bytes(`b${seq}`, 20));
@@ -170,7 +170,7 @@ describe('a session that posts too fast', () => {
     expect([proposed(pending, 1000), proposed(pending, 1500), proposed(pending, 9000)]).toEqual([['a6'], ['a7'], []]);
   });
 
-  test('is neither charged nor delayed when its commands are proposed again', () => {
+  test('is neither charged against its rate limit nor delayed when the server proposes the same commands again', () => {
     const { pending } = paced();
     say(pending, 'a', 1, 5);
     proposed(pending, 0);
@@ -179,7 +179,7 @@ describe('a session that posts too fast', () => {
     expect(proposed(pending, 500)).toEqual(['a5']);
   });
 
-  test('keeps its rate limit state until it has been quiet for long enough', () => {
+  test('does not get a fresh burst allowance until it has been quiet for long enough', () => {
     const { pending, rateLimiter } = paced();
     say(pending, 'a', 1, 4);
     proposed(pending, 0);
@@ -201,7 +201,7 @@ describe('a session that posts too fast', () => {
     expect([proposed(pending, 3499), proposed(pending, 3500)]).toEqual([[], ['next']]);
   });
 
-  test('queues in a separate buffer for throttled sessions, and can fill only part of it', () => {
+  test('has its commands queued in a separate buffer for throttled sessions, and can fill only part of that buffer', () => {
     const { pending } = paced({});
     for (const session of ['a', 'b', 'c']) {
       say(pending, session, 1, 5);
@@ -232,13 +232,13 @@ describe('a session that posts too fast', () => {
     expect(later).toBe(SESSIONS_AT_FULL_RATE * 2 * 3);
   });
 
-  test('is charged for long commands by their size in bytes', () => {
+  test('uses up more of its rate limit with long commands, in proportion to their size in bytes', () => {
     const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
     for (const seq of [1, 2]) pending.add('a', 0, seq, 1, bytes('long', 32 * 1024));
     expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);
   });
 
-  test('has its deferred commands proposed again only once its rate limit has recovered', () => {
+  test('must wait for its rate limit to recover before commands that a full log round has postponed are proposed again', () => {
     const { pending, rateLimiter } = paced();
     pending.add('a', 0, 1, 4, bytes('nicks'));
     expect(proposed(pending, 0)).toEqual(['nicks']);
@@ -247,7 +247,7 @@ describe('a session that posts too fast', () => {
     expect([proposed(pending, 0), proposed(pending, 1000), proposed(pending, 1001)]).toEqual([[], [], ['nicks']]);
   });
 
-  test('is charged against its rate limit again when a long command is retried after a deferred one', () => {
+  test('is charged against its rate limit a second time for a long command that is proposed again after a full log round has postponed it', () => {
     const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
     pending.add('a', 0, 1, 1, bytes('nick'));
     pending.add('a', 0, 2, 1, bytes('long', 24 * 1024));

@@ -1,4 +1,4 @@
-/** Who receives presence changes, and how an idle cluster behaves. */
+/** Tests who receives presence changes, and how an idle cluster behaves. */
 
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
 import { encodeEntry } from '../../../../src/protocol/wire/batch';
@@ -55,7 +55,7 @@ test('when a person who is away joins a room, its members are told the away stat
   expect(toldOf(server, 'stranger')).toEqual(['ann', 'neighbour', 'stranger']);
 });
 
-test('with idle clients a server writes nothing, and ticks slowly until a request arrives', () => {
+test('a server whose clients are idle writes nothing, and runs its timer less often until a request arrives', () => {
   const server = withFive();
   server.pass(60_000);
   server.effects.length = 0;
@@ -88,7 +88,7 @@ describe('in a cluster', () => {
     return { cluster, leader, other, here };
   }
 
-  test('idle servers tick slowly and commit nothing, and a follower speeds up when it misses a heartbeat', async () => {
+  test('idle servers commit nothing and run their timers less often, and a follower returns to the normal rate when it misses a heartbeat', async () => {
     const { cluster, leader, other, here } = await withTwo();
     await cluster.pass(5000);
     const before = cluster.core(leader).status().committed;

@@ -78,7 +78,7 @@ test('a bot receives no messages, typing notices or query results from a room th
   expect(textsTo(server)).toEqual(['tulip before', 'tulip after', 'tulip after', 'tulip before']);
 });
 
-describe("an event consumer's replies", () => {
+describe('the replies that a bot submits through an event consumer', () => {
   function consuming() {
     const server = scene('add-bot');
     server.submit(PROGRAM, PROGRAM, 1, [{ type: 'add-consumer', name: 'main' }]);
@@ -103,7 +103,7 @@ describe("an event consumer's replies", () => {
     expect(new Set(confirmed)).toEqual(new Set([1, 2, 3]));
   });
 
-  test('are delivered after the error message if one of the replies was refused', () => {
+  test('are delivered to the bot only after the error message, if the server has refused one of them', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, [step(0, say('a'), say('b', 'garden'))]);
     expect(toProgram(server).slice(-2)).toMatchObject([
@@ -112,7 +112,7 @@ describe("an event consumer's replies", () => {
     ]);
   });
 
-  test('have the same limit on message lookups as separate commands', () => {
+  test('are subject to the same limit on message lookups (such as for edits) as commands that are sent separately', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, new Array(9).fill(say('mine')));
     const edits = (nth: number) => new Array(16).fill({ type: 'edit', room: 'lobby', index: 12 + nth, text: 'new' });

@@ -1,6 +1,6 @@
 /**
- * One query of each session is answered at a time. The number of waiting queries and the bytes per second are
- * limited.
+ * Tests the server's query queue, which answers one query of each session at a time. It limits the number of waiting queries, and
+ * the bytes of results per second.
  */
 import { MAX_QUEUES_PER_PERSON, QueryQueue } from '../../../../src/server/state/query-queue';
 
@@ -93,7 +93,7 @@ test('the queue drops its state for a session that sends no more queries', () =>
   expect(readers.size).toBe(0);
 });
 
-test("a person's sessions share one byte budget, and take turns", () => {
+test("a person's sessions share one rate limit on the bytes of query results, and are answered in turn", () => {
   const queue = new QueryQueue({ ...LIMITS, answerBytesPerSec: 100_000, answerBytesAtOnce: 100_000 });
   const answered: string[] = [];
   const enqueue = (session: string, person: string) => {
@@ -111,7 +111,7 @@ test("a person's sessions share one byte budget, and take turns", () => {
   expect(answered.slice(2)).toEqual(['a1', 'a2', 'a1']);
 });
 
-test('connections that share one query budget, such as downloads by link, can create only a limited number of queues', () => {
+test('connections that share one rate limit, such as all downloads by link, can have only a limited number of query queues between them', () => {
   const queue = new QueryQueue(LIMITS);
   const enqueue = (connection: number, key: string) => queue.enqueue(`content ${connection}`, () => {}, key);
   for (let connection = 0; connection < MAX_QUEUES_PER_PERSON; connection += 1) enqueue(connection, 'links');
@@ -162,7 +162,7 @@ describe('many people who send queries at once', () => {
   });
 });
 
-test('a repeated request replaces its earlier copy in the queue, even if the queue is full', () => {
+test('a repeated query replaces its earlier copy in the query queue, even if the queue is full', () => {
   const { queue, started, enqueue, end } = setUp();
   const read = (name: string) =>
     queue.enqueue(

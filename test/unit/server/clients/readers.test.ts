@@ -65,7 +65,7 @@ test.each<[string, number, Command]>([
   ['kick', ALICE, { type: 'kick', room, who: 'rob', text: 'bye' }],
   ['leave', BOB, { type: 'leave', room, text: 'bye' }],
 ])(
-  "after a %s from a private room, a replay has only the user's own membership events and renames",
+  "after a %s from a private room, the former member's event replay has only their own join, nick change and departure, and the room's renames",
   (kind, sender, command) => {
     const server = withTwo();
     server.enter(3, 3, 'carol');
@@ -89,7 +89,7 @@ test('a member who has left a public room still gets its messages in a replay', 
   expect(messagesFor(server, REPLAY)).toEqual([1]);
 });
 
-/** Bob sends the query. While the server is reading the disk to answer it, Alice submits the given commands. */
+/** The member Bob sends the query. While the server is reading the disk to answer it, Alice submits the given commands. */
 async function duringRead(query: ClientRequest, commands: readonly Command[]): Promise<ServerHarness> {
   const server = withTwo({ snapshotBytes: 4000 });
   server.submit(ALICE, ALICE, 2, [PRIVATE]);
@@ -117,7 +117,7 @@ test.each([HISTORY, THREAD, SEARCH])(
 );
 
 test.each([HISTORY, THREAD, SEARCH, REPLAY])(
-  'a person kicked during their $type request gets no messages, even if a public room takes the name',
+  'a person who is kicked from a private room during their $type request gets no messages, even if a public room then takes over its name',
   async (query) => {
     const server = await duringRead(query, [KICK, RENAME, { type: 'join', room, create: true }]);
     const answers = (['history', 'thread', 'found', 'page'] as const).flatMap((type) => server.toldTo(BOB, type));
@@ -126,7 +126,7 @@ test.each([HISTORY, THREAD, SEARCH, REPLAY])(
   },
 );
 
-test("a guest can search for a former member's messages only by the old username, and can still stop ignoring that member", () => {
+test("if a member leaves a guest's room and then changes their username, the guest can search only by the old name, and can still unignore them", () => {
   const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
   for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
   server.submit(ALICE, ALICE, 2, [{ type: 'make-guest', who: 'bob', until: 0 }]);

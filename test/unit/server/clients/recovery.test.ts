@@ -28,7 +28,7 @@ function withPeople(count: number) {
   return { server, people, resume, shownOffline };
 }
 
-test('a client that disconnects is shown offline within 3 s, but one whose gateway failed only if it does not reconnect in time', () => {
+test('a person who disconnects is shown offline within 3 s, but a person whose gateway has failed is shown offline only if they do not reconnect in time', () => {
   const { server, resume, shownOffline } = withPeople(3);
   server.gone(1);
   server.gone(2, false);
@@ -49,7 +49,7 @@ test('after a balancer restarts, the server writes nothing to the log while it w
   expect(server.core.status().committed).toBe(committed);
 });
 
-test('after a mass disconnect, absent people stay online as long as others keep reconnecting, for at most two minutes', () => {
+test('after many clients disconnect at once, the missing people are still shown online while others keep reconnecting, for at most two minutes', () => {
   const { server, people, resume, shownOffline } = withPeople(16);
   for (const one of people) server.gone(one, false);
   for (const one of people.slice(0, 15)) {
@@ -76,7 +76,7 @@ test('a second gateway can take over the push notifications 3 s after the first 
   expect(takesOver(3)).toBe(true);
 });
 
-test('a client that retries while its `open` waits for the log gets no second challenge', () => {
+test('a client that repeats its login while its `open` request is waiting to be committed gets no second login challenge', () => {
   const server = new ServerHarness();
   server.diskWorks = false;
   server.assign(1);
@@ -87,7 +87,7 @@ test('a client that retries while its `open` waits for the log gets no second ch
   expect([server.toldTo(1, 'challenge').length, server.toldTo(1, 'welcome').length]).toEqual([1, 1]);
 });
 
-test('an uncommitted `open` is proposed again with exponential backoff, and immediately after a leader change', () => {
+test('a request to open a session that is not committed is proposed again with exponential backoff, and immediately after a leader change', () => {
   const client = { opening: { bytes: new Uint8Array(1), proposedAtMs: 0, retries: 0 } };
   const seconds: number[] = [];
   let nowMs = 0;
@@ -100,7 +100,7 @@ test('an uncommitted `open` is proposed again with exponential backoff, and imme
   expect(seconds).toEqual([2, 6, 14, 20, 22]);
 });
 
-test('a query that is repeated while it waits is answered once, in its original turn', () => {
+test('a query that a client repeats while it is still queued is answered once, and keeps its place in the queue', () => {
   const server = new ServerHarness({ answerBytesPerTick: 1 });
   server.enter(1, 1, 'ann');
   const ids = [1, 2, ...Array(2 * LIMITS.server.queriesOfClient).fill(1)];
@@ -110,7 +110,7 @@ test('a query that is repeated while it waits is answered once, in its original 
   expect(server.toldTo(1, 'error')).toEqual([]);
 });
 
-test('a resent command group is acknowledged for its committed commands, even while its last command is still being proposed', () => {
+test('when a client resends a group of commands, the committed ones are acknowledged even while the last one is still waiting to be committed', () => {
   const { server } = withPeople(1);
   const away = { type: 'away', text: 'lunch' } as const;
   server.submit(1, 1, 2, [away]);

@@ -78,7 +78,7 @@ test('a burst of logins is verified gradually, one per connection, in order of a
   expect(welcomes(server, many)).toBe(many.length);
 });
 
-test('while logins are queued, an early request causes no error, and a disconnected client is skipped', () => {
+test('while logins are queued, a request from a client that is still waiting causes no error, and a client that has disconnected is skipped', () => {
   const many = Array.from({ length: 100 }, (_, at) => at + 1);
   const server = assigned(...many);
   for (const number of many) {
@@ -118,7 +118,7 @@ test('a combined login request is answered with one challenge, a welcome, one pa
   expect(server.acked(7, 1).reduce((sum, { count }) => sum + count, 0)).toBeGreaterThanOrEqual(2);
 });
 
-test('the commands and the read in a refused login are discarded, even if the client opens a session afterwards', () => {
+test('if a combined login request is refused, its commands and its request for events are discarded, even if the client opens a session afterwards', () => {
   const server = assigned(7);
   login(server, 2);
   server.open(7, 1, 'alice');
@@ -147,7 +147,7 @@ test.each([
   [true, OLDEST_VERSION, ['https://chat/']],
   [false, PROTOCOL_VERSION, []],
 ])(
-  'a login challenge has bindsLogins set to %s when the protocol version is %d and the login URLs are %j',
+  'a login challenge tells old clients to sign the URL only if the chat has one (bindsLogins: %s, protocol version: %d, login URLs: %j)',
   (bindsLogins, version, loginUrls) => {
     const server = new ServerHarness({}, undefined, undefined, undefined, version);
     Object.assign(server.options, { loginUrls: () => loginUrls });

@@ -110,7 +110,7 @@ test('the list of people with paused notifications is computed once for all subs
   expect([subscribers.map((one) => one.rows(call)), answers.mock.calls.length]).toEqual([[[], []], 5]);
 });
 
-test("an urgent direct message appears in the recipient's subscription with the next batch, and disappears when the recipient replies", () => {
+test("an urgent direct message appears in the recipient's subscribed query with the next batch of updates, and disappears when the recipient replies", () => {
   const scene = new Scene();
   const call = queryOf('urgent-messages');
   const bob = new Subscriber(scene, BOB, call);
@@ -131,7 +131,7 @@ test('a change to one room member is sent as a single row, in one message that i
     expect(one.rows(NAMES)).toMatchObject([{ name: 'ann' }, { away: 'lunch' }, { name: 'cat' }]);
 });
 
-test('a member who leaves and returns within one batch moves to the end of the list', () => {
+test('a member who leaves and rejoins a room between two batches of updates moves to the end of the subscribed member list', () => {
   const scene = new Scene();
   const ann = new Subscriber(scene, ANN, NAMES);
   scene.does(BOB, { type: 'leave', room: 'lobby', text: '' }, { type: 'join', room: 'lobby' });
@@ -160,7 +160,7 @@ test('a subscribed query that depends on read markers is updated within five sec
   expect(ann.rows(markers)).toMatchObject([{ index: 1 }]);
 });
 
-test('after a reconnect, only the queries whose rows differ are sent again', () => {
+test('after a reconnect, the server resends only those subscribed queries whose results have changed', () => {
   const scene = new Scene();
   const bob = new Subscriber(scene, BOB, NAMES, profileOf('ann'), profileOf('cat'), queryOf('threads'));
   expect(bob.sleep(() => scene.does(CAT, { type: 'set-profile', who: '', name: 'Cat Lee' }))).toEqual(['profile']);
@@ -176,7 +176,7 @@ test('after a lost update, the client does not apply the next update, and fetche
   expect(ann.rows(NAMES)).toMatchObject([{ away: '' }, { away: 'lunch' }, { away: 'tea' }]);
 });
 
-test('a late duplicate of an earlier request cancels no subscription', () => {
+test("a late duplicate of an earlier subscription request does not cancel any of the client's subscriptions", () => {
   const scene = new Scene();
   const ann = new Subscriber(scene, ANN, NAMES);
   scene.request(ANN, { type: 'sync', id: 0, subscriptions: [] });
@@ -185,7 +185,7 @@ test('a late duplicate of an earlier request cancels no subscription', () => {
 });
 
 test.each(['connected', 'asleep'])(
-  'a guest who is kicked while %s loses all rows about the room and its people',
+  'a guest who is kicked from a room while %s loses all subscribed data about the room and its members',
   (state) => {
     const scene = new Scene();
     scene.does(ANN, say('hello'), { type: 'make-guest', who: 'bob', until: 0 });
@@ -256,7 +256,7 @@ test("updates to one person's many subscriptions are throttled by that person's 
   expect(answers).toHaveBeenCalledTimes(1200);
 });
 
-test('during a burst of commands by one person, their subscriptions are recomputed only for the first few commands and after the last', () => {
+test("during a burst of commands by one person, that person's subscribed queries are recomputed only for the first few commands and once at the end", () => {
   const scene = new Scene();
   const bob = new Subscriber(scene, BOB, queryOf('threads'));
   const answers = spyOnAnswers('threads');
@@ -284,7 +284,7 @@ function subscribeAll(scene: Scene, who: number, callAt: (at: number) => QueryCa
   scene.request(who, { type: 'sync', id, subscriptions });
 }
 
-test('the response to a request with ID 0 is limited in size like any other', () => {
+test('the response to a subscription request with the ID 0 is limited in size like any other response', () => {
   const scene = new Scene();
   subscribeAll(scene, BOB, () => NAMES, 0);
   expect(scene.toldTo(BOB, 'sync').map(({ more }) => more)).toEqual([true]);
@@ -292,7 +292,7 @@ test('the response to a request with ID 0 is limited in size like any other', ()
 
 test.each<[string, (text: string) => QueryCall]>([
   ['unknown usernames', profileOf],
-  ['unshared queries', (room) => queryOf('pins', { room })],
+  ['queries that are computed separately for each subscriber', (room) => queryOf('pins', { room })],
 ])("one member's many subscriptions to %s do not delay the updates of others", (_, escalationOf) => {
   const scene = new Scene();
   for (const who of openSessions(scene, 20)) {

@@ -1,4 +1,4 @@
-/** Tests the first login of a token, of which the log stores only the hash of its secret (ADR 97). */
+/** Tests the first login with a token. Before that login, the log stores only the hash of the token's secret (ADR 97). */
 import { hashOfCode } from '../../../../src/chat/values/codes';
 import { identityOfToken } from '../../../../src/config/keys/token';
 import { proofOf, sessionOf } from '../../../../src/protocol/wire/proof';
@@ -36,7 +36,7 @@ describe.each([
     expect(logIn(token.signer, token.code)).toBe('alice');
   });
 
-  test('still logs in with its secret, as clients of 0.5.0 do', () => {
+  test('can still log in by sending its secret, as clients of version 0.5.0 do', () => {
     expect(logIn(token.signer, secret)).toBe('alice');
   });
 

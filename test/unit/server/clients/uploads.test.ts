@@ -23,7 +23,7 @@ function send(server: ServerHarness, who: number, index: number): void {
   server.request(who, { type: 'chunk', id: index, file: idOfSecret(secretOf(who)), index, bytes });
 }
 
-test("only one file's chunks are in flight at a time, so a post overtakes waiting uploads", () => {
+test('the server commits the chunks of only one file at a time, so a chat message does not wait behind queued uploads', () => {
   const server = uploading([1, 2, 3, 4]);
   server.diskWorks = false;
   server.told.length = 0;
@@ -117,7 +117,7 @@ function longUploads({ chunkBytes = 64, limits = {} } = {}) {
   return { server, stored, sendChunk, fill, step, refunded };
 }
 
-test('queued upload chunks are batched fairly across uploaders, and only proposed ones are exempt from the rate limit', () => {
+test("queued upload chunks are batched fairly across uploaders, and only chunks that are proposed to the log are refunded to the sender's rate limit", () => {
   const { server, stored, sendChunk, fill, step, refunded } = longUploads();
   fill(12);
   for (const index of [1, 1, 2, 9]) sendChunk(2, index);
@@ -139,7 +139,7 @@ test("upload chunks may exceed the balancer's rate limit for frames", () => {
   expect([stored(1) * CHUNK > allowed, refunded().length > 0]).toEqual([true, true]);
 });
 
-test('when the history is written too slowly, uploads wait and posts do not', async () => {
+test('when a server falls behind in writing history files, uploads are delayed but chat messages are not', async () => {
   const limits = { snapshotBytes: 4 * CHUNK, waitingBytes: 16 * CHUNK };
   const { server, stored, fill, step } = longUploads({ chunkBytes: CHUNK, limits });
   for (let round = 0; round < 10; round += 1) {
@@ -167,7 +167,7 @@ test.each([
   [20, (3 * UPLOAD_MS_PER_SEC) / 20],
   [80, 16],
 ])(
-  'while people post, an upload is throttled after its first burst (%d ms rounds: %d chunks a second)',
+  'while people are posting, an upload is throttled after its first burst (with log rounds of %d ms, to %d chunks a second)',
   (roundMs, slowed) => {
     const { server, stored, sendChunk, fill, step } = longUploads();
     let posts = 0;

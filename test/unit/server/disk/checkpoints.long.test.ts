@@ -138,7 +138,7 @@ test('a leader steps down when its write backlog reaches twice the limit, and le
   expect(server.core.status().state).toBe('leader');
 });
 
-test('an overloaded server takes no clients, even while it still leads', () => {
+test('an overloaded server accepts no clients, even while it is still the leader', () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const isOverloaded = () => server.effects.some((effect) => effect.type === 'log' && effect.level === 'warn');
   for (let index = 0; index < 60 && !isOverloaded(); index += 1) {
@@ -190,7 +190,7 @@ test('the log is not truncated if the new snapshot cannot be read back', async (
   expect(cuts()).not.toEqual([]);
 });
 
-test("commands that exceed a log round's work limit are proposed again until all are applied", () => {
+test('commands that are postponed because a log round has reached its work limit are proposed again until all are applied', () => {
   const server = new Server();
   for (let room = 0; room < 200; room += 1) server.post({ type: 'join', room: `room${room}` });
   const { position, applied } = server.core.status();

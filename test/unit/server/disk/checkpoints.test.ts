@@ -9,9 +9,14 @@ import { LIMITS } from '../harness';
 import { played, roundsOf } from '../rounds';
 
 test.each([
-  ['stays while the server lacks rounds that it had committed, as it may be the last copy', true, false, 1],
-  ["stays while a peer's snapshot is fetched, which may list it", false, true, 1],
-  ['is removed otherwise', false, false, 0],
+  [
+    'is kept while the server has lost committed rounds, because the segment may be the only copy of those messages',
+    true,
+    false,
+    1,
+  ],
+  ["is kept while the server fetches a peer's snapshot, which may refer to the segment", false, true, 1],
+  ['is removed if the server has lost no rounds and is not fetching a snapshot', false, false, 0],
 ])('a history segment that no snapshot refers to %s', async (_, hasGaps, isFetching, left) => {
   const storage = memoryStorage();
   await storage.keep('history', 16, [Buffer.from('later messages')]);

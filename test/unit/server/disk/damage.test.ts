@@ -26,7 +26,7 @@ async function served() {
 }
 
 test.each([0, 1])(
-  'a lone server that lost history segment number %d gives an error for its messages, and serves the rest',
+  'a single server that has lost a history segment (number %d) returns an error for the messages in that segment, and serves all others',
   async (number) => {
     const { server, segments, sendQuery } = await served();
     await server.disk.remove(segments[number] as string);

@@ -19,7 +19,10 @@ async function fileOf(cluster: VirtualCluster, id: number, folder: string, at = 
   const name = `${folder}/${(await cluster.disk(id).list(folder)).at(at)}`;
   const file = await cluster.disk(id).open(name, false);
   const bytes = await file.read(0, await file.size());
-  /** Corrupts one byte of the file. @param where a text to find in the file, or an offset as a fraction of the file's length */
+  /**
+   * Corrupts one byte of the file.
+   * @param where a text to find in the file, or an offset as a fraction of the file's length
+   */
   const spoil = (where: string | number) => {
     const offset = typeof where === 'string' ? bytes.indexOf(where) : Math.floor(where * bytes.length);
     return file.write(offset, [Uint8Array.of(~(bytes[offset] as number))]);
@@ -49,7 +52,7 @@ test('servers whose data folders have all been wiped do not bootstrap a new clus
   expect(cluster.logged.at(-1)).toMatch(/has no data.*mount the volume/);
 });
 
-test('a single wiped server catches up from its peers without a bootstrap permit, and this is reported as a repair', async () => {
+test('a single wiped server catches up from its peers without permission to bootstrap a cluster, and admins are told of the repair', async () => {
   const cluster = await filled(3);
   await whileStopped(cluster, (id) => id === 2 && cluster.wipe(id));
   await untilAllVote(cluster);
@@ -70,7 +73,7 @@ test('the scrubber repairs a history file that is damaged at a different offset 
 });
 
 test.each([1, 3])(
-  'a block that is damaged on all %d servers is reported as one data loss with its message count, until an admin acknowledges it',
+  'a history block that is damaged on all %d servers is reported as one data loss with its message count, until an admin acknowledges the loss',
   async (servers) => {
     const cluster = await filled(servers);
     for (const id of cluster.ids) await (await fileOf(cluster, id, 'history')).spoil('line 9line');
@@ -85,7 +88,7 @@ test.each([1, 3])(
   },
 );
 
-test('further damage in a file whose loss was acknowledged is reported too', async () => {
+test('new damage to a history file is reported even after an admin has acknowledged an earlier loss in the same file', async () => {
   const cluster = await filled(1);
   for (const [at, share] of [0.01, 0.6].entries()) {
     await (await fileOf(cluster, 1, 'history')).spoil(share);
@@ -173,7 +176,7 @@ test('a server whose disk was rolled back to an older state catches up, and the 
 });
 
 test.each([1, 3])(
-  "a rollback of all %d servers is reported when a member's client has seen a later position, but not when an unknown client claims one",
+  "after all %d servers are rolled back, the rollback is reported if a member's client has seen later events, but not if an unknown client claims so",
   async (servers) => {
     const cluster = await filled(servers);
     await whileStopped(cluster, () => {});
@@ -196,7 +199,7 @@ test('after a restart, the scrubber resumes with the file that follows the last 
   expect(await readNote(cluster.disk(1), 'scrubbed')).toBe((await fileOf(cluster, 1, 'history', 1)).name);
 });
 
-test('data that was set aside as a possible last copy survives erasures and restarts until an admin acknowledges the disk event', async () => {
+test('files in the `damaged` folder that may hold the only copy of lost messages are not deleted by erasures or restarts until an admin acknowledges the loss', async () => {
   const cluster = await VirtualCluster.start({ servers: 1, limits: { erasePauseMs: 100 } });
   await cluster.enter(1, 1);
   await cluster.say(1, 1, 2, 10);

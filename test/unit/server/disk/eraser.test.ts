@@ -12,9 +12,9 @@ import { memoryStorage } from '../../../../src/store/journal/server-storage';
 import { LIMITS } from '../harness';
 
 test.each([
-  ['stays while no deleted text is on disk', false, '7 1000\n'],
-  ["is withdrawn when a peer's files bring deleted text back", true, undefined],
-])('the marker file of a finished erasure %s', async (_, hasUnerased, expected) => {
+  ['is kept at startup if no deleted text is on disk', false, '7 1000\n'],
+  ['is removed if files that were fetched from a peer have brought deleted text back', true, undefined],
+])('the marker file which records that deleted texts were erased from disk %s', async (_, hasUnerased, expected) => {
   const storage = memoryStorage();
   const erased = '7 1000\n';
   await storage.writeNote('erased', erased);

@@ -1,4 +1,4 @@
-/** The queue of file reads: bounded concurrency, order, and waiting for the repair of damaged files. */
+/** Tests the queue of file reads: its concurrency limit, its order, and how reads wait for the repair of a damaged file. */
 import { FileWork } from '../../../../src/server/state/file-work';
 import { call, type Work } from '../../../../src/store/journal/file-tasks';
 import { StorageError } from '../../../../src/store/journal/storage';
@@ -77,7 +77,7 @@ test('`runOnce` returns no result for a damaged file, instead of waiting for the
   expect(requested).toHaveLength(1);
 });
 
-test('reads that waited for the same file restart a few at a time', () => {
+test('reads that were waiting for the same damaged file are restarted a few at a time after its repair', () => {
   const { files, requested, done, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) start(name, 1);
   for (let read = 0; read < 4; read += 1) files.onDamagedFile(requested[read] as number, DAMAGE);

@@ -58,7 +58,7 @@ test('disk writes that arrive during another write are batched into one, in orde
   expect(durable).toEqual([1, 2, 3, 4]);
 });
 
-test('a stuck disk stops the server before its memory is full, and nothing more is sent', async () => {
+test('if the disk hangs, the server stops before its queued writes fill the memory, and sends nothing more', async () => {
   const { storage, commit, durable, failures } = setUp();
   const value = put(16 * MIB);
   for (let at = 1; at <= 40 && failures.length === 0; at += 1) commit.add(value, [numbered(at)]);

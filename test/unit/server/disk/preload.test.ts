@@ -7,7 +7,7 @@ import { failure } from '../../../../src/store/journal/storage';
 import { eventsFrom } from '../../store/history/events';
 import { filled } from '../../store/history/store';
 
-test('the indexes of history segments are preloaded, and a damaged one is reported once and blocks no other', () => {
+test('a server preloads the indexes of its history segments, reports a damaged index once, and still loads the others', () => {
   const events = eventsFrom([0, 1, 0].map((room) => ({ room, kind: 0, text: 'hello' })));
   const { history: written, store } = filled(events, { every: 1, late: 0 });
   const history = new History(written.segments, written.position);

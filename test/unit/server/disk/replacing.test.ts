@@ -61,7 +61,7 @@ async function repaired() {
   return { cluster, own, peers, lost, intact, copies: [...copies.values()] };
 }
 
-test('a server killed at any step of a repair keeps its intact segments when it restarts alone', async () => {
+test('a server that is killed at any step of a history repair, and restarts without its peers, still has all its undamaged segments', async () => {
   const { cluster, own, lost, intact, copies } = await repaired();
   expect(copies.length).toBeGreaterThan(3);
   /** Lists the segments that the follower still has, in their original or their rewritten version. */
@@ -82,7 +82,7 @@ test('a server killed at any step of a repair keeps its intact segments when it 
 });
 
 test.each(['missing', 'damaged'])(
-  'an old history segment is kept while its rewritten copy is %s, and erased once peers supply that copy',
+  'a server keeps an outdated history segment while the rewritten version is %s, and erases it once a peer has supplied the rewritten version',
   async (how) => {
     const { cluster, own, peers, intact, copies } = await repaired();
     const [old = ''] = intact;

@@ -1,4 +1,4 @@
-/** A disk that is stuck does not delay the other servers, whether it belongs to a follower or to the leader. */
+/** Tests that a stuck disk does not delay the other servers, whether it belongs to a follower or to the leader. */
 import { memoryStorage } from '../../../../src/store/journal/server-storage';
 import { LocalCluster } from '../local-cluster';
 

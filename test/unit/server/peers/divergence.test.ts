@@ -1,4 +1,4 @@
-/** Running servers compare their states. A server that differs from the majority stops, and must fetch all data again. */
+/** Tests how running servers compare their states. A server that differs from the majority stops, and must fetch all data again. */
 import type { ChatMachine } from '../../../../src/chat/machine';
 import { VirtualCluster } from '../virtual';
 
@@ -34,7 +34,7 @@ test("a server whose state differs from the majority's stops, and recovers after
   await cluster.until('they say so', () => others.every((id) => cluster.core(id).status().differs.length === 0));
 });
 
-test('a server that committed a different message text stops, although the states are equal', async () => {
+test('a server that has committed a different message text than its peers stops, even though the text is not part of the compared state', async () => {
   const cluster = await talking();
   const odd = cluster.ids.find((id) => id !== cluster.leader()) as number;
   const core = cluster.core(odd) as unknown as { onCommit(commit: { value: Uint8Array }): void };

@@ -1,4 +1,4 @@
-/** Fetching files from peers that may be slow, silent or wrong. */
+/** Tests how a server fetches files from peers that may be slow or silent, or may send wrong data. */
 import { createHash } from 'node:crypto';
 import type { FetchChunk, FileChunk, FileInfo } from '../../../../src/protocol/wire/peer';
 import { Fetching, MAX_UNWRITTEN_CHUNKS, Sources } from '../../../../src/server/peers/fetching';
@@ -124,7 +124,7 @@ test('a file that only one peer has is fetched from that peer again if it was co
   expect([fetched, gone]).toEqual([[NAMES[0]], []]);
 });
 
-test('a file that cannot be fetched is reported as possibly lost, and as lost once every peer has replied', async () => {
+test('a file that cannot be fetched is reported as possibly lost while a peer is silent, and as definitely lost once every peer has replied', async () => {
   let isSilent = true;
   const [file] = FILES as [PeerFile];
   const late: Peer = () => (isSilent ? undefined : {});

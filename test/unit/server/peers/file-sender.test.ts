@@ -1,4 +1,4 @@
-/** How a server sends file chunks to its peers, and throttles them. */
+/** Tests how a server sends file chunks to its peers, and how it throttles such transfers. */
 
 import type { FileChunk } from '../../../../src/protocol/wire/peer';
 import type { ServerEffect } from '../../../../src/server/state/context';
@@ -26,7 +26,10 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   if (!file) throw new Error('there is no file');
   const sendRequest = (requestId: number, offset = 0) =>
     server.core.onPeer(2, server.core.logId, { type: 'FetchChunk', name: file.name, offset }, requestId);
-  /** Runs the file tasks for a reply, and returns the reply. @param readMs how long each read takes */
+  /**
+   * Runs the file tasks for a reply, and returns the reply.
+   * @param readMs how long each disk read takes
+   */
   const answered = async (effects: readonly ServerEffect[], readMs = 0): Promise<FileChunk> => {
     let [effect] = effects;
     while (effect?.type === 'files') {
@@ -70,7 +73,7 @@ test("sending files to peers takes at most the configured share of a server's ti
   expect(readMs * chunks).toBeGreaterThan((restoreShare * passedMs) / 2);
 });
 
-test('a file transfer is throttled while people post, but not under very heavy load', async () => {
+test('a file transfer to a peer is throttled while people are posting, but runs at full speed again if the rate of posts is very high', async () => {
   const { server, post, sendRequest, answered } = await setUp();
   const given = async () => {
     const { bytes, waitMs } = await answered(sendRequest(1));
@@ -96,7 +99,7 @@ test('a peer is not told to wait when it requests an unknown file, or an offset 
   expect([bytes.length, waitMs]).toEqual([0, 0]);
 });
 
-test('a file found truncated while it is sent to a peer is sent with its full length, and reported as damaged', async () => {
+test('if a file turns out to be truncated while it is sent to a peer, the server still sends its original length, and reports the file as damaged', async () => {
   const { server, file, sendRequest } = await setUp();
   const whole = await server.storage.readRange(file.name, 0, file.bytes);
   await server.disk.remove(file.name);

@@ -23,7 +23,7 @@ function server({ electionTimeoutMs = 400 } = {}) {
   return { probes, pass };
 }
 
-test('an idle server probes its links for two seconds after each minute', () => {
+test('an idle server tests its links to other servers with large packets for two seconds after each minute', () => {
   expect(server().pass(620)).toEqual({ probed: 20, announced: 10 });
 });
 
@@ -39,7 +39,7 @@ test('a server that cannot serve clients probes its links continuously, and keep
   expect(server().pass(10, false)).toEqual({ probed: 10, announced: 10 });
 });
 
-test('with a longer election timeout, a probe lasts longer', () => {
+test('a server with a longer election timeout probes its links to other servers for longer', () => {
   const { probes, pass } = server({ electionTimeoutMs: 1600 });
   probes.onOwnReason();
   expect(pass(20).probed).toBe(8);

@@ -31,7 +31,7 @@ test.each([
   expect(step).toEqual({ type: 'wait', reasons: [`server 5 ${reason}`] });
 });
 
-test('a membership change is proposed once the new server has the rounds committed at the previous poll', () => {
+test('a membership change is proposed once the new server has caught up with the rounds that were committed at the previous status poll', () => {
   const change = new ChangeOfMembers([5], [4]);
   expect(change.next(reports([2, 3])).type).toBe('wait');
   expect(change.next([...reports([2, 3], { committed: 120 }), ...reports([5])]).type).toBe('propose');
@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test('cancelling a replacement does not wait for the dead server, but completing a change does', () => {
+test('cancelling the addition of a server that never joined finishes even while a member is down, but completing a membership change waits for that member', () => {
   expect(new ChangeOfMembers([], [5]).next(reports([2, 3])).type).toBe('done');
   expect(new ChangeOfMembers([], [1]).next(reports([2, 3])).type).toBe('wait');
 });

@@ -30,7 +30,7 @@ function leader(version: number, generation?: number) {
   return { members: new Members(context as unknown as ServerContext, issueTicket), propose, issueTicket, send };
 }
 
-test('a protocol version is proposed once all members support it on their current connection, and is retried', () => {
+test('the leader proposes a new protocol version only once all members are connected and support it, and repeats the proposal if necessary', () => {
   const { members, propose } = leader(OLDEST_VERSION);
   for (const peer of [2, 3]) members.onPeerVersion(peer, NEXT_VERSION);
   members.onConnectionChange(3, 'down');
@@ -42,7 +42,7 @@ test('a protocol version is proposed once all members support it on their curren
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
 });
 
-test('a log at a version below the oldest supported one is upgraded to that oldest version, even if a member is absent', () => {
+test("if the log's protocol version is no longer supported, the leader upgrades it to the oldest supported version, even while a member is absent", () => {
   const { members, propose } = leader(OLDEST_VERSION - 1);
   members.onPeerVersion(2, NEXT_VERSION);
   members.tick(0);
@@ -52,12 +52,15 @@ test('a log at a version below the oldest supported one is upgraded to that olde
 test.each([
   [OLDEST_VERSION - 1, false],
   [OLDEST_VERSION, true],
-])('a server serves clients only if its log has a supported version (version %d: %s)', (version, isServing) => {
-  const { core } = new ServerHarness({}, undefined, undefined, undefined, version);
-  expect(core.figures().isServing).toBe(isServing);
-});
+])(
+  'a server serves clients only if its log has a supported protocol version (version: %d, serves: %s)',
+  (version, isServing) => {
+    const { core } = new ServerHarness({}, undefined, undefined, undefined, version);
+    expect(core.figures().isServing).toBe(isServing);
+  },
+);
 
-test('the switch to a new version leaves no earlier round or snapshot on the disk', async () => {
+test('after a switch to a new protocol version, no log round or snapshot from before the switch remains on disk', async () => {
   const server = new ServerHarness({ snapshotBytes: 1500 }, undefined, undefined, undefined, OLDEST_VERSION);
   server.enter(1, 1, 'ann');
   for (let seq = 2; seq < 80; seq += 1) {
@@ -77,7 +80,7 @@ test('the switch to a new version leaves no earlier round or snapshot on the dis
   expect(cuts.at(-1)).toBe(switchRound + 1);
 });
 
-test("the data folder's format is raised with the round that switches the version, before its snapshot is written", () => {
+test("a server upgrades its data folder's format as soon as it applies a switch of the protocol version, without waiting for the next snapshot", () => {
   const server = new ServerHarness({}, undefined, undefined, undefined, OLDEST_VERSION);
   server.options.maxVersion = PROTOCOL_VERSION;
   server.effects.length = 0;
@@ -101,7 +104,7 @@ test('a command of a newer protocol version is not proposed while the log is at 
   expect(server.toldTo(1, 'failed')).toEqual([]);
 });
 
-test('a server issues its consent ticket for membership changes only once, and does not propose a change that skips a generation', () => {
+test('a server records its consent to membership changes only once, and does not propose a change whose generation number skips one', () => {
   const { members, propose, issueTicket } = leader(OLDEST_VERSION);
   for (const generation of [1, 2]) {
     members.tick(0);
@@ -127,7 +130,7 @@ test.each([
   [0, 0],
   [1, 1],
 ])(
-  'a server warns once if its membership generation is behind the configured one (configured: %s, warnings: %d)',
+  'a server warns once if its configuration reflects more membership changes than its log does (configured generation: %s, warnings: %d)',
   (generation, times) => {
     const { members, send } = leader(OLDEST_VERSION, generation);
     for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);

@@ -11,7 +11,7 @@ import { restoreInto } from '../../../../src/tools/backup/restore';
 import { played, roundsOf } from '../rounds';
 import { VirtualCluster } from '../virtual';
 
-/** Logs are truncated early, so a lagging server needs a snapshot. */
+/** With these limits, logs are truncated early, so that a lagging server needs a snapshot. */
 const LIMITS = { snapshotRounds: 4 };
 
 /** Stops these servers, and restores each from a backup with the given number of messages. */
@@ -70,7 +70,7 @@ const factsOf = (cluster: VirtualCluster, id: number) => {
 };
 
 test.each([1, 3])(
-  'a server (ID %i) that missed the latest restore treats its log as damaged, and the others are unaffected',
+  'a server (ID %i) that was left out when the cluster was restored from a backup treats its own log as damaged, and the others are unaffected',
   async (old) => {
     const cluster = await afterFirstRestore();
     const first = factsOf(cluster, old);
@@ -88,7 +88,7 @@ test.each([1, 3])(
   },
 );
 
-test('a restored server ignores a peer from an earlier restore, and waits for a majority with the same backup', async () => {
+test('a server that was restored from a backup ignores a peer with the log of an earlier restore, and waits for a majority with the same backup', async () => {
   const cluster = await afterFirstRestore();
   const first = factsOf(cluster, 3);
   await restore(cluster, [1, 2]);
@@ -101,7 +101,7 @@ test('a restored server ignores a peer from an earlier restore, and waits for a 
   expect(factsOf(cluster, 1).logId).not.toBe(first.logId);
 });
 
-test('a restored server whose journal has lost the round that created the log ID does not help to bootstrap a second log', async () => {
+test('after a restore from a backup, a server whose journal has lost the round with the log ID does not help to create a second log', async () => {
   const cluster = new VirtualCluster({ limits: {} });
   await restore(cluster, cluster.ids);
   await start(cluster, [2, 3]);
@@ -137,7 +137,7 @@ test('servers that were restored from different backups do not form a cluster', 
   expect(cluster.ids.filter((id) => hasLogId(cluster.core(id).logId))).toEqual([]);
 });
 
-test("an empty server copies the majority's log, and nothing from a server with an earlier log", async () => {
+test("a server with an empty disk copies the majority's log, and nothing from a server that has the log from before a restore", async () => {
   const cluster = await afterFirstRestore(5);
   await restore(cluster, [1, 2, 3]);
   cluster.kill(4);
@@ -152,7 +152,7 @@ test("an empty server copies the majority's log, and nothing from a server with 
   expect([...cluster.damaged.keys()]).toEqual([5]);
 });
 
-test('an empty server and a server with an earlier log cannot outvote the third server', async () => {
+test('a server with an empty disk and a server with the log from before a restore cannot outvote the third server', async () => {
   const cluster = await afterFirstRestore();
   cluster.kill(3);
   await restore(cluster, [1, 2]);
@@ -171,7 +171,7 @@ test.each([
   ['more', 40, 1],
   ['fewer', 1, 40],
 ])(
-  'after two of three servers are rolled back, the third treats its log as damaged (it has %s rounds)',
+  'after two of three servers are rolled back and continue, the third treats its own log as damaged, even if it has %s rounds than they do',
   async (_, lost, kept) => {
     const cluster = await VirtualCluster.start({ limits: LIMITS });
     await talk(cluster, 1, 2);
@@ -192,7 +192,7 @@ test.each([
   },
 );
 
-test('two states count as the same log only if their log IDs and their overlapping epochs match', () => {
+test('two chat states count as coming from the same log only if their log IDs match, and so do their epochs at the positions that both have', () => {
   const log = (logId: string, position: number, ...epochs: readonly [string, number][]) => {
     const chat = Object.assign(new ChatMachine(), { logId, position });
     for (const [id, from] of epochs) chat.epochs.begin({ id, from });

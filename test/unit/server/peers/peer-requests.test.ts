@@ -45,7 +45,7 @@ test("a response to a peer that is ready in time is sent once, with the peer's r
   expect(heard).toEqual(['yes to 70']);
 });
 
-test('if an answer waits for the disk, the socket is freed, and the peer gets the answer when it asks again', () => {
+test('if the response to a peer has to wait for the disk, the server frees the socket with an empty reply, and responds when the peer asks again', () => {
   const { timers, requests, heard, receive } = port();
   const id = receive(2, 70) as number;
   timers.pass();
@@ -57,7 +57,7 @@ test('if an answer waits for the disk, the socket is freed, and the peer gets th
   expect(heard).toEqual(['-', '-', 'yes to 70']);
 });
 
-test('an answer that becomes ready while the peer asks again is sent at once', () => {
+test("a delayed response is sent at once if it becomes ready while the peer's repeated request is waiting", () => {
   const { timers, requests, heard, receive } = port();
   const id = receive(2, 70) as number;
   timers.pass();
@@ -66,7 +66,7 @@ test('an answer that becomes ready while the peer asks again is sent at once', (
   expect(heard).toEqual(['-', 'yes to 70']);
 });
 
-test('a request is handled as new if it was already answered, has another number, or is from another peer', () => {
+test("a peer's request counts as new, not as a repeat, if the earlier one was already answered, had another number, or came from another peer", () => {
   const { requests, heard, receive } = port();
   requests.answer(2, receive(2, 70) as number, ready('first'));
   requests.answer(2, receive(2, 70) as number, ready('second'));

@@ -1,6 +1,6 @@
 /**
- * Which messages a server accepts from its peers and the balancer. Each answer carries the number of its request, so
- * that late ones can be ignored.
+ * Tests which messages a server accepts from its peers and the balancer. Each response carries the number of its request, so that
+ * late responses can be ignored.
  */
 
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';

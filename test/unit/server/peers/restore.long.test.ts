@@ -63,7 +63,7 @@ async function filesOf(disk: MemoryDisk): Promise<ReadonlyMap<string, string>> {
   return files;
 }
 
-test("a server's two latest snapshots share no file, so it still starts after losing any one snapshot file", async () => {
+test("a server's two latest snapshots have no file in common, so the server can still start after it loses any one snapshot file", async () => {
   const { cluster, server } = await started({ servers: 1 });
   await cluster.pass(1000);
   cluster.kill(server);
@@ -204,7 +204,7 @@ test("messages past a room's retention are no longer returned, and are deleted f
   await cluster.until('equal servers', () => cluster.equal());
 });
 
-test("a restoring server takes only a share of its peers' time, and they keep serving", async () => {
+test("sending a snapshot to a lagging server takes only a limited share of its peers' time, and the peers keep serving clients", async () => {
   const readMs = 20;
   const { cluster, server } = await started({
     taskMs: (_, task) => (task.call === 'readRange' ? readMs : 0),
@@ -234,7 +234,7 @@ test("a restoring server takes only a share of its peers' time, and they keep se
   await cluster.until('equal servers', () => cluster.equal());
 });
 
-test('a server that is slow to remove old files does not remove the files that it fetches in the meantime', async () => {
+test('a server whose cleanup of old files is slow does not delete the files that it fetches in the meantime', async () => {
   let slow = 0;
   let away = 0;
   const { cluster, server } = await started({
@@ -278,7 +278,7 @@ test("a server that restarts with a missing file which its peers have since dele
   expect([...cluster.damaged]).toEqual([]);
 });
 
-test('a read that waits for a file ends if the server installs a snapshot without that file', async () => {
+test('a history read that waits for a missing file ends when the server installs a snapshot that no longer has that file', async () => {
   let reader = 0;
   let away = 0;
   let failures = 0;
@@ -306,7 +306,7 @@ test('a read that waits for a file ends if the server installs a snapshot withou
   expect([...cluster.damaged]).toEqual([]);
 });
 
-test('a server replaces a damaged segment with the rewritten one if its peers no longer have the original', async () => {
+test("a server replaces a damaged history segment with its peers' rewritten version if they no longer have the original", async () => {
   let reader = 0;
   const { cluster, server } = await started({
     // The server named by `reader` receives no files.
@@ -429,7 +429,7 @@ test('all servers end up with the same files, even if one restarts repeatedly an
   for (const files of others) expect([...files.keys()]).toEqual([...(first?.keys() ?? [])]);
 });
 
-test('a restoring server serves a segment to peers that have lost their copies', async () => {
+test('a server that is still catching up sends a history segment to peers that have lost their own copies', async () => {
   let server = 0;
   let withheld = '';
   const loses: VirtualOptions['loses'] = (_, to, message) =>

@@ -31,7 +31,7 @@ interface Peers {
   readonly later?: readonly number[];
 }
 
-/** Runs server 1's restore for the given number of request timeouts. @returns its log lines */
+/** Lets server 1 fetch from its peers for the given number of request timeouts. @returns the log lines of server 1 */
 async function logOf(
   peers: Peers,
   timeouts: number,
@@ -112,8 +112,8 @@ test('a damaged history segment is not declared lost while an unresponsive peer 
 });
 
 test.each([
-  ['is replaced if one peer caught up before the other was wiped', true],
-  ['is declared lost if both peers stay empty', false],
+  ['is replaced if one peer reports no snapshot at first but then gets one, even though the other peer is empty', true],
+  ['is declared lost if neither peer ever has a snapshot', false],
 ])('a damaged history segment %s', async (_, catchesUp) => {
   const { chat } = played(roundsOf(9));
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
@@ -145,7 +145,7 @@ test('a repair keeps using a snapshot that it has already fetched, even if the o
   expect(restored).toHaveBeenCalledTimes(1);
 });
 
-test('the retries for a lost segment do not hold up the removal of unused files', async () => {
+test('while a server keeps retrying to fetch a lost history segment, it still removes unused files', async () => {
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
   const peers = { files: memoryStorage(), file: damaged, isEmpty: () => true };
   for (const timeouts of [15, 21]) {
@@ -160,41 +160,47 @@ test('the retries for a lost segment do not hold up the removal of unused files'
 });
 
 test.each([
-  ['before its first chunk', 0],
-  ['after its last chunk', 1],
-])('a repair does not store a segment that an erasure has removed %s', async (_, lookupsInUse) => {
-  const files = memoryStorage();
-  const own = memoryStorage();
-  const file = await files.keep('history', 0, [Buffer.from('deleted text')]);
-  const answers = new Array<KeptFile>(lookupsInUse).fill(file);
-  const find = () => answers.shift();
-  const history = new History([], 0);
-  await logOf({ files, file, own }, 1, (restoring) => restoring.repair(file), { history }, { find });
-  expect(await own.names('history')).toEqual([]);
-});
-
-describe.each(['repair', 'catch-up'])("a %s that fetches the segments of a peer's snapshot", (job) => {
-  const erasure = { messages: [], floors: [], authors: [], files: [], hasCopies: true };
-
-  test.each([
-    ['asks for a cleanup if that peer has not finished an erasure', [erasure]],
-    ['asks for none otherwise', []],
-  ])('%s', async (_, owed) => {
-    const { chat } = played(roundsOf(9));
-    const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+  ['before the first chunk has arrived', 0],
+  ['after the last chunk has arrived', 1],
+])(
+  'a server does not store a history segment that it fetches for a repair if an erasure makes the segment obsolete %s',
+  async (_, lookupsInUse) => {
     const files = memoryStorage();
-    const segment = { ...(await files.keep('history', 0, [Buffer.from('deleted text')])), after: 0, through: 2 };
-    const head = { round: 9, position: chat.position, size: 0, segments: [segment], owed };
-    const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
-    const peers = { files, file, isSilent: (_peer: number, name: string) => name === segment.name };
-    const begin = (restoring: Restoring) => (job === 'repair' ? restoring.repair(damaged) : restoring.start(2));
-    const checkpoints = { hasUnerased: false };
-    await logOf(peers, 1, begin, { chat, history: new History([damaged], 2) }, checkpoints);
-    expect(checkpoints.hasUnerased).toBe(owed.length > 0);
-  });
-});
+    const own = memoryStorage();
+    const file = await files.keep('history', 0, [Buffer.from('deleted text')]);
+    const answers = new Array<KeptFile>(lookupsInUse).fill(file);
+    const find = () => answers.shift();
+    const history = new History([], 0);
+    await logOf({ files, file, own }, 1, (restoring) => restoring.repair(file), { history }, { find });
+    expect(await own.names('history')).toEqual([]);
+  },
+);
 
-test("file cleanup is suspended while a segment's directory is rebuilt, because the rebuild could recreate an erased segment", async () => {
+describe.each(['repair', 'catch-up'])(
+  "a server that fetches the history segments of a peer's snapshot for a %s",
+  (job) => {
+    const erasure = { messages: [], floors: [], authors: [], files: [], hasCopies: true };
+
+    test.each([
+      ['notes that its disk has deleted text to erase, if that peer had not finished an erasure', [erasure]],
+      ['notes nothing to erase if that peer had finished all erasures', []],
+    ])('%s', async (_, owed) => {
+      const { chat } = played(roundsOf(9));
+      const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+      const files = memoryStorage();
+      const segment = { ...(await files.keep('history', 0, [Buffer.from('deleted text')])), after: 0, through: 2 };
+      const head = { round: 9, position: chat.position, size: 0, segments: [segment], owed };
+      const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
+      const peers = { files, file, isSilent: (_peer: number, name: string) => name === segment.name };
+      const begin = (restoring: Restoring) => (job === 'repair' ? restoring.repair(damaged) : restoring.start(2));
+      const checkpoints = { hasUnerased: false };
+      await logOf(peers, 1, begin, { chat, history: new History([damaged], 2) }, checkpoints);
+      expect(checkpoints.hasUnerased).toBe(owed.length > 0);
+    });
+  },
+);
+
+test('unused files are not removed while the table of contents of a history segment is rebuilt, because the rebuild could recreate an erased segment', async () => {
   const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
   let repairing: Restoring | undefined;
   const begin = (restoring: Restoring) => {
@@ -284,7 +290,7 @@ describe('when the membership changes while a damaged history segment is being f
   });
 });
 
-describe('when a server in a cluster of five catches up from a snapshot that needs a segment which no peer has,', () => {
+describe('when a server in a cluster of five catches up from a snapshot, but no peer has one of its history segments,', () => {
   const missing = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
 
   /** @returns the segments of the snapshot from which the server continues */
@@ -308,14 +314,14 @@ describe('when a server in a cluster of five catches up from a snapshot that nee
   }
 
   test.each([3, 4, 5])(
-    'it switches to the snapshot of peer %i, in which the segment has been replaced',
+    'the server switches to the snapshot of peer %i, in which the segment has been replaced',
     async (replacedBy) => {
       expect(await segmentsAfter({ replacedBy })).toEqual([]);
     },
   );
 
   test.each([undefined, 4])(
-    'it continues without the segment if no peer has replaced it (peer without a snapshot: %s)',
+    'the server continues without the segment if no peer has replaced it (peer without a snapshot: %s)',
     async (empty) => {
       expect(await segmentsAfter({ empty })).toEqual([missing]);
     },

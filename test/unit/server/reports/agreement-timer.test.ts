@@ -5,7 +5,7 @@ const NEXT = { counter: 2, server: 3 };
 const accept = (round: number, ballot = FIRST) =>
   ({ type: 'Accept', round, ballot, committed: 0, value: new Uint8Array() }) as const;
 
-test('a round is timed from the first Accept of the ballot in which it is committed', () => {
+test('the commit latency of a round is measured from the first Accept message in the ballot that commits the round', () => {
   const timer = new AgreementTimer();
   for (const nowMs of [10, 30]) timer.onMessage(accept(0), nowMs);
   expect([timer.elapsedMs(0, FIRST, 35), timer.elapsedMs(0, NEXT, 35)]).toEqual([25, undefined]);
@@ -14,7 +14,7 @@ test('a round is timed from the first Accept of the ballot in which it is commit
   expect(timer.elapsedMs(0, NEXT, 45)).toBe(5);
 });
 
-test('a round whose Accept was not seen has no latency, even if an earlier round used the same timer slot', () => {
+test('no commit latency is measured for a round whose Accept message was not seen, even if an earlier round used the same slot of the timer', () => {
   const timer = new AgreementTimer();
   timer.onMessage(accept(0), 10);
   expect([timer.elapsedMs(1, FIRST, 20), timer.elapsedMs(TIMED_ROUNDS, FIRST, 20)]).toEqual([undefined, undefined]);

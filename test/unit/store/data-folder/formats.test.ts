@@ -1,6 +1,7 @@
 /**
- * test/unit/store/data-folder/formats holds a data folder in each storage format, and this version must open all released ones.
- * Each belongs to server 1 of three and contains `roundsOf(60)`, with snapshots at rounds 20 and 40 and a journal from round 20 on.
+ * The folder test/unit/store/data-folder/formats holds a data folder in each storage format, and this version must open all
+ * released ones. Each belongs to server 1 of three and contains `roundsOf(60)`, with snapshots at rounds 20 and 40 and a journal
+ * from round 20 on.
  * Running this test with SYNOD_REWRITE=1 writes the folder for the current format.
  */
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';

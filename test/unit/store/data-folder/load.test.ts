@@ -1,4 +1,4 @@
-/** Which snapshot a starting server loads from its data folder. */
+/** Tests which snapshot a starting server loads from its data folder. */
 
 import { loadStored } from '../../../../src/store/data-folder/load';
 import { snapshotChunks } from '../../../../src/store/data-folder/snapshot-file';
@@ -11,7 +11,10 @@ import { storageOn } from '../../server/storage';
 
 const rounds = roundsOf(10);
 
-/** A store with some rounds and snapshots. @param committed how many rounds the log says are committed */
+/**
+ * Creates a store with some rounds and snapshots.
+ * @param committed how many rounds the log records as committed
+ */
 async function storeWith(snapshots: readonly number[], { first = 0, committed = rounds.length } = {}) {
   const disk = new MemoryDisk();
   const storage = await storageOn(disk);
@@ -79,7 +82,7 @@ test('an older, complete snapshot is preferred to a newer one that lacks segment
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [{ name: `history/${own}` }] });
 });
 
-test('the only snapshot after an erasure is loaded, even if it lacks a segment and is ahead of the log', async () => {
+test('if an erasure has left only one snapshot, that snapshot is loaded even if it lacks a history segment and is ahead of the log', async () => {
   const { disk, load } = await storeWith([8], { first: 5, committed: 6 });
   await remove(disk, 'history', 0);
   expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: [expect.anything()] });

@@ -47,7 +47,7 @@ function replayedFrom(lostAtFirst: number, later: readonly (Entry | typeof LOST)
   return { ...result, chat, events: events.map(({ kind, text, target }) => [kind, text, target].join(' ').trim()) };
 }
 
-test("a session's later posts are still applied after its lost post, and the report gives the time range of the loss", () => {
+test("when a repair skips a lost round with a post, the session's later posts are still applied, and the report gives the time range of the loss", () => {
   expect(replayed(LOST, send(1, 4, say('third')))).toMatchObject({
     events: ['message first', 'message third'],
     ...{ lostRounds: 1, lostCommands: 1, sinceMs: 4000, untilMs: 6000, dropped: 0, unapplied: [] },
@@ -86,13 +86,13 @@ test('the messages of a session that was opened in the lost round are not applie
   ]);
 });
 
-test('a session that had seen the lost events can still open, and a client with a later position is treated as rolled back', () => {
+test('after a lost round, a logged login that refers to the lost events is still applied, but a client that returns with those events sees a rollback', () => {
   const { chat } = replayed(LOST, open(2, { ...NOTHING_SEEN, position: 3 }), send(1, 4, say('third')));
   expect(chat.sessions.has(sessionId(2))).toBe(true);
   expect([2, 3].map((position) => chat.epochs.has({ position, epoch: 'x' }, chat.position))).toEqual([true, false]);
 });
 
-test('other commands of a session that was opened in the lost round are reported, because one might have removed a person', () => {
+test('a repair reports the commands other than posts that it drops because their session was opened in a lost round, as one might have removed a person', () => {
   expect(replayed(LOST, send(2, 1, { type: 'remove-person', who: 'nick1', text: '' })).refusedAtMs).toEqual([6000]);
 });
 

@@ -93,7 +93,7 @@ test('a damaged or missing part makes its snapshot unusable, and the next snapsh
 });
 
 test.each([0, 1])(
-  'a snapshot file that is missing from copy number %d is repaired from the other copy',
+  'each snapshot part is stored twice, and a part that is missing from one copy (number %d) is repaired from the other copy',
   async (copy) => {
     const { state } = crowd(3).world;
     const { disk, storage, write } = newStore(1);
@@ -105,7 +105,7 @@ test.each([0, 1])(
   },
 );
 
-test('a snapshot file is written again, not reused, if its rows were reordered during loading', async () => {
+test('a snapshot part is written again instead of being reused if its rows were reordered while it was loaded', async () => {
   const { storage, write } = newStore(1);
   const { file } = await write(crowd(3).world.state);
   const { restore } = Table.prototype;
@@ -141,7 +141,7 @@ async function stopped() {
   return { id: 1, dataDir: 'data', storage, log, disk, world, part: parts[0]?.name ?? '' };
 }
 
-test('a backup of a stopped server uses the other copy of a lost part, and does not repair its source', async () => {
+test("a backup of a stopped server takes a lost snapshot part from its second copy, and does not change the server's data folder", async () => {
   const server = await stopped();
   await server.disk.remove(server.part);
   expect(await withBackup(newFolder(), 'write', (backup) => copyStopped(backup, server))).toMatchObject({ round: 1 });
@@ -179,7 +179,7 @@ test('an obsolete snapshot without its parts, left by an abandoned transfer, is 
 });
 
 test.each(['parts', 'segments'])(
-  'a snapshot ahead of the log that lacks its %s is reported as an unfinished transfer, not as damage',
+  'a snapshot that is ahead of the log and lacks its %s is reported as an unfinished transfer from a peer, not as damage',
   async (kind) => {
     const { storage, log } = await stopped();
     const { state } = crowd(1).world;

@@ -12,7 +12,7 @@ const events = eventsFrom(Array.from({ length: MESSAGES }, () => ({ room: 0, kin
 const floor = { position: 0, index: 0, time: 0 };
 const room: RoomMessages = { room: 'lobby', messages: MESSAGES, lastPosition: MESSAGES, lastTime: 0, floor };
 
-/** Checks the history after retention has pruned it up to `floor`. */
+/** Checks the history after retention has deleted its events up to the position `floor`. */
 function check(floor: number, { missing = -1, messages = room } = {}) {
   const { history, store } = filled(events, { every: 50, late: 0 });
   forget(history, store, 'lobby', { position: floor, index: floor });

@@ -1,4 +1,4 @@
-/** Damaged segments: readable messages keep their positions, and lost ones are marked as lost. */
+/** Tests the repair of damaged history segments: readable messages keep their positions, and lost ones are marked as lost. */
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf } from '../../../../src/chat/values/events';
 import { checkHistory, type RoomMessages } from '../../../../src/store/history/check';
@@ -94,7 +94,7 @@ test('corruption in one chunk loses only that chunk, not the others in the same 
   expect(found).toEqual(events.map(({ index }) => index).filter((index) => index !== 3));
 });
 
-test('a segment with a damaged trailer has its directory rebuilt, even if the old directory happens to decode as event blocks', async () => {
+test('a history segment with a damaged trailer has its table of contents rebuilt, even if the old table happens to decode as event blocks', async () => {
   for (let number = 0; number < 500; number += 1) {
     const disk = new MemoryDisk();
     const storage = memoryStorage(disk);
@@ -123,7 +123,7 @@ test('a message whose edit may be in a damaged file is marked as incomplete', as
   }
 });
 
-test('after any bit flips, a message has its latest text and all its reactions, or is marked as incomplete', async () => {
+test('after any bit flips in the history, each message either has its latest text and all its reactions, or is marked as incomplete', async () => {
   const MESSAGES = 70;
   const change = fc.record({ kind: fc.constantFrom('edit', 'tags'), target: fc.integer({ min: 1, max: MESSAGES }) });
   const segments = fc.array(fc.array(change, { minLength: 1 }), { minLength: 1, maxLength: 4 });

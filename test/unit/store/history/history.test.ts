@@ -102,7 +102,7 @@ test("`eventAt` finds a room's event by position in memory or segments, and neve
   );
 });
 
-test('events stay readable while they wait to be written, and segments must be stored in order', () => {
+test('events stay readable while they wait to be written to a segment, and segments can only be stored in order', () => {
   const events = eventsFrom(Array.from({ length: 30 }, (_, at) => ({ room: 0, kind: 0, text: `${at}` })));
   const history = new History([], 0);
   const store = new Store();

@@ -1,4 +1,4 @@
-/** Finding a room's messages by time, position or index, in memory and in segments. */
+/** Tests finding a room's messages by time, position or index, both in memory and in segments. */
 import fc from 'fast-check';
 import { ALL_MESSAGE_KINDS } from '../../../../src/chat/api/event-kinds';
 import type { ChatEvent } from '../../../../src/chat/values/events';
@@ -20,7 +20,7 @@ const shape = fc.record({
   floorAt: fc.oneof(fc.constant(0), fc.nat(300)),
 });
 
-test('lookups of a message by time, position or index match a linear scan', () => {
+test('looking up a message by time, position or index gives the same result as a linear scan', () => {
   fc.assert(
     fc.property(happenings, shape, (all, { floorAt, ...filling }) => {
       const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));
@@ -43,7 +43,7 @@ test('lookups of a message by time, position or index match a linear scan', () =
   );
 });
 
-test('lookups in a fully pruned room are answered from its state, without segments', () => {
+test("message lookups in a room whose history has completely expired are answered from the room's state, without reading a segment", () => {
   const events = eventsFrom(Array.from({ length: 50 }, () => ({ room: 0, kind: 0, text: 'x' })));
   const span = spanOf(events, 50);
   const { store, history } = filled(events, { every: 10, late: 0 });

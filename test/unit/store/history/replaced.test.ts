@@ -39,7 +39,7 @@ function withMessage() {
   return { world, store, history, edit, editAndErase, finish, textBy };
 }
 
-test('erasing an old text late, because of a damaged file, does not undo a later edit', () => {
+test("if a damaged file delays the erasure of a message's old text, finishing that erasure later does not undo a newer edit", () => {
   const { history, editAndErase, finish, textBy } = withMessage();
   editAndErase('second');
   editAndErase('third');
@@ -48,7 +48,7 @@ test('erasing an old text late, because of a damaged file, does not undo a later
   expect(textBy(messageAt)).toBe('third');
 });
 
-test('a snapshot keeps edits that await erasure, including those of a delayed erasure', () => {
+test('a snapshot records the edits whose old texts still have to be erased, including those of an erasure that was delayed', () => {
   const { world, store, history, edit, editAndErase } = withMessage();
   editAndErase('second');
   world.apply(edit('third'));
@@ -72,7 +72,7 @@ test('an edit does not enlarge a segment that is at its size limit, and the new 
   expect([textBy(messageAt), textBy(editedMessage)]).toEqual(['…', 'much longer']);
 });
 
-test("one person's pending edits can force only a limited part of the history to be rewritten", () => {
+test("one person's edits can force only a limited part of the history to be rewritten when the old texts are erased", () => {
   const { world, edit } = withMessage();
   const refused = Array.from({ length: MAX_EDITED_STRETCHES + 1 }, (_, at) => {
     world.say(ALICE, 'lobby', 'more');

@@ -1,4 +1,4 @@
-/** Segments are identical on every server despite restarts, and pruning deletes no retained event. */
+/** Tests that history segments are identical on every server despite restarts, and that pruning deletes no retained event. */
 import fc from 'fast-check';
 import type { Floor } from '../../../../src/chat/state/erasure';
 import { type ChatEvent, runOf } from '../../../../src/chat/values/events';

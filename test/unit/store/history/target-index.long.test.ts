@@ -108,7 +108,7 @@ test('only messages whose reactions were left out are marked as incomplete', () 
   expect(incompleteIn(store.run(readPageWithLater(history, pageOf(4, 3))).later)).toEqual([1]);
 });
 
-test('a message with too many reactions is marked as incomplete, but one with many replies is not, and keeps its reaction', () => {
+test('a message with too many reactions is marked as incomplete, but a message with equally many replies is not, and keeps its reaction', () => {
   const room = new Room().say(2).mark(2);
   for (let at = 0; at <= MAX_LATER; at += 1) {
     room.mark(1, 3 + at).messages += 1;
@@ -136,7 +136,7 @@ test('requesting a page that spans many files a second time causes no further re
   expect(read()).toEqual(read());
 });
 
-test('messages with very many reactions shorten a page, and the next page has the rest', () => {
+test('a history page has fewer messages if they have very many reactions, and the next page has the rest', () => {
   const room = new Room().say(100);
   for (let author = 1; author <= 30; author += 1)
     for (let index = 1; index <= 100; index += 1) room.mark(index, author);
@@ -190,7 +190,7 @@ test("a page and a search return a message's latest edit, however many reactions
 
 const textsOf = ({ runs }: Page) => eventsOf(runs).flatMap(({ kind, text }) => (kind === 'message' ? text : []));
 
-test("overflowing the index with reactions to one message hides neither its edit nor another message's reactions", () => {
+test("more reactions to one message than the history index can hold hide neither that message's edit nor another message's reactions", () => {
   const room = new Room().say(2).add({ kind: 'edit', target: 1, text: 'right' }).mark(2);
   for (let left = MAX_INDEXED + 2000; left > 0; left -= 1) room.mark(1, 2 + (left % 70));
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
@@ -199,7 +199,7 @@ test("overflowing the index with reactions to one message hides neither its edit
   expect(store.run(readPageWithLater(history, pageOf(3, 1))).later).toHaveLength(1);
 });
 
-test('many long superseded edits add few bytes to a read, even after a restart', () => {
+test('many long edits that a later edit has replaced add only a few bytes to a history read, even after a restart', () => {
   const LONG = 40_000;
   const room = new Room().say(4);
   for (let at = 0; at < 120; at += 1) room.add({ kind: 'edit', target: 1 + (at % 2), text: `${at}`.padEnd(LONG) });
@@ -256,7 +256,7 @@ test('frequent erasures of new messages leave old segments untouched, and merge 
     history.append([runOf(message)]);
     history.onKept(store.run(writeSegment(history.takeSegment() as Events)));
     erase(history, store, { messages: [{ ...message, by: 1 }] }, startOfMerge(history, 0, history.position));
-    // If the checkpoint is restarted, it must find nothing more to merge.
+    // If the server repeats this checkpoint after a restart, it must find no more segments to merge.
     expect(startOfMerge(history, 0, history.position)).toBe(history.position);
   }
   expect(history.segments[0]).toBe(first);
@@ -296,7 +296,7 @@ test('erasing removes every byte of a message and its edits, and nothing else, f
         .map((message) =>
           isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message,
         );
-      // The floor is given as a message count, so its position is only a lower bound.
+      // The retention limit is given as a message count here, so its event position is only a lower bound.
       const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
       erase(history, store, { floors, messages: deleted.map((message) => ({ ...message, by: 1 })) }, how.since * every);
       expect(read()).toEqual(expected);

@@ -1,4 +1,4 @@
-/** After kill -9 at any moment, acknowledged writes survive, none is partial, and a first start can be repeated. */
+/** Tests that after `kill -9` at any moment, acknowledged writes survive, no write is partial, and a first start can be repeated. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -56,20 +56,23 @@ test('every acknowledged write survives a kill, and each batch is atomic', async
   }
 });
 
-test.each(KINDS)('a file in %s that was found at startup survives a power loss', async (kind) => {
-  const options = { identity: IDENTITY, place: 'disk', journalFileBytes: 4096, randomBytes: Buffer.alloc };
-  for (let seed = 1; seed <= 20; seed += 1) {
-    const files = new VirtualFiles();
-    const disk = diskOf(files);
-    const killed = await openDisk(disk, options);
-    // The process dies after renaming the file, but before the rename is durable.
-    jest.spyOn(disk, 'syncFolder').mockRejectedValueOnce(new Error('killed'));
-    await expect(killed.keep(kind, 1, [Buffer.from('a')])).rejects.toThrow();
-    const [found] = await (await openDisk(disk, options)).list(kind);
-    files.losePower(seededRandom(seed));
-    expect(files.paths(kind)).toContain(found?.name);
-  }
-});
+test.each(KINDS)(
+  'a file in the %s folder that a starting server has found survives a later power loss',
+  async (kind) => {
+    const options = { identity: IDENTITY, place: 'disk', journalFileBytes: 4096, randomBytes: Buffer.alloc };
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const files = new VirtualFiles();
+      const disk = diskOf(files);
+      const killed = await openDisk(disk, options);
+      // The process dies after renaming the file, but before the rename is durable.
+      jest.spyOn(disk, 'syncFolder').mockRejectedValueOnce(new Error('killed'));
+      await expect(killed.keep(kind, 1, [Buffer.from('a')])).rejects.toThrow();
+      const [found] = await (await openDisk(disk, options)).list(kind);
+      files.losePower(seededRandom(seed));
+      expect(files.paths(kind)).toContain(found?.name);
+    }
+  },
+);
 
 describe('after the first start on a data folder was killed', () => {
   /** The states in which the data folder can be left if the first start is killed between two of its steps. */
@@ -112,7 +115,7 @@ describe('after the first start on a data folder was killed', () => {
     expect(readFileSync(path.join(folder, 'owner.json'), 'utf8')).toContain('"ready"');
   });
 
-  test('at an arbitrary moment, the folder can still be opened', async () => {
+  test('the folder can still be opened, at whatever moment the process was killed', async () => {
     for (const delayMs of [0, 4, 9, 16]) {
       const folder = folders.next();
       const maker = spawn(

@@ -122,19 +122,22 @@ function openOn(files: VirtualFiles, run: CallRunner): Promise<Storage> {
   return openDisk(diskOf(files, run), { identity: IDENTITY, place: 'disk', journalFileBytes: 8000, randomBytes });
 }
 
-test.each(['killed', 'failed', 'power loss'] as const)('the journal survives repeated crashes: %s', async (ending) => {
-  for (const seed of seeds(RUNS)) {
-    const random = seededRandom(seed);
-    const server = new Server(random);
-    try {
-      for (let life = 0; life < LIVES; life += 1) await server.live(ending);
-      await server.check();
-      await server.check();
-    } catch (error) {
-      throw new Error(`seed ${seed}`, { cause: error });
+test.each(['killed', 'failed', 'power loss'] as const)(
+  'the journal keeps all acknowledged writes across repeated crashes at random disk calls (kind of crash: %s)',
+  async (ending) => {
+    for (const seed of seeds(RUNS)) {
+      const random = seededRandom(seed);
+      const server = new Server(random);
+      try {
+        for (let life = 0; life < LIVES; life += 1) await server.live(ending);
+        await server.check();
+        await server.check();
+      } catch (error) {
+        throw new Error(`seed ${seed}`, { cause: error });
+      }
     }
-  }
-});
+  },
+);
 
 test('a power loss at any disk call of the first start leaves a usable folder', async () => {
   for (let calls = 1; calls <= 40; calls += 1) {
@@ -187,7 +190,7 @@ describe('erasing deleted data from the journal', () => {
     expect(holding(files, 'secret')).toEqual([]);
   });
 
-  test('does not delete data that was set aside later if the same erasure is repeated, but does in a new erasure', async () => {
+  test('spares files that were moved to `damaged` afterwards when the same erasure is repeated, but deletes them in the next erasure', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     await storage.erase(0, 'first');

@@ -1,6 +1,7 @@
 /**
- * Any damage to any file of a cleanly closed data folder: the server either refuses the folder, or loads exactly what
- * was written, except for committed rounds, which it can fetch. An immutable file is either intact or reported as damaged.
+ * Applies every kind of damage to every file of a cleanly closed data folder. The server must either refuse the folder, or load
+ * exactly what was written, except for committed rounds, which it can fetch from peers. An immutable file must be either intact or
+ * reported as damaged.
  */
 import type { StoredState } from '../../../../src/paxos/effects';
 import { openDisk } from '../../../../src/store/journal/server-storage';

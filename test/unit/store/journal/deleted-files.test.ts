@@ -1,4 +1,4 @@
-/** A file of the journal is deleted while the server runs, at each possible moment. */
+/** Tests deleting a file of the journal while the server runs, at each possible moment. */
 
 import { type Disk, using } from '../../../../src/store/journal/disk';
 import { FolderDisk } from '../../../../src/store/journal/folder-disk';

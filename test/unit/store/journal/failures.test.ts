@@ -1,4 +1,4 @@
-/** A failed write is reported, nothing is written after it, and earlier acknowledged writes survive. */
+/** Tests that a failed write is reported, that nothing is written after it, and that earlier acknowledged writes survive. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

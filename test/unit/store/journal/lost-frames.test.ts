@@ -52,7 +52,7 @@ async function journalWith(writes: readonly DurableWrite[]) {
   return { files, running, sector, spoil, rounds, open };
 }
 
-test('a damaged write of a committed round leaves a gap, and the promise and all other rounds are kept', async () => {
+test('if the journal write of a committed round is damaged, only that round is missing, and the promised ballot and all other rounds are kept', async () => {
   const { spoil, open } = await journalWith(inOrder(5));
   spoil('round 2');
   expect(await (await open()).load()).toMatchObject({
@@ -87,7 +87,7 @@ test.each([
   await expect(rounds()).rejects.toMatchObject({ code: 'corrupt' });
 });
 
-test('a server starts despite a damaged write if it has fetched that round again, even if it is in recovery by then', async () => {
+test('a server starts despite a damaged journal write if it has fetched that round again, even if it has since begun to recover from data loss', async () => {
   const { spoil, open, rounds } = await journalWith(inOrder(4));
   spoil('round 1');
   const storage = await open();
@@ -97,7 +97,7 @@ test('a server starts despite a damaged write if it has fetched that round again
   expect(await rounds()).toEqual([0, 1, 2, 3]);
 });
 
-test('a recovering server refuses its journal if the write that filled an earlier gap is damaged', async () => {
+test('a server that is recovering from data loss refuses its journal if the write that restored a previously lost round is damaged too', async () => {
   const { spoil, open, rounds } = await journalWith(inOrder(4));
   spoil('round 1');
   const storage = await open();
@@ -110,7 +110,7 @@ test('a recovering server refuses its journal if the write that filled an earlie
 });
 
 test.each([{ code: 'EIO' }, { code: 'Unknown system error -117', errno: -117 }])(
-  'an unreadable sector (%j) loses only the writes that it contains',
+  'an unreadable sector (%j) loses only the journal writes that are stored in that sector',
   async (error) => {
     const { sector, rounds } = await journalWith(inOrder(9));
     Object.assign(sector, { path: FIRST_FILE, offset: 5000, error });
@@ -179,27 +179,30 @@ test('a running server whose data folder was swapped for a copy does not rewrite
 });
 
 test.each([
-  ['its first chunk is written', 'name', false],
-  ['it is completed', 'sync', false],
-  ['it is mended', 'sync', true],
-])('a file from a peer that is removed while %s is not recreated', async (_, heldCall, isDamaged) => {
-  const files = new VirtualFiles();
-  const other = memoryStorage();
-  const file = await other.keep('history', 0, [Buffer.from('deleted text')]);
-  let removal: Promise<void> | undefined;
-  const storage: Storage = memoryStorage(
-    diskOf(files, async (call) => {
-      if (call.type === heldCall && !removal) {
-        removal = setImmediate().then(() => storage.removeOthers('history', new Set()));
-        for (let turn = 0; turn < 5; turn += 1) await setImmediate();
-      }
-      return call.run();
-    }),
-  );
-  files.makeFolder('history');
-  const content = await other.readRange(file.name, 0, file.bytes);
-  await storage.receive(file.name, 0, isDamaged ? content.fill(0, 0, 1) : content);
-  if (heldCall === 'sync') await storage.complete(file, () => []);
-  await removal;
-  expect(files.paths()).toEqual([]);
-});
+  ['its first chunk is being written', 'name', false],
+  ['its transfer is being completed', 'sync', false],
+  ['its damaged parts are being repaired', 'sync', true],
+])(
+  'if a file that is being fetched from a peer is deleted while %s, the transfer does not recreate the file',
+  async (_, heldCall, isDamaged) => {
+    const files = new VirtualFiles();
+    const other = memoryStorage();
+    const file = await other.keep('history', 0, [Buffer.from('deleted text')]);
+    let removal: Promise<void> | undefined;
+    const storage: Storage = memoryStorage(
+      diskOf(files, async (call) => {
+        if (call.type === heldCall && !removal) {
+          removal = setImmediate().then(() => storage.removeOthers('history', new Set()));
+          for (let turn = 0; turn < 5; turn += 1) await setImmediate();
+        }
+        return call.run();
+      }),
+    );
+    files.makeFolder('history');
+    const content = await other.readRange(file.name, 0, file.bytes);
+    await storage.receive(file.name, 0, isDamaged ? content.fill(0, 0, 1) : content);
+    if (heldCall === 'sync') await storage.complete(file, () => []);
+    await removal;
+    expect(files.paths()).toEqual([]);
+  },
+);

@@ -1,4 +1,4 @@
-/** A damaged, foreign or locked data folder is refused with a specific code, and never treated as new. */
+/** Tests that a damaged, foreign or locked data folder is refused with a specific error code, and is never treated as new. */
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,4 @@
-/** Damaged data is moved to where an operator can find it, and the server starts with an empty journal. */
+/** Tests that damaged data is moved to where an operator can find it ("set aside"), and that the server starts with an empty journal. */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { FolderDisk } from '../../../../src/store/journal/folder-disk';
@@ -10,7 +10,7 @@ afterAll(() => folders.remove());
 
 const aside = (folder: string, history = false) => setAside(new FolderDisk(folder), folder, history);
 
-test('setting data aside moves the journal to a new folder each time, and keeps the history in place', async () => {
+test('setting damaged data aside moves the journal to a new subfolder each time, and leaves the history files in place', async () => {
   const folder = await folders.filled(3);
   const storage = await folders.open(folder);
   const file = await storage.keep('history', 1, [Buffer.from('words')]);
@@ -25,7 +25,7 @@ test('setting data aside moves the journal to a new folder each time, and keeps 
   await folders.close(again);
 });
 
-test("a diverged server's history is set aside with its journal, and can still be read there", async () => {
+test('the history of a server that differs from the majority is moved aside together with its journal, and can still be read there', async () => {
   const folder = await folders.filled(3);
   const storage = await folders.open(folder);
   const file = await storage.keep('history', 1, [Buffer.from('words')]);
@@ -40,7 +40,7 @@ test("a diverged server's history is set aside with its journal, and can still b
   await folders.close(empty);
 });
 
-test('after a crash while setting data aside, the folder is refused until the rest is moved', async () => {
+test('after a crash while damaged data was being moved aside, the data folder is refused until the remaining files are moved', async () => {
   const folder = await folders.filled(3);
   mkdirSync(path.join(folder, 'damaged'));
   renameSync(path.join(folder, 'last-write'), path.join(folder, 'damaged', 'last-write'));
@@ -50,7 +50,7 @@ test('after a crash while setting data aside, the folder is refused until the re
   expect(await read(folder)).toBeUndefined();
 });
 
-test('setting data aside is refused after five times, so that it cannot fill the disk', async () => {
+test('damaged data is moved aside at most five times, so that the copies cannot fill the disk', async () => {
   const folder = await folders.filled(3);
   for (const name of ['', '-2', '-3', '-4', '-5']) {
     mkdirSync(`${folder}/damaged${name}`);

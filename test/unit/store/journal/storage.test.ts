@@ -123,7 +123,7 @@ test.each([10_000, 300_000])(
   },
 );
 
-test('completing a file that already exists needs no sync, so a slow disk does not delay a restore', async () => {
+test('finishing the transfer of a file that is already stored needs no disk sync, so a slow disk does not delay catching up', async () => {
   const syncs: string[] = [];
   const disk = virtualDisk(new VirtualFiles(), async (call) => {
     if (call.type === 'sync') syncs.push(call.path);

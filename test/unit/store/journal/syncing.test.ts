@@ -60,7 +60,7 @@ async function opened() {
 const onLinux = process.platform === 'linux' ? test : test.skip;
 
 onLinux(
-  "a journal write ends only after the new file's name is synced and the frame is written with O_DSYNC",
+  "a journal write completes only after the new file's folder is synced and the data is written with O_DSYNC",
   async () => {
     const { storage, callsIn } = await opened();
     const frame = 'durable-write journal/000000001';
@@ -71,7 +71,7 @@ onLinux(
   },
 );
 
-onLinux('a history file is kept only after it and then its folder are synced', async () => {
+onLinux('storing a history file completes only after the file and then its folder have been synced', async () => {
   const { storage, callsIn } = await opened();
   await storage.keep('history', 1, [Buffer.from('words')]);
   expect(callsIn('history').slice(-3)).toEqual([

@@ -1,4 +1,4 @@
-/** The search index on a real disk: erasure from its files, and recovery from damage. */
+/** Tests the search index on a real disk: how erased messages are removed from its files, and how it recovers from damage. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -132,7 +132,7 @@ test('after erasing the earlier text of a message, no file has its words, and th
   expect(find('harmless').found?.places).toMatchObject([{ messageIndex: 7 }]);
 });
 
-test('an erased message that is still in a segment is not indexed', () => {
+test('a deleted message is not added to the search index, even if its text has not been erased from the history segment yet', () => {
   const messages = [{ room: 'lobby', ...floor(MESSAGES + 1), by: 1 }];
   add(MESSAGES + 1, MESSAGES + 2, [{ ...new Erasure().stored, messages }]);
   expect([1, 2].map((more) => filesWith(folder, endOf(MESSAGES + more)).length)).toEqual([0, 1]);
@@ -156,7 +156,7 @@ test.each([
 });
 
 test.each(['before', 'after'])(
-  'an erasure that is killed just %s its SQLite checkpoint is completed on restart, and the index is kept',
+  'if the process is killed during an erasure, just %s the SQLite checkpoint, the erasure is completed at the restart without rebuilding the index',
   (when) => {
     const { exec } = Database.prototype;
     let restart = () => {};
@@ -206,7 +206,7 @@ describe('in a large SQLite search index,', () => {
     expect(bytes / 4096).toBeLessThan(16);
   });
 
-  test('an erased word does not remain in the index file as the key of an FTS5 page', () => {
+  test("an erased word does not remain in the index file as the key of a page in SQLite's full-text index (FTS5)", () => {
     // These words differ only at their ends, so a page's key is its whole first word.
     fill(MESSAGES, (index) => [...'abcd'].map((last) => `ж${endOf(index)}${last}`).join(' '));
     const file = readFileSync(path.join(folder, 'index.db'), 'utf8');
@@ -216,7 +216,7 @@ describe('in a large SQLite search index,', () => {
     expect(filesWith(folder, endOf(keys[0] as number))).toEqual([]);
   });
 
-  test('an erased word does not remain as the key of a page that FTS5 has merged', () => {
+  test("an erased word does not remain as the key of a page that SQLite's full-text index (FTS5) has merged", () => {
     // With tiny pages, most words become page keys, and even these few messages need several steps of an incremental merge.
     const { exec } = Database.prototype;
     const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
@@ -265,7 +265,7 @@ test('a byte that is corrupted while the index is open is detected after a clean
   expect(check()).toMatchObject({ progress: NO_PROGRESS, failure: expect.stringContaining('damaged') });
 });
 
-test('losing an open transaction leaves no gap in the index', () => {
+test('if a crash loses an uncommitted transaction, the search index does not skip those messages and continue with later ones', () => {
   add(MESSAGES + 1, MESSAGES + 5, [], true);
   kill()();
   add(MESSAGES + 6, MESSAGES + 9);
@@ -307,7 +307,7 @@ test('after a kill at any step of an erasure, no index file has the erased words
 const DAMAGES = [0, 0.5, 0.9].flatMap((share) => [true, false].map((hasSum) => [share, hasSum] as const));
 
 test.each(DAMAGES)(
-  'a search index corrupted at the fraction %d of its file is detected and reset (checksum file: %s)',
+  'a corrupted search index is detected and reset (position of the damage as a fraction of the file: %d, has a checksum file: %s)',
   (share, hasSum) => {
     database.close();
     if (!hasSum) rmSync(path.join(folder, 'index.db.sum'));
@@ -322,7 +322,7 @@ test.each(DAMAGES)(
   },
 );
 
-test('a long search stops after each part, and returns a cursor to continue from', () => {
+test('a long search stops after each part of the index, and returns a cursor to continue from', () => {
   let ms = 0;
   nowMs = () => (ms += 1000);
   const answers = [find('all').found];

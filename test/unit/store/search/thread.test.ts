@@ -8,7 +8,7 @@ import { indexInThread } from '../../../../src/store/search/thread';
 
 const PROGRESS = { logId: 'log', position: 7, epoch: 'first', erased: 3 };
 
-test('the index worker exits when idle or after a large build, and its successor serves the same index', async () => {
+test("the search index's worker thread exits when it is idle or has indexed a lot, and the next worker serves the same index", async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-index-'));
   const terminate = jest.spyOn(Worker.prototype, 'terminate');
   let rest: (() => void) | undefined;
