@@ -89,7 +89,7 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one page, and a
 
   const { index } = await carol.until((event) => event.type === 'message' && 'alert' in event, 'a card');
   const isUrgentPage = ({ text }: { text: string }) => text.includes('DiskFull');
-  await until('a call by mail', () => sink.mails.some(isUrgentPage));
+  await until('a page by mail', () => sink.mails.some(isUrgentPage));
   const reports = async () => (await ann.query('alerts', { room: 'lobby' }))?.[0]?.reports ?? 0;
   await until('repetitions', async () => (await reports()) > managers.length * HOSTS.length);
 
@@ -112,6 +112,6 @@ testWith(['alertmanager'], 'two Alertmanagers cause one card and one page, and a
   const urgency = carol.events.flatMap(({ event, state }) => (event === 'urgency' ? [state] : []));
   expect(urgency).toEqual(['waiting', 'acknowledged']);
   // If a gateway dies while it sends a mail, the mail may be sent again with the same Message-ID, so count distinct IDs.
-  const calls = new Map(sink.mails.filter(isUrgentPage).map(({ headers, to }) => [headers['message-id'], to]));
-  expect([...calls.values()]).toEqual([['bob@example.org']]);
+  const pages = new Map(sink.mails.filter(isUrgentPage).map(({ headers, to }) => [headers['message-id'], to]));
+  expect([...pages.values()]).toEqual([['bob@example.org']]);
 });

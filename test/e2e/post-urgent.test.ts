@@ -30,16 +30,16 @@ test('synod post --urgent posts a message that pages nobody, and exits with 67',
 test('synod post --urgent --wait exits with 68 if the message is deleted', async () => {
   await bob.command('/pause 1h');
   await bob.command('/allow-urgent off');
-  const called = nextEscalation();
+  const paged = nextEscalation();
   const posted = post('@bob it failed', '--wait');
-  await bob.command(`/delete #${(await called).index}`);
+  await bob.command(`/delete #${(await paged).index}`);
   expect(await posted).toMatchObject({ status: 68, stderr: expect.stringContaining('was deleted') });
 });
 
 test('synod post --urgent --wait survives the loss of the leader, and prints who has acknowledged', async () => {
-  const called = nextEscalation();
+  const paged = nextEscalation();
   const posted = post('@bob it failed\nlog 1\nlog 2\n', '--wait', '--code');
-  await called;
+  await paged;
   await cluster.signal(`server ${(await cluster.status()).leader}`, 'SIGKILL');
   await bob.command('/ack');
   expect(await posted).toMatchObject({

@@ -459,7 +459,7 @@ export const REFUSAL_TEXTS = {
   },
   'not-in-room': {
     'not-in-conversation': (nick: string) =>
-      `this works only in rooms, or you have no direct messages with ${nick} yet`,
+      `@${nick} is not a room; if this command works in direct messages, send ${nick} a message first`,
     'not-in-room': (room: string) => hinted(`you are not in ${room || 'any room'}`, '/join it first'),
     'room-lost': () => 'you are no longer in this room or direct message, or it no longer exists',
   },

@@ -74,7 +74,10 @@ export function chatTargetOf(
   // balancer would then receive the token's secret.
   const { SYNOD_CONFIG, SYNOD_KEY } = process.env;
   if (!(token.clientKey || flags.config || flags.key || SYNOD_CONFIG || SYNOD_KEY) && joinedKey())
-    throw new ExitError(EXIT.config, 'SYNOD_TOKEN: it lacks the address of its chat; copy all of it, or add --key');
+    throw new ExitError(
+      EXIT.config,
+      "SYNOD_TOKEN: the token lacks the address of its chat; copy the whole token, or name the chat's key file with --key",
+    );
   return { ...targetOf(flags, token.clientKey), byToken: identityOfToken(token.secret) };
 }
 

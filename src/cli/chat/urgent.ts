@@ -78,5 +78,8 @@ export function verdictOf({ urgency }: UrgentOutcome): string {
   if (['acknowledged', 'resolved'].includes(urgency.state) || urgency.called?.length) return state;
   if (urgency.state === 'unanswered')
     throw new ExitError(EXIT.unanswered, 'nobody has acknowledged the urgent message within an hour');
-  throw new ExitError(EXIT.nobodyPaged, `posted (${state}); reach somebody in another way`);
+  throw new ExitError(
+    EXIT.nobodyPaged,
+    `the message was posted, but is not paging anybody (${state}); reach somebody in another way`,
+  );
 }

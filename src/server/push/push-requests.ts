@@ -242,13 +242,12 @@ export class PushRequests {
    * Rechecks a chosen notification: during the disk read, its recipient may have lost access to the room, or removed
    * the contact method.
    */
-  private stillHolds({ subscriber: { person }, method: subscription, due }: Chosen): boolean {
+  private stillHolds({ subscriber: { person }, method, due }: Chosen): boolean {
     const { chat } = this.context;
     const subscriber = chat.table(Pushes).get(person);
-    const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
+    const isThere = subscriber?.subscriptions.some(({ number }) => number === method.number);
     return (
-      isThere === true &&
-      !(due.type === 'message' && isLost(chat, { person, device: subscription.device }, due.notification))
+      isThere === true && !(due.type === 'message' && isLost(chat, { person, device: method.device }, due.notification))
     );
   }
 
@@ -316,36 +315,32 @@ export class PushRequests {
     return { mails: [...first, ...others].slice(0, MAX_MAILS_IN_FLIGHT - busy.length), mailMs };
   }
 
-  private notificationsOf({ subscriber, method: subscription, due }: Chosen): readonly PushNotification[] {
+  private notificationsOf({ subscriber, method, due }: Chosen): readonly PushNotification[] {
     if (due.type === 'ended') return [];
-    return isMailMethod(subscription)
-      ? mailedWith(this.context.chat, subscriber.person, subscription, due.notification)
+    return isMailMethod(method)
+      ? mailedWith(this.context.chat, subscriber.person, method, due.notification)
       : [due.notification];
   }
 
   private mailOf(chosen: Chosen, messages: PushWork['messages'], shown: Filter): DueMail | undefined {
     const { chat } = this.context;
-    const { subscriber, method: subscription, due } = chosen;
+    const { subscriber, method, due } = chosen;
     if (!this.stillHolds(chosen)) return undefined;
     if (due.type === 'ended')
       return emptyMail(
         chat,
         subscriber.person,
-        subscription,
+        method,
         due.notifications.map(({ position }) => position),
       );
-    return mailOf(chat, subscriber.person, subscription, this.notificationsOf(chosen), (one) =>
+    return mailOf(chat, subscriber.person, method, this.notificationsOf(chosen), (one) =>
       messageOf(one, messages, shown),
     );
   }
 
-  private pushOf(
-    { subscriber, method: subscription, due }: Chosen,
-    messages: PushWork['messages'],
-    shown: Filter,
-  ): DuePush {
+  private pushOf({ subscriber, method, due }: Chosen, messages: PushWork['messages'], shown: Filter): DuePush {
     const { chat } = this.context;
-    const { number, endpoint, p256dh, auth, form } = subscription as ContactMethod & Pick<DuePush, 'form'>;
+    const { number, endpoint, p256dh, auth, form } = method as ContactMethod & Pick<DuePush, 'form'>;
     const { person } = subscriber;
     const { number: owner, nick } = chat.people.get(person) as Person;
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };

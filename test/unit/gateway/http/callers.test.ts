@@ -17,7 +17,7 @@ function gatewayOf() {
     let welcome = () => {};
     jest.spyOn(Caller.prototype, 'openSession').mockImplementation(({ onEvent }) => {
       welcome = () => onEvent?.({ type: 'welcome' } as ClientEvent);
-      return { state: { payer: budgetOwner }, opened: new Promise(() => {}), ended: new Promise(() => {}) } as never;
+      return { state: { budgetOwner }, opened: new Promise(() => {}), ended: new Promise(() => {}) } as never;
     });
     tokens += 1;
     const secret = String(tokens)

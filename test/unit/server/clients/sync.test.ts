@@ -293,10 +293,10 @@ test('the response to a subscription request with the ID 0 is limited in size li
 test.each<[string, (text: string) => QueryCall]>([
   ['unknown usernames', profileOf],
   ['queries that are computed separately for each subscriber', (room) => queryOf('pins', { room })],
-])("one member's many subscriptions to %s do not delay the updates of others", (_, escalationOf) => {
+])("one member's many subscriptions to %s do not delay the updates of others", (_, callOf) => {
   const scene = new Scene();
   for (const who of openSessions(scene, 20)) {
-    subscribeAll(scene, who, (at) => escalationOf(`x${who}-${at}`));
+    subscribeAll(scene, who, (at) => callOf(`x${who}-${at}`));
     scene.pass(100);
     expect(scene.toldTo(who, 'sync')).toHaveLength(1);
   }
