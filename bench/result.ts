@@ -34,7 +34,7 @@ export interface Result extends MeasuredLoad {
   /** Acknowledged posts that were found in the log once, at their acknowledged positions. */
   readonly verified?: Figure;
   readonly longestGapMs?: Figure;
-  /** The same gap for the client that waited longest. */
+  /** The longest time during a failover in which any single client got no acknowledgement. `longestGapMs` is the same for all together. */
   readonly clientGapMs?: Figure;
   /** The gaps when the leader is frozen instead of killed, so that its connections stay open. */
   readonly stoppedGapMs?: Figure;

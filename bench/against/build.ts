@@ -4,10 +4,10 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import path from 'node:path';
 
 export const ROOT = path.join(__dirname, '..', '..');
-/** Where builds of other commits are kept. Inside node_modules, the compiler could not name the types of packages. */
+/** Where builds of other commits are kept. The folder must not be inside node_modules, where compiling them fails on package types. */
 const BUILDS = path.join(ROOT, 'dist-other');
 
-/** Builds a commit, unless that was done before. @param commit the full hash @returns the build's folder @throws if the build fails */
+/** Builds the commit with this full hash, unless that was done before. @returns the build's folder @throws if the build fails */
 export function built(commit: string): string {
   const folder = path.join(BUILDS, commit);
   if (existsSync(folder)) return folder;

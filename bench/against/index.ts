@@ -129,7 +129,7 @@ class Side {
     this.writtenBytes += (writtenBytesOn(tmpdir()) - writtenBefore) / this.pids.length;
     return {
       ...figures,
-      // 100 = 100,000 posts / 1,000 ms per second.
+      // The factor 100 converts milliseconds per post into seconds per 100,000 posts.
       serverCpuSecPer100k: (100 * this.pids.length * cpuMs) / posted,
       serverMemoryMb: this.each(residentMbOf),
       diskBytesPerByte: this.writtenBytes / (this.posted * this.load.size),

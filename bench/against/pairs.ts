@@ -68,7 +68,7 @@ export function comparePairs(pairs: readonly Pair[]): ComparedFigures {
   return Object.assign({}, ...compared);
 }
 
-/** Formats the comparison as a table. @param there the name of the other build */
+/** Formats the comparison as a table. `there` is the name of the other build. */
 export function showCompared(figures: ComparedFigures, there: string): string {
   const row = (name: string, cells: readonly (string | number)[]) => {
     return `  ${name.padEnd(20)}${cells.map((cell) => String(cell).padStart(12)).join('')}`;

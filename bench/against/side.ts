@@ -49,7 +49,8 @@ async function start(settings: SideSettings): Promise<SideReady> {
   cluster = await BenchCluster.create({ ...settings, textBytes: settings.size });
   cluster.broken.catch(fail);
   await cluster.serve();
-  // A post is faster at the leader, and any server may lead. So for a single-client load, each server gets a client, and they take turns.
+  // Posts are faster through the leader, and any server may be the leader. So a single-client load uses one client on each server, and
+  // these clients take turns.
   const loads: Load[] = [];
   while (loads.length < (settings.clients === 1 ? settings.servers : 1)) {
     loads.push(await Load.online(cluster.client, { ...settings, name: `bench${loads.length}` }));

@@ -56,7 +56,7 @@ async function main(): Promise<void> {
   process.stdout.write(`ratio of medians: ${(continuous.median / full.median).toFixed(2)}\n`);
 }
 
-/** Posts at least this many messages. @param window the posts that each client has in flight */
+/** Posts at least this many messages, with `window` posts in flight from each client. */
 async function post(cluster: BenchCluster, messages: number, window: number): Promise<void> {
   const name = `backup${process.hrtime.bigint() % 1_000_000n}`;
   const load = await Load.online(cluster.client, { clients: 8, size: 100, rooms: 8, name });

@@ -62,12 +62,12 @@ export class Synod extends RealCluster implements Chat {
   private way: Way = 'irc';
   private readonly accounts = new Map<string, { readonly key: string; readonly password: string }>();
 
-  /** @param isSupervised whether the processes run under supervisors, as with `npm start` */
+  /** If `isSupervised` is set, the processes run under supervisors, as with `npm start`. */
   private constructor(private readonly isSupervised: boolean) {
     super(temporaryFolder('bench'));
   }
 
-  /** @param hosts how many of the three servers have a balancer and a gateway beside them */
+  /** Starts three servers. `hosts` says how many of them get a balancer and a gateway beside them. */
   static async start(bin: string, { isSupervised = false, hosts = 1 } = {}): Promise<Synod> {
     const synod = new Synod(isSupervised);
     synod.bin = bin;

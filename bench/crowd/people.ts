@@ -103,9 +103,9 @@ export class People {
   }
 
   /**
-   * Posts a probe message in each room, and waits until all messages have been delivered, including later ones.
-   * @param moves selects the users who have lost their gateway. They post no probes
-   * @returns the slowest delivery of a probe to those users, and to the others, in ms
+   * Posts a probe message in each room, and waits until all messages have been delivered, including any that are posted meanwhile.
+   * @param moves tells whether a user has lost their gateway. Such users post no probes
+   * @returns the longest delivery time of a probe in milliseconds, separately for users who lost their gateway and for the others
    */
   async allHear(moves = (_: Visitor) => false): Promise<Record<'moved' | 'stayed', number>> {
     const slowest = { moved: 0, stayed: 0 };

@@ -11,7 +11,7 @@ import type { Seat, Visitor } from './people';
 
 const AGAIN_MS = 200;
 
-/** @param BuildsClient the client class of the build that the gateway runs @param nextPort chooses the port for each connection */
+/** Connects one web user. `BuildsClient` is the client class of the measured build, and `nextPort` chooses each connection's port. */
 export function webSeat(
   BuildsClient: typeof Client,
   nextPort: () => number,

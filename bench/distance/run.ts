@@ -18,7 +18,10 @@ const SETTLE_MS = 4000;
 /** How long to measure idle hosts. Some of their work happens only once a minute. */
 const IDLE_MS = 60_000;
 const GONE_MS = 3000;
-/** The pause after a host returns. Its gateway keeps using another host's server for a few seconds, and the next fault would hit it. */
+/**
+ * The pause after a host comes back. Its gateway keeps using another host's server for a few seconds, and must have switched back before
+ * that other host is cut off.
+ */
 const RETURN_MS = 8000;
 const MONTH_MS = 30 * 24 * 3600_000;
 const MAX_RUN_MS = 5 * 60_000;

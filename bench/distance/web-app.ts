@@ -21,7 +21,7 @@ const PAUSE_MS = 1000;
 const POST_EVERY_MS = 1000;
 const MESSAGE = '.room article.message';
 
-/** Runs before the page's scripts. `shown` resolves with the time since the page began to load. */
+/** A script that runs before the page's own. It defines `shown`, which waits for a text and returns the time since loading began. */
 const WATCH = `
   window.shown = (selector, text) => new Promise((resolve) => {
     const look = () => {

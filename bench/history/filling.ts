@@ -13,7 +13,7 @@ export class Filling {
   readonly chat: ChatMachine;
   private readonly history: History;
   private readonly seqs = new Map<number, number>();
-  /** The log's time is recent, so that no clean-up is due during a measurement. */
+  /** The time of the first generated round. It is recent, so that no periodic clean-up becomes due during a measurement. */
   private readonly startMs = Date.now() - 3_600_000;
   private round = 0;
   /** Bytes of the log since the last segment. */
@@ -37,7 +37,7 @@ export class Filling {
     return new Filling(build, config, storage);
   }
 
-  /** @param key the person's public key, if a client will log in as them */
+  /** Adds a person to the chat and to these rooms. Pass their public `key` if a client will log in as them. */
   addPerson(person: number, rooms: readonly string[], key?: string): void {
     const session = sessionOf(person);
     this.apply({

@@ -16,7 +16,9 @@ export const LOBBY = 'lobby';
 
 export interface Client {
   readonly name: string;
-  /** By message number: when the client confirmed its own message or showed the bystander's, according to `Date.now`. */
+  /**
+   * For each message number, the time (`Date.now`) at which the client's post was confirmed, or at which it showed the bystander's post.
+   */
   readonly doneMs: Map<number, number>;
   /** Absent if the client only reads. */
   readonly send?: (number: number, text: string) => void;

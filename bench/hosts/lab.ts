@@ -36,7 +36,7 @@ export function prepareLab(needs: Readonly<Record<'chromium' | 'firefox' | 'dela
   return folder;
 }
 
-/** Runs a script with two arguments: the folder, and the settings as JSON. @param logs where to keep the logs of all programs */
+/** Runs a script with two arguments: the folder, and the settings as JSON. The logs of all programs are copied to `logs`. */
 export async function runInLab(script: string, folder: string, settings: object, logs?: string): Promise<void> {
   const node = [process.execPath, ...process.execArgv, script, folder, JSON.stringify(settings)];
   const env = { PATH: process.env.PATH, LANG: 'C.UTF-8', HOME: folder, TMPDIR: folder };

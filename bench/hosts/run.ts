@@ -82,7 +82,7 @@ async function atEachHost(fault: string, traffic: Traffic, bystander: Terminal):
   return rounds;
 }
 
-/** Moves the bystander away from the host, and all others to it, because a fault elsewhere would prove nothing. */
+/** Moves all clients but the bystander to the host that is about to fail, because a fault that hits no client would prove nothing. */
 async function gatherAt(host: string, traffic: Traffic, bystander: Client): Promise<void> {
   await putFirst(host);
   await until(`all clients to be at ${host}`, async () => {

@@ -79,7 +79,7 @@ export class Load {
     };
   }
 
-  /** Starts posting. @param window how many unacknowledged posts each client keeps in flight */
+  /** Starts posting. Each client keeps `window` unacknowledged posts in flight. */
   start(window: number): void {
     for (const poster of this.posters) poster.start(window);
   }

@@ -6,7 +6,7 @@ export class Pacer {
   private posted = 0;
   private readonly timer: NodeJS.Timeout;
 
-  /** @param perSec the total rate of all posters */
+  /** `perSec` is the total rate of all posters together. */
   constructor(posters: readonly { postStamped(): void }[], perSec: number) {
     const startedAt = performance.now();
     this.timer = setInterval(() => {

@@ -4,7 +4,7 @@
 const MARK = '@';
 const RADIX = 36;
 
-/** @param size bytes of the text, at least ten */
+/** Returns a text of `size` bytes that begins with the current time. The size must be at least ten. */
 export function stamped(size: number): string {
   const microseconds = Math.round(performance.now() * 1000);
   return `${MARK}${microseconds.toString(RADIX)}`.padEnd(size, '.');

@@ -74,7 +74,7 @@ async function watch(posting: Posting, { seconds: forSeconds, size }: SustainedS
     deliveries: posting.deliveries() / seconds,
     p50: quantile(latencies, 0.5),
     p99: quantile(latencies, 0.99),
-    // 100 = 100,000 posts / 1,000 ms per second.
+    // The factor 100 converts milliseconds per post into seconds per 100,000 posts.
     cpu: (100 * cpuMs) / latencies.length,
     disk: writtenBytes / (latencies.length * size),
   };

@@ -11,7 +11,7 @@ export class Tally {
   private low = 0;
   private high = 0;
 
-  /** @param seq the post's sequence number in its session @param position its position in the log */
+  /** Adds a post, given its sequence number in its session and its position in the log. */
   add(seq: number, position: number): void {
     this.count += 1;
     const low = mixed(Math.imul(seq, 0x9e3779b1) ^ position);

@@ -12,7 +12,7 @@ const WATCH_CREATE = { key: 1, rangeEnd: 2 };
 const WATCH_RESPONSE = { created: 3, event: 11 };
 
 const PREFIX = 'bench/';
-/** The end of the key range with the prefix. */
+/** The exclusive end of the range of all keys that begin with `PREFIX`. In ASCII, `0` follows `/`. */
 const PREFIX_END = 'bench0';
 /** The HTTP/2 window that grpc-go uses for busy streams, so that flow control does not slow a watch. */
 const WINDOW_BYTES = 16 * 1024 * 1024;

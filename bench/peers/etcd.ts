@@ -40,7 +40,7 @@ async function startEtcd(nodes: PeerNodes, program: string, { size }: PeerSettin
   const gateway = (node: number) => ({
     url: new URL('/v3/kv/put', clientUrl(node)),
     headers: {},
-    // Twelve digits are valid base64.
+    // etcd's JSON API expects keys in base64. Any twelve digits are valid base64, so the key needs no encoding.
     bodyOf: (write: number) => `{"key":"${String(write).padStart(12, '0')}","value":"${value}"}`,
   });
   return { version, leader, connect, gateway };

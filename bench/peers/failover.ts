@@ -10,8 +10,9 @@ import { NODES, type PeerClient, type PeerCluster } from './peer';
 const MAX_KILLS = 5;
 const RETRY_MS = 10;
 /**
- * How often a client posts beyond its window. Posts that a dead leader never answers fill the window until they time out,
- * so without these probes the pause would be that timeout (findings/etcd-forwarded-write.sh).
+ * How often a client sends an extra post, beyond its limit of posts in flight. Posts that a dead leader never answers use up that limit
+ * until they time out. Without the extra posts, the benchmark would measure that timeout instead of the failover
+ * (findings/etcd-forwarded-write.sh).
  */
 const PROBE_EVERY_MS = 50;
 const GIVE_UP_MS = 60_000;

@@ -14,7 +14,7 @@ export interface Peer {
   readonly library?: string;
   /** Whether, by default, each post is on the disks of a majority before it is acknowledged. */
   readonly durable: boolean;
-  /** Starts the nodes, and waits until they serve. @param program the path of the executable */
+  /** Starts the nodes with the executable at the path `program`, and waits until they serve. */
   start(nodes: PeerNodes, program: string, settings: PeerSettings): Promise<PeerCluster>;
 }
 
@@ -38,9 +38,9 @@ export interface PeerCluster {
 
 export interface PeerClient {
   readonly isOpen: boolean;
-  /** Sends a post. @param onDone called when the post is acknowledged or has failed */
+  /** Sends a post, and calls `onDone` when it is acknowledged or has failed. */
   post(onDone: (error?: Error) => void): void;
-  /** Subscribes to the future posts of all clients. @param onPosts gets the number of posts received */
+  /** Subscribes to the future posts of all clients. `onPosts` is called with the number of posts in each batch that arrives. */
   read(onPosts: (count: number) => void): Promise<void>;
   close(): Promise<void>;
 }

@@ -31,7 +31,7 @@ export function compare(product: Figures, peers: readonly PeerResult[]): readonl
   });
 }
 
-/** Formats the comparison as a table. @param durable whether Synod synced to disk */
+/** Formats the comparison as a table. `durable` tells whether Synod synced its writes to disk. */
 export function showPeers(product: Figures, durable: boolean, peers: readonly ComparedPeer[]): string {
   const columns = [...new Set(peers.flatMap(({ figures }) => Object.keys(figures ?? {})))];
   const row = (name: string, cells: readonly string[]) => {

@@ -6,7 +6,7 @@ import { Pacer } from '../lib/pacer';
 import type { SustainedSettings } from '../lib/sustained';
 import type { Figures } from '../lib/workload';
 
-/** @param maxPerSec the measured maximum throughput */
+/** Measures the delivery latency at half of `maxPerSec`, the maximum throughput that was measured before. */
 export async function halfLoad(
   load: Load,
   maxPerSec: number,

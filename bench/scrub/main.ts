@@ -54,7 +54,7 @@ async function p99Of(cluster: BenchCluster, scrubHours: number): Promise<number>
   });
 }
 
-/** Runs `work` while clients post. @param window the posts that each client has in flight */
+/** Runs `work` while clients post, each with `window` posts in flight. */
 async function under<Result>(
   cluster: BenchCluster,
   window: number,

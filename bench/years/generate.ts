@@ -15,7 +15,7 @@ export interface Size {
 export const MB = 2 ** 20;
 /** Everybody is in this room, and it gets one message in 200. */
 export const LOBBY = 'lobby';
-/** At every size, these rooms have `PAGE` messages spread over the whole history. In the second, they all reply to its first message. */
+/** At every size, these two rooms have `PAGE` messages spread over the whole history. In `THREAD_ROOM`, they all belong to one thread. */
 export const QUIET_ROOM = 'quiet';
 export const THREAD_ROOM = 'thread';
 /** This room has `PAGE` messages at the start of the history, and none later. */
@@ -34,7 +34,7 @@ const newText = () => Array.from({ length: 18 }, () => WORDS[Math.floor(WORDS.le
 
 export const say = (room: string, text = newText()) => ({ type: 'say', room, kind: 'message', text }) as const;
 
-/** Person 0 is in 200 rooms, and the others in 25. @param firstKey the public key of person 0 */
+/** Generates the chat. Person 0 has the public key `firstKey` and is in 200 rooms. Everybody else is in 25 rooms. */
 export async function generate(filling: Filling, size: Size, firstKey: string): Promise<void> {
   const roomsOf: string[][] = [];
   for (let person = 0; person < size.people; person += 1) {

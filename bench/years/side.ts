@@ -126,7 +126,7 @@ async function measureQueries(reader: ChatSession): Promise<void> {
         if (length < expected) throw new Error(`${name} gave ${length} of ${expected} results`);
       });
       times.push(ms);
-      // Without a pause, the rate limit on reading would be measured.
+      // Pause between reads, because the benchmark would otherwise measure the server's rate limit instead of the read.
       await sleep(2 * ms + 30);
     }
     report(`${name}: first ms`, times[0] as number);

@@ -31,7 +31,7 @@ function digestOf(messages: readonly Record<string, unknown>[]): string {
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
 }
 
-test('a backup taken under load has all acknowledged posts, and after a restore, clients and a stale server continue from it', async () => {
+test('a backup taken under load has all acknowledged posts; after it is restored, clients and a server that missed the restore continue from it', async () => {
   const cluster = await created(3);
   const single = await created(1);
   const backup = path.join(cluster.folder, 'backup');
@@ -76,7 +76,8 @@ test('a backup taken under load has all acknowledged posts, and after a restore,
   await cluster.signal('server 3', 'SIGTERM');
   cluster.startServer(3);
   await cluster.untilEqual();
-  // The messages that only server 3 had are set aside, and marked as the last copy so that no erasure deletes them.
+  // Server 3 moves the messages that only it had to a separate folder. No other copy of them exists, so the folder is marked to keep
+  // erasures from deleting it.
   const incidents = diskEventsIn(readFileSync(path.join(cluster.dataDir(3), 'incidents'), 'utf8'));
   expect(incidents.filter(isAboutLastCopy)).toMatchObject([{ text: expect.stringContaining('server-3/damaged') }]);
 
@@ -124,7 +125,7 @@ test('an imported user claims their nick with an invitation, and an export has o
   ]);
 }, 120_000);
 
-test('if one log round crashes every server, a backup of a data folder rescues the messages confirmed before that round', async () => {
+test('if applying one log round crashes every server, backing up a data folder with --before rescues all messages before that round', async () => {
   const cluster = await created(3);
   const rescued = path.join(cluster.folder, 'rescued');
   const withBug = (FATAL: string, ...args: readonly string[]) => {

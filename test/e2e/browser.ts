@@ -63,7 +63,7 @@ export function testPage(name: string, story: () => Promise<void>, settings: Set
   });
 }
 
-/** Like `testPage`, for a file whose tests all use one cluster. @param onStarted runs once, before the first test */
+/** Like `testPage`, for a file whose tests all use one cluster. `onStarted` runs once, before the first test. */
 export function sharedCluster(settings: Settings, onStarted: () => Promise<void>) {
   let started: Promise<void> | undefined;
   isShared = true;

@@ -14,7 +14,9 @@ export const KEYS = {
 
 export const WAITING_MESSAGE = 'is anybody there?';
 
-/** Pairs of what the screen shows and what the user then types. The first also waits for the bots to post, so that the log has data. */
+/**
+ * The steps of the demo's tour: a text to wait for on screen, and the keys to type then. The first step also waits for the bots to post.
+ */
 export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/const quorum.*▸ server \d leader .*Press\s+F5\s+to\s+kill\s+it/s, KEYS.kill],
   [/1 firing.*FIRING +server \d is down.*Press Ctrl-O.*URGENT ci/s, KEYS.acknowledge],
@@ -28,7 +30,7 @@ export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/balancer \d up, you.*Nothing was lost.*Next, freeze/s, ''],
 ];
 
-/** @param options its `folder` holds the user's home folder and the demo's temporary folder */
+/** Starts `synod demo` in a window. `options.folder` holds both the user's home folder and the demo's temporary folder. */
 export function openDemo(options: Omit<ChatWindowOptions, 'config' | 'nick'>): ChatWindow {
   return new ChatWindow({ ...options, nick: 'alice', config: undefined });
 }

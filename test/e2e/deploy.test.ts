@@ -69,7 +69,7 @@ test('each host gets only its own server key, a stopped host starts first, and t
   expect(steps).toEqual(['b server-2.key', 'b no-block', 'a server-1.key', 'a restart', 'c server-3.key', 'c restart']);
 });
 
-test("only a host's first installation gets the permit to bootstrap a cluster", async () => {
+test('a host gets the permit to bootstrap a cluster only at its first installation', async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('twice')]);
   const permitsSent = () =>
     deploy("*'[ -e /var/lib/synod/cluster.json ]'*) exit 1;;", 'twice').log.filter((line) =>
@@ -134,7 +134,7 @@ test('a deploy stops restarting hosts if a server that was healthy does not come
   expect([status, restarted(log)]).toEqual([75, ['a']]);
 });
 
-test('a deploy restarts a host with a broken server first, and does not wait for it before the others', () => {
+test('a deploy first restarts the host whose server is broken, and goes on to the other hosts without waiting for it to recover', () => {
   const { status, log } = deploy(`c*probe*{}*) echo '{"problem":"not ready: server 3"}';;`);
   expect([status, restarted(log)]).toEqual([0, ['c', 'a', 'b']]);
 });
@@ -192,12 +192,12 @@ testWith(
   },
 );
 
-test("a copy of a host's folder is deployed to that host, and not to this machine", () => {
+test("deploying a local copy of one host's folder installs it on that host over SSH, not on the local machine", () => {
   const { log } = deploy('a*) exit 255;;', 'mine/a.example.org', 'a.example.org');
   expect(log).toEqual([expect.stringMatching(/^a .*boot_id/)]);
 });
 
-test('a restore is refused for a minority of the hosts, and while a host that is left out still runs', () => {
+test('deploy --restore is refused if it covers only a minority of the hosts, or if a host that it leaves out is still running', () => {
   const restore = (...hosts: string[]) => deploy('', 'mine', '--restore', at('none'), ...hosts).stderr;
   expect(restore('a.example.org')).toContain('needs a majority');
   expect(restore('a.example.org', 'b.example.org')).toContain('c.example.org still runs');
@@ -218,7 +218,7 @@ testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {
   expect([status, String(stdout)]).toEqual([0, expect.stringContaining('{"dial":"c.example.org:80"}')]);
 });
 
-test("each host gets the bucket's recovery file, and the systemd unit may write to a backup folder unless it is hidden", async () => {
+test('a deploy copies the recovery key for a bucket backup, makes a backup folder writable for the service, and refuses one below /root', async () => {
   await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('backed')]);
   const deployWith = (to: string) => {
     setBackup('backed', to);
@@ -240,7 +240,7 @@ test('a deploy fails, and says why, if a host serves but cannot back up', async 
   expect([status, stderr]).toEqual([1, 'synod: b.example.org: serves, but cannot back up: /mnt/chat: is full\n']);
 });
 
-test('a deploy keeps the owner and mode of its copy of the systemd unit, so a deploy with sudo does not block the next', () => {
+test('a deploy with sudo keeps the owner and mode of the local copy of the systemd unit, so that a later deploy without sudo still works', () => {
   const unit = at('mine/a.example.org/synod.service');
   chmodSync(unit, 0o600);
   expect([deploy('', 'mine', 'a.example.org').status, statSync(unit).mode & 0o777]).toEqual([0, 0o600]);

@@ -97,7 +97,7 @@ test('a nick stays reserved for its owner while they are offline', async () => {
   await cluster.client('paul', ...device('paul')).joined();
 });
 
-test('synod history creates no account, and its device can still be linked to a person with a code', async () => {
+test('synod history creates no account, so the same device can later be linked to an existing account with a code', async () => {
   const owner = cluster.client('olga', ...device('olga'));
   owner.post('1', 'for all to read');
   await owner.allAcked();

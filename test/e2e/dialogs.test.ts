@@ -158,7 +158,7 @@ testPage(
     await press(olga, 'Back');
     await press(bob, 'Close');
     await isClosed(bob);
-    // The open profile card stays with the same member after another user has taken that member's username.
+    // The open profile card must keep referring to the same member, even after another user has taken that member's old username.
     await openSettings(bob, 'Profile');
     await submit(bob, 'Username', 'rob');
     await says(olga, 'rob');
@@ -249,7 +249,7 @@ testPage(
 );
 
 testPage(
-  'one banner offers notifications, and settings follow the person to a new device',
+  "the web app offers to turn on notifications in a single banner, and a user's settings also apply on their new device",
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
@@ -315,7 +315,7 @@ testPage('editing a status keeps its end time, and an admin deletes a message wi
 });
 
 testPage(
-  "a new token raises a security notice on the user's other device until it is read; a new webhook is only listed",
+  "creating a token shows a security notice on the user's other device until it is read; creating a webhook shows none",
   async () => {
     await cluster.client('ann').joined();
     const laptop = await enter(await invite('bob'));

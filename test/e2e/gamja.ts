@@ -11,7 +11,7 @@ import { Conversation, closedLater, irssi, testWithCluster } from '../support/ha
 
 testWithCluster(
   ['irssi', 'chromium', 'a checkout of gamja in $GAMJA'],
-  'gamja talks to irssi and to the window while the leader dies',
+  "users of gamja, irssi and the terminal window see each other's messages while the leader is killed",
   async (cluster) => {
     const webPort = await freePorts(2);
     const port = await cluster.startGateway('--web-port', String(webPort));

@@ -47,7 +47,7 @@ export class Gate {
     }
   }
 
-  /** Stops holding messages back. @param except a type of message that is still held */
+  /** Stops holding messages back, apart from those of the type `except`. */
   open({ except = 'none' } = {}): void {
     this.isHeld = (type) => type === except;
     for (const one of this.held.splice(0)) {

@@ -35,7 +35,7 @@ import { greeting } from '../unit/protocol/transport/zmtp';
 jest.setTimeout(120_000);
 
 const NOTHING = Buffer.alloc(0);
-/** Assignment numbers that the balancer has given to other clients, or to nobody. */
+/** Numbers with which the balancer identifies a client's assignment to a server. These belong to other clients, or to nobody. */
 const ASSIGNMENTS = [0, 1, 2, 99, 65_535];
 
 let cluster: Cluster;

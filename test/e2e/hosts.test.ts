@@ -71,7 +71,7 @@ testPage(
 );
 
 testPage(
-  "a terminal that reaches no balancer connects through the chat's URL and learns the balancers; /readyz tracks health",
+  "a terminal that cannot reach a balancer connects through the chat's URL and learns the balancers' addresses; /readyz reports each host's health",
   async () => {
     await cluster.client('ann').joined();
     const key = JSON.parse(readFileSync(path.join(cluster.folder, 'keys/client.key'), 'utf8'));

@@ -29,7 +29,7 @@ export class Impostor {
 
   private constructor(private readonly stalls: readonly Stall[]) {}
 
-  /** Impersonates a server at its addresses. @param keys undefined for no encryption */
+  /** Impersonates a server at its addresses. If `keys` is undefined, the impostor uses no encryption. */
   static async ofServer(config: ClusterConfig, id: number, keys: KeyPair | undefined): Promise<Impostor> {
     const server = config.servers.find((one) => one.id === id);
     if (!server) throw new Error(`no server ${id}`);

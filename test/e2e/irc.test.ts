@@ -166,7 +166,7 @@ test('a gateway with another secret says that its key is refused, and exits with
   expect([status, stderr]).toEqual([78, expect.stringMatching(/refuse this gateway's key; .*people\.gatewayKey to /)]);
 });
 
-test('a web page cannot talk through the IRC port', async () => {
+test('a web page cannot post messages by sending an HTTP request to the IRC port', async () => {
   const port = await cluster.startGateway();
   const page = new IrcClient('page', ['POST / HTTP/1.1', 'Host: 127.0.0.1']);
   clients.push(page);
@@ -174,7 +174,7 @@ test('a web page cannot talk through the IRC port', async () => {
   expect(page.lines).toEqual([expect.stringContaining('this port is for IRC, not HTTP'), '*closed']);
 }, 120_000);
 
-test('people log in with a password, and anonymous users leave nothing behind', async () => {
+test('IRC users with a password keep their account after disconnecting, and anonymous IRC users leave nothing behind', async () => {
   const port = await cluster.startGateway();
   await ircAccount(cluster.config, 'dora', 'open sesame');
 

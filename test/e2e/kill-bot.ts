@@ -20,7 +20,7 @@ const ROOM = 'pings';
 const EARLY_SHARE = 0.15;
 const START_MS = 300;
 
-/** @param script the compiled example */
+/** Runs the scenario. `script` is the path of the compiled example bot. */
 export async function killBot(cluster: Cluster, script: string, { commands, kills, serverKills, seed }: Plan) {
   const random = seededRandom(seed);
   const token = await addBot(cluster, 'pingbot', ROOM);

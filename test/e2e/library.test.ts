@@ -178,7 +178,7 @@ test("the example deploy bot waits for a second person's approval, even if it is
   expect(first.stdout + second.stdout).toBe(`staging ${'fence' in locked && locked.fence}\n`);
 });
 
-test("the deploy bot rechecks a request after waiting, and kills a deploy's processes if it loses the lock", async () => {
+test('the example deploy bot rechecks a request after waiting for the lock, and kills a running deploy if it loses the lock', async () => {
   const alice = await person('alice');
   const bob = await person('bob');
   const twin = await bot();
@@ -229,7 +229,7 @@ test("a consumer's reply to a direct message reaches the sender, even if somebod
   expect(await carol.history('@helper')).toMatchObject([{ reactions: [{}] }, { text: 'one' }, { text: 'two' }]);
 });
 
-test("a consumer's handler finds each event in the history, even if its query goes to a lagging server", async () => {
+test('a bot that handles an event can already find that event in the history, even if its query goes to a lagging server', async () => {
   const alice = await person('alice');
   const missing: number[] = [];
   const handle = async (chat: Chat, name: string) => {
@@ -260,7 +260,7 @@ test("a consumer's handler finds each event in the history, even if its query go
   expect(missing).toEqual([]);
 });
 
-test('a consumer does not advance when its loop breaks, and continues after refused replies', async () => {
+test('an event consumer gets an event again if its loop was left while handling it, and keeps going if one of its replies is refused', async () => {
   const alice = await person('alice');
   const chat = await bot();
   await chat.send({ type: 'add-consumer', name: 'careful' });
@@ -339,7 +339,7 @@ test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a 
   await expect(chat.send({ type: 'react', room, index: 1 } as never)).rejects.toThrow('emoji is missing');
 });
 
-test("a lock is granted in turn with increasing fencing numbers, and an owner can take their bot's lock", async () => {
+test("a lock is granted to its waiters in turn with increasing fencing numbers, and a bot's owner can take a lock away from the bot", async () => {
   const owner = await person('owner');
   const chat = await bot();
   const first = await chat.lock('Shared');
@@ -362,7 +362,10 @@ test("a lock is granted in turn with increasing fencing numbers, and an owner ca
 describe('synod lock', () => {
   /** A command whose processes ignore SIGTERM. One of them is orphaned, and one has an empty environment. */
   const STUBBORN = 'trap "" TERM; (sleep 600 & echo $!); env -i sleep 600 & echo $!; echo $$; wait';
-  /** A long lease, as a busy machine adds seconds of delay. Killing the command may take a sixth of the lease, and a renewal half. */
+  /**
+   * The lease is long because a busy machine adds seconds of delay. `synod lock` allows a sixth of the lease for killing its command, and
+   * half of the lease for a renewal.
+   */
   const LEASE_S = '24';
   const running = (stdout: string) => allProcesses().filter(({ pid }) => stdout.split('\n').includes(String(pid)));
 
@@ -383,7 +386,7 @@ describe('synod lock', () => {
     expect([running(child), await chat.query('locks', { name: 'turn' })]).toEqual([[], []]);
   });
 
-  test('after SIGKILL or SIGSTOP, its command has ended before the next holder gets the lock', async () => {
+  test('if it is killed or stopped by a signal, the command that it runs has ended before the next holder gets the lock', async () => {
     const chat = await bot();
     const survive = async (signal: NodeJS.Signals) => {
       const run = start([BIN, 'lock', signal, '--lease', LEASE_S, '--', 'sh', '-c', STUBBORN]);
@@ -480,7 +483,7 @@ test('a library client uploads a file, cancels another upload, then finds and do
   expect(printed.split('\n')).toEqual(['cancelled', '[200000,"files",[[4,11]],true]']);
 });
 
-test('a bot posts, edits and replies with cards, and sees the changes of its alert as its own messages', async () => {
+test('a bot can post, edit and reply with cards, and receives the updates of its own alert marked as its own messages', async () => {
   const helper = await bot();
   const vic = await person('vic');
   const cards = [{ color: 'green', title: 'passed' }] as const;
@@ -502,7 +505,7 @@ test('a bot posts, edits and replies with cards, and sees the changes of its ale
   await helper.send({ type: 'remove-consumer', name: 'cards' });
 });
 
-test('a consumer replies once with an urgent message and follows its states, and an urgent post returns its state', async () => {
+test('an event consumer replies once with an urgent message and receives its state changes, and posting an urgent message returns its state', async () => {
   const helper = await bot();
   const una = await person('una');
   await helper.send({ type: 'add-consumer', name: 'pager' });

@@ -83,7 +83,7 @@ async function relay(greet = (line: string) => line): Promise<readonly OpenReque
   return opens;
 }
 
-test("an attacker's link gets no login with the key of a known chat, and does not affect links that are created later", async () => {
+test("a forged link to an attacker's server does not make a terminal log in there with its key, or affect links that it creates later", async () => {
   await create();
   await serve(0);
   const opens = await relay((line) => line.replace('"url"', '"other"'));
@@ -122,7 +122,7 @@ test("a new user whose link names an old URL or a relay logs in only at the chat
   namesItself = true;
   expect((await bob.chat(atStranger(link))).output).toContain(`claims to be your chat at ${urlAt(0)}`);
   expect(opens).toEqual([]);
-  // The account is found again when a balancer can be reached.
+  // The terminal must also find its account when the link names a reachable balancer, so that it connects without the gateway.
   expect((await bob.chat(link.replace(/at=[^/]+/, /at=[^/]+/.exec(await invite('cy'))?.[0] ?? ''))).nick).toBe('bob');
 });
 

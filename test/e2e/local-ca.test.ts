@@ -56,7 +56,7 @@ async function serve(...names: string[]) {
 
 testWith(
   ['caddy', 'openssl'],
-  'a client with the root certificate from before a host was added refuses only the new host',
+  'a client that trusts the root certificate from before a host was added still accepts the old hosts, and refuses only the new one',
   async () => {
     const before = rootFor('chat.corp.internal', 'a.corp.internal');
     await serve('chat.corp.internal');
@@ -70,11 +70,15 @@ testWith(
   },
 );
 
-testWith(['openssl'], "the CA's root is kept when a host leaves, or one below the chat's name is added", async () => {
-  const root = rootFor('chat.corp.internal', 'a.corp.internal', '10.0.0.2', 'fd00::3');
-  expect(rootFor('d.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
-  expect(print).not.toHaveBeenCalled();
-});
+testWith(
+  ['openssl'],
+  "the local CA keeps its root certificate when a host is removed, or when a host in a subdomain of the chat's name is added",
+  async () => {
+    const root = rootFor('chat.corp.internal', 'a.corp.internal', '10.0.0.2', 'fd00::3');
+    expect(rootFor('d.chat.corp.internal', '10.0.0.2', 'fd00::3')).toBe(root);
+    expect(print).not.toHaveBeenCalled();
+  },
+);
 
 /** Signs a certificate with the root's key, as an attacker on a host could. @returns whether the certificate is valid */
 function isValid(altName: string): boolean {
@@ -93,10 +97,14 @@ testWith(['openssl'], "the local CA's key cannot sign for a name or an IP addres
   expect(['IP:10.0.0.2', 'IP:fd00::3', ...others].filter(isValid)).toEqual(['IP:10.0.0.2', 'IP:fd00::3']);
 });
 
-testWith(['openssl'], 'a CA for a name without a dot permits no subdomain, unless a host has one', async () => {
-  const names = ['DNS:chat', 'DNS:a.chat'];
-  rootFor('chat');
-  expect(names.filter(isValid)).toEqual(['DNS:chat']);
-  rootFor('chat', 'a.chat');
-  expect(names.filter(isValid)).toEqual(names);
-});
+testWith(
+  ['openssl'],
+  'the local CA for a chat name without a dot can sign for a subdomain only if one of the hosts has such a name',
+  async () => {
+    const names = ['DNS:chat', 'DNS:a.chat'];
+    rootFor('chat');
+    expect(names.filter(isValid)).toEqual(['DNS:chat']);
+    rootFor('chat', 'a.chat');
+    expect(names.filter(isValid)).toEqual(names);
+  },
+);

@@ -10,7 +10,7 @@ afterEach(closeAll);
 
 const password = 'correct horse';
 
-test('a gateway with a mail server becomes the sender, mails a code, an invitation and a test, and reports an outage', async () => {
+test('a gateway with a mail server takes over sending, delivers a confirmation code, an invitation and a test mail, and reports an outage', async () => {
   const sink = closedLater(await MailSink.start({ password }));
   const cluster = await Cluster.create({ servers: 1, closed: true });
   closedLater({ close: () => cluster.stop() });

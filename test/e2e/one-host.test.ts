@@ -302,7 +302,7 @@ testWith(
   },
 );
 
-test('synod members add needs --this-host to grow a single-host cluster, and each host then runs only its own processes', async () => {
+test('synod members add needs --this-host to add servers to a single-host cluster, and each host then runs only its own processes', async () => {
   withOneServer = readFileSync(config, 'utf8');
   const add = ['members', 'add', '2=192.0.2.202:7402', '3=192.0.2.203:7402', '--config', config, '--timeout', '1'];
   const [nameless, mistyped] = await Promise.all([synod(add), synod([...add, '--this-host', '192.0.2.201'])]);

@@ -284,7 +284,7 @@ test('a restore warns that removed people regain access, and revokes open invita
 });
 
 // This test passes a time from its own clock, so it must run before the test that moves the server's clock.
-test('recovering a stolen admin account suspends the admin that the thief created, and synod people confirm undoes that', async () => {
+test('recovering a stolen admin account suspends an admin that the thief created, until "synod people confirm" lifts the suspension', async () => {
   const stolen = await newcomer('ada');
   await run('people', 'role', 'ada', 'admin');
   const { link } = await does(stolen, '/people invite ops');

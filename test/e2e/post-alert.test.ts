@@ -36,7 +36,7 @@ function send(request: object): Promise<Json> {
   return ann.next((event) => event.id === id && event.type !== 'sent', JSON.stringify(request));
 }
 
-test('synod post --alert creates one card, also as a webhook, and --resolve posts a reply only if the alert is firing', async () => {
+test("synod post --alert with a webhook's secret creates one card for repeated reports, and --resolve replies only while the alert fires", async () => {
   const results = [
     await run(['post', '--resolve', 'backup'], secret),
     await run(['post', '--alert', 'backup', '--severity', 'warning', '--code'], secret, '\nIt failed\ndisk full\n'),
@@ -51,7 +51,7 @@ test('synod post --alert creates one card, also as a webhook, and --resolve post
   ]);
 });
 
-test('synod post --alert --wait exits with 0 once the alert is resolved, and with 67 if a repeated alert pages nobody', async () => {
+test('synod post --alert --wait exits with 0 once the alert is resolved; --urgent exits with 67 if the alert already fires without paging', async () => {
   const fire = (...flags: string[]) => run(['post', '--alert', 'db', '@ann db is down', ...flags], token);
   const called = ann.next(({ state }: Json) => state === 'waiting', 'a call');
   const waiting = fire('--urgent', '--wait');

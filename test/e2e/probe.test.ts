@@ -56,13 +56,16 @@ test('the deploy probe reaches another host, but reports a closed port and a nam
 test.each([
   ['192.0.2.1', expect.stringContaining('leads to 192.0.2.1; correct its DNS record')],
   ['127.0.0.7', ''],
-])("the deploy probe warns only if the chat's name resolves to no host (here to %s)", async (chat, warning) => {
-  const { reach, child } = await probe('127.0.0.7', '127.0.0.7', chat);
-  expect(await reach('127.0.0.7')).toEqual({});
-  child.stdin.end();
-  const [said] = await Promise.all([text(child.stderr), once(child, 'exit')]);
-  expect(said).toEqual(warning);
-});
+])(
+  "the deploy probe warns only if the chat's name resolves to an address that belongs to none of the hosts (address: %s)",
+  async (chat, warning) => {
+    const { reach, child } = await probe('127.0.0.7', '127.0.0.7', chat);
+    expect(await reach('127.0.0.7')).toEqual({});
+    child.stdin.end();
+    const [said] = await Promise.all([text(child.stderr), once(child, 'exit')]);
+    expect(said).toEqual(warning);
+  },
+);
 
 test('a probe sends nothing to a server that connects to it', async () => {
   await probe('127.0.0.6');
@@ -75,9 +78,12 @@ test.each([
   ['active', 'serving', undefined],
   ['active', 'not ready: server 1', 'not ready: server 1; see journalctl -u synod there'],
   ['activating', 'serving', 'auto-restart; see journalctl -u synod there'],
-])('a systemd unit that is %s with the last status "%s" is reported as: %s', (state, status, problem) => {
-  const systemctl = `case $4 in ActiveState) echo ${state};; StatusText) echo ${status};; *) echo auto-restart;; esac`;
-  writeFileSync(path.join(folder, 'systemctl'), `#!/bin/sh\n${systemctl}\n`, { mode: 0o755 });
-  const { stdout } = spawnSync(process.execPath, ['-e', SCRIPT, '{}'], { env: { PATH: folder }, encoding: 'utf8' });
-  expect(JSON.parse(stdout).problem).toBe(problem);
-});
+])(
+  'the deploy probe reports a problem unless the systemd unit is active and serving (state: %s, status: "%s", problem: %s)',
+  (state, status, problem) => {
+    const systemctl = `case $4 in ActiveState) echo ${state};; StatusText) echo ${status};; *) echo auto-restart;; esac`;
+    writeFileSync(path.join(folder, 'systemctl'), `#!/bin/sh\n${systemctl}\n`, { mode: 0o755 });
+    const { stdout } = spawnSync(process.execPath, ['-e', SCRIPT, '{}'], { env: { PATH: folder }, encoding: 'utf8' });
+    expect(JSON.parse(stdout).problem).toBe(problem);
+  },
+);

@@ -65,7 +65,7 @@ testWith(['git', 'curl'], 'the example Git hook posts what was pushed', async ()
 
 testWith(
   ['python3'],
-  'the Python bot answers each command once, despite a kill, a second instance and a gateway restart',
+  'the example Python bot answers each command once, although it is killed, a second copy runs, and the gateway restarts',
   async () => {
     const env = { ...process.env, SYNOD_TOKEN: await alice.add('bot', 'pinger') };
     const startBot = async () => {
@@ -118,7 +118,7 @@ testWith(['apprise'], 'apprise posts exactly once although the leader is killed'
 
 testWith(
   ['schemathesis', 'curl'],
-  'httpx-sse reads the events, among them a file that curl posts to a webhook',
+  'the Python library httpx-sse reads the event stream, including the event for a file that curl posts to a webhook',
   async () => {
     const webhook = url + (await addWebhook('builds'));
     const reader = startProgram(python(), [

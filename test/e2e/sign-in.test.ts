@@ -90,7 +90,7 @@ testSignIn('reporting a phone as stolen revokes the tokens that it created, exce
 });
 
 testSignIn(
-  'a passkey signs in a cleared browser at another gateway, and a signed-out one, until the passkey is removed',
+  "a passkey signs a user in after the browser's data were cleared and after signing out, but not after the passkey was removed",
   async () => {
     const page = await enter(await invite('paula', '--url', first));
     const devTools = await page.context().newCDPSession(page);
@@ -218,7 +218,7 @@ async function startProvider() {
   };
 }
 
-/** Goes through the provider's pages. @param login omitted if the provider knows this browser */
+/** Goes through the identity provider's pages. Omit `login` if the provider already knows this browser. */
 async function passProvider(page: Page, login?: string): Promise<void> {
   if (login) {
     await page.fill('[name=login]', login);

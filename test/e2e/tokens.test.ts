@@ -67,7 +67,7 @@ async function statusOverHttp(token: string): Promise<number> {
   return (await fetch(`http://127.0.0.1:${port}/api/me`, { headers: { authorization: `Bearer ${token}` } })).status;
 }
 
-test('unused tokens work before and after an upgrade, whichever release created them or uses them', async () => {
+test('a token that was never used works before and after an upgrade, whichever release created it and whichever release first uses it', async () => {
   await serve(oldBin, BIN);
   const direct = await addBot('direct');
   const http = await addBot('http');

@@ -87,7 +87,7 @@ testWith(
     expect(await version()).toBe(release.protocol);
     // A wiped old server fetches all data from upgraded ones, and must be able to read what they wrote.
     await restart(3, release.bin, true);
-    // That restart has moved the admin to an upgraded server.
+    // Restarting server 3 has moved the admin's session to an upgraded server, which must refuse the new command too.
     await expectNewCommandRefused();
     await restart(2, release.bin);
     await restart(3, next);

@@ -26,7 +26,7 @@ const framesOf = (line: unknown) =>
     .split(' ')
     .map((part) => Buffer.from(part, 'base64'));
 
-/** Forwards a request to the gateway. @param change edits the page */
+/** Returns a handler that forwards requests to the gateway, and passes the returned page through `change`. */
 function forward(change = (page: string) => page): RequestListener {
   return async ({ url }, response) => {
     const answer = await fetch(`http://127.0.0.1:${ports.web}${url}`);
@@ -81,7 +81,7 @@ async function returningUser(unsent?: string) {
     await sees(page, `after ${unsent}`);
   }
   await page.goto(`${url}version`);
-  // A closing tab saves its session again only if a read marker is in flight, so restore a known state.
+  // Whether a closing tab saves its session once more depends on whether a read marker is in flight. So reset the storage to a known state.
   await page.evaluate(`for (const key of ${OUTBOXES}) delete localStorage[key]`);
   await page.evaluate(`void Object.assign(localStorage, ${JSON.stringify(outboxes)})`);
   await page.goto('about:blank');
@@ -101,7 +101,7 @@ async function postMany(text: string): Promise<void> {
 const draftIn = (page: Page) => page.inputValue('.room textarea');
 
 testPage(
-  'at startup, saved messages show without the network and new ones after five round trips; waking from sleep takes four',
+  'the web app shows cached messages without the network, and new ones after five round trips at startup or four after sleep',
   async () => {
     const { page, proxy, start } = await returningUser();
     await post('newest');
@@ -136,63 +136,72 @@ testPage(
   },
 );
 
-testPage('saved messages stay until the history arrives, also if a resumed session replays messages', async () => {
-  const { page, proxy, start } = await returningUser('unsent');
-  await post('missed');
-  proxy.gate = new Gate();
-  await start();
-  proxy.gate.open({ except: 'history' });
-  await proxy.gate.holds('history');
-  await sees(page, 'missed', '.message');
-  const texts = (await shown(page, '.room .text')).split('\n');
-  const fromSaved = texts.slice(texts.indexOf(`saved ${people}`)).filter((text) => text !== 'unsent');
-  expect(fromSaved).toEqual([`saved ${people}`, 'after unsent', 'missed']);
-  proxy.gate.open();
-  await page.locator('.past').first().waitFor({ state: 'detached' });
-  await ann.until((event) => event.text === 'unsent', 'the unsent message');
-});
+testPage(
+  "cached messages stay on screen until the server's history arrives, even if a resumed session replays messages before that",
+  async () => {
+    const { page, proxy, start } = await returningUser('unsent');
+    await post('missed');
+    proxy.gate = new Gate();
+    await start();
+    proxy.gate.open({ except: 'history' });
+    await proxy.gate.holds('history');
+    await sees(page, 'missed', '.message');
+    const texts = (await shown(page, '.room .text')).split('\n');
+    const fromSaved = texts.slice(texts.indexOf(`saved ${people}`)).filter((text) => text !== 'unsent');
+    expect(fromSaved).toEqual([`saved ${people}`, 'after unsent', 'missed']);
+    proxy.gate.open();
+    await page.locator('.past').first().waitFor({ state: 'detached' });
+    await ann.until((event) => event.text === 'unsent', 'the unsent message');
+  },
+);
 
-testPage('saved messages leave the screen before the history arrives if one of them is deleted', async () => {
-  const { page, proxy, start } = await returningUser();
-  const saved = await ann.until((event) => event.text === `saved ${people}`, 'the saved message');
-  proxy.gate = new Gate();
-  proxy.gate.open({ except: 'history' });
-  await start();
-  await proxy.gate.holds('history');
-  await sees(page, `saved ${people}`, '.past');
-  await ann.command(`/delete ${saved.index}`);
-  await page.locator('.past').first().waitFor({ state: 'detached' });
-});
+testPage(
+  "cached messages are taken off the screen without waiting for the server's history if one of them is deleted",
+  async () => {
+    const { page, proxy, start } = await returningUser();
+    const saved = await ann.until((event) => event.text === `saved ${people}`, 'the saved message');
+    proxy.gate = new Gate();
+    proxy.gate.open({ except: 'history' });
+    await start();
+    await proxy.gate.holds('history');
+    await sees(page, `saved ${people}`, '.past');
+    await ann.command(`/delete ${saved.index}`);
+    await page.locator('.past').first().waitFor({ state: 'detached' });
+  },
+);
 
 for (const { situation, unsent, live } of [
   { situation: 'in a new session' },
   { situation: 'in a resumed session', unsent: 'written last' },
   { situation: 'if one more arrives before the history', live: 'just in time' },
 ])
-  testPage(`after scrolling in saved messages, missed ones stay unread ${situation}`, async () => {
-    await postMany(`read ${situation}`);
-    const { page, proxy, start } = await returningUser(unsent);
-    await postMany(`missed ${situation}`);
-    proxy.gate = new Gate();
-    await start();
-    await sees(page, `saved ${people}`, '.past');
-    await until('the scrolling', async () => {
-      await page.evaluate("document.querySelector('.room .messages').scrollTop = 0");
-      return page.locator('.to-end').isVisible();
-    });
-    proxy.gate.open({ except: 'history' });
-    await sees(page, /\d+ unread/, '.to-end');
-    if (live) {
-      await post(live);
-      await sees(page, live, '[role=log]');
-    }
-    proxy.gate.open();
-    await page.locator('.past').first().waitFor({ state: 'detached' });
-    await sees(page, /First unread|\d+ unread/, '.room .conversation');
-  });
+  testPage(
+    `missed messages stay unread if the user scrolls in the cached messages before the history arrives, ${situation}`,
+    async () => {
+      await postMany(`read ${situation}`);
+      const { page, proxy, start } = await returningUser(unsent);
+      await postMany(`missed ${situation}`);
+      proxy.gate = new Gate();
+      await start();
+      await sees(page, `saved ${people}`, '.past');
+      await until('the scrolling', async () => {
+        await page.evaluate("document.querySelector('.room .messages').scrollTop = 0");
+        return page.locator('.to-end').isVisible();
+      });
+      proxy.gate.open({ except: 'history' });
+      await sees(page, /\d+ unread/, '.to-end');
+      if (live) {
+        await post(live);
+        await sees(page, live, '[role=log]');
+      }
+      proxy.gate.open();
+      await page.locator('.past').first().waitFor({ state: 'detached' });
+      await sees(page, /First unread|\d+ unread/, '.room .conversation');
+    },
+  );
 
 testPage(
-  "a start from the cache moves on by itself to a new version or a proxy's login page, and keeps the draft",
+  "after starting from its cache, the web app switches by itself to a new version or a proxy's login page, and keeps the draft",
   async () => {
     const { page, proxy, start } = await returningUser();
     /** Starts the web app, and types a draft before the network answers. */
@@ -224,7 +233,7 @@ testPage(
 );
 
 testPage(
-  "an invitation link that starts from the cache moves on to a proxy's login page, even if that is slow to load",
+  'when an invitation link opens the cached web app behind a proxy that requires a login, the login page appears even if it loads slowly',
   async () => {
     const { page, proxy, start } = await returningUser();
     const askToLogIn = (response: ServerResponse) =>

@@ -42,7 +42,7 @@ async function scrollUp(page: Page, pixels: number): Promise<void> {
 }
 
 testPage(
-  "a view at the bottom follows new messages, a sent file scrolls into view, and an open tab takes over a closed tab's caption",
+  "the message list scrolls to new messages and sent files, and the caption of a closed tab's unsent file becomes a draft in another tab",
   async () => {
     const net = await network();
     const page = await enter(await invite('bob', '--url', net.url), { viewport: { width: 1440, height: 500 } });
@@ -97,55 +97,58 @@ async function activate(page: Page, name: string | RegExp): Promise<void> {
 
 const hasFocus = (page: Page, selector: string) => page.locator(selector).and(page.locator(':focus')).waitFor();
 
-testPage('when the focused element is removed, the focus moves to a neighbour, its opener or the input', async () => {
-  const page = await enter(await invite('cat'));
-  await say(page, '/join focus');
-  await activate(page, /^Create the public room/);
-  await hasFocus(page, '.room textarea[aria-label$=focus]');
+testPage(
+  'when the focused element is removed, the focus moves to a neighbouring element, to the control that opened it, or to the input',
+  async () => {
+    const page = await enter(await invite('cat'));
+    await say(page, '/join focus');
+    await activate(page, /^Create the public room/);
+    await hasFocus(page, '.room textarea[aria-label$=focus]');
 
-  // The button that opens the menu exists only while the mouse is over the message.
-  await say(page, 'a note');
-  await page.locator('.message').hover();
-  await press(page, 'More');
-  await page.locator('.menu').hover();
-  await page.locator('.toolbar').waitFor({ state: 'detached' });
-  await activate(page, 'Save for later');
-  await activate(page, 'Save to my inbox, without a reminder');
-  await hasFocus(page, '.message');
-  await page.locator('.toast button').press('Enter');
-  await hasFocus(page, '.room textarea');
-  await activate(page, /^Inbox/);
-  await activate(page, 'Done');
-  await hasFocus(page, '.panel *');
+    // The button that opens the menu exists only while the mouse is over the message.
+    await say(page, 'a note');
+    await page.locator('.message').hover();
+    await press(page, 'More');
+    await page.locator('.menu').hover();
+    await page.locator('.toolbar').waitFor({ state: 'detached' });
+    await activate(page, 'Save for later');
+    await activate(page, 'Save to my inbox, without a reminder');
+    await hasFocus(page, '.message');
+    await page.locator('.toast button').press('Enter');
+    await hasFocus(page, '.room textarea');
+    await activate(page, /^Inbox/);
+    await activate(page, 'Done');
+    await hasFocus(page, '.panel *');
 
-  await openSettings(page, 'Notifications');
-  await activate(page, '1 hour: Pause notifications');
-  await hasFocus(page, '[aria-label="Resume: Notifications"]');
-  for (const word of ['one', 'two']) {
-    await page.getByLabel('New keyword').fill(word);
-    await activate(page, 'Add: Keyword');
-    await page.getByLabel(`Remove: ${word}`).waitFor();
-  }
-  await activate(page, 'Remove: one');
-  await hasFocus(page, '[aria-label="Remove: two"]');
-  await page.evaluate('document.activeElement.disabled = true');
-  await hasFocus(page, '[name=word]');
-  await page.keyboard.press('Escape');
-  await hasFocus(page, '.sidebar .foot button');
+    await openSettings(page, 'Notifications');
+    await activate(page, '1 hour: Pause notifications');
+    await hasFocus(page, '[aria-label="Resume: Notifications"]');
+    for (const word of ['one', 'two']) {
+      await page.getByLabel('New keyword').fill(word);
+      await activate(page, 'Add: Keyword');
+      await page.getByLabel(`Remove: ${word}`).waitFor();
+    }
+    await activate(page, 'Remove: one');
+    await hasFocus(page, '[aria-label="Remove: two"]');
+    await page.evaluate('document.activeElement.disabled = true');
+    await hasFocus(page, '[name=word]');
+    await page.keyboard.press('Escape');
+    await hasFocus(page, '.sidebar .foot button');
 
-  // A smaller window hides the room behind the panel.
-  await page.focus('.room textarea');
-  await page.setViewportSize({ width: 800, height: 600 });
-  await hasFocus(page, '.panel h2');
+    // A smaller window hides the room behind the panel.
+    await page.focus('.room textarea');
+    await page.setViewportSize({ width: 800, height: 600 });
+    await hasFocus(page, '.panel h2');
 
-  const phone = await enter(await invite('dan'), PHONE);
-  ann.write(JSON.stringify({ type: 'post', id: 'call', room: 'lobby', text: '@dan help', urgent: true }));
-  await phone
-    .locator('.escalation')
-    .getByRole('button', { name: /^Acknowledge/ })
-    .press('Enter');
-  await hasFocus(phone, '.room .messages');
-});
+    const phone = await enter(await invite('dan'), PHONE);
+    ann.write(JSON.stringify({ type: 'post', id: 'call', room: 'lobby', text: '@dan help', urgent: true }));
+    await phone
+      .locator('.escalation')
+      .getByRole('button', { name: /^Acknowledge/ })
+      .press('Enter');
+    await hasFocus(phone, '.room .messages');
+  },
+);
 
 testPage('a chosen theme applies to all tabs, and after a reload before the web app has loaded', async () => {
   const page = await enter(await invite('eve'), { ...LAPTOP, serviceWorkers: 'block' });

@@ -18,7 +18,7 @@ const PRESS_ACKNOWLEDGE = `registration.getNotifications().then(([notification])
 })`;
 
 testPage(
-  'an urgent message pages a new group, and is acknowledged by a key or its notification, but not by opening a link',
+  "an urgent message pages a new on-call group; a key press or the notification's button acknowledges it, but opening its link does not",
   async () => {
     const ann = await enter(await invite('ann'), PHONE);
     await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);

@@ -253,10 +253,10 @@ testPage('no message is lost to a dead network, closed tabs or full browser stor
   const all = ['both tabs', 'into the void', 'while offline', 'meanwhile'];
   for (const text of all) await sees(three, text, '.message');
 
-  // Wait until no outbox is stored, because a leftover one would free enough space for the next.
+  // Wait until no outbox is stored. The web app would delete a leftover one, and so find room in the storage that is meant to be full.
   await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
 
-  // The storage is cleared first, because the page deletes an offline copy that it cannot update, which also makes room.
+  // Clear the storage before filling it. Otherwise the web app would make room by deleting the offline copy that it can no longer update.
   await three.evaluate(
     `localStorage.clear();
     for (let size = 2 ** 22, key = 0; size >= 1; ) try { localStorage[key++] = 'x'.repeat(size) } catch { size /= 2 }`,
@@ -348,7 +348,7 @@ testPage(
     expect(await shown(page, '.banner:not(.offer)')).toBe('');
     change('main.js', ';window.isNext = true');
     change('service-worker.js', '');
-    // The network leaves a request unanswered while the gateway is down, which must not hold up later ones.
+    // A version check that is sent while the gateway is down never gets a response. That must not block later version checks.
     await cluster.restartGateway('SIGTERM', () =>
       Promise.all([page.waitForRequest(/version$/), page.evaluate(`dispatchEvent(new Event('visibilitychange'))`)]),
     );
@@ -396,7 +396,7 @@ testPage('a browser tab whose session ended while it was offline reconnects', as
   for (const id of cluster.serverIds) cluster.startServer(id);
   await cluster.untilServing();
   const identity = path.join(cluster.folder, 'bob.pem');
-  // A device link from the web app is all that a terminal needs.
+  // A terminal signs in as the same user with nothing but the link that the web app's "add device" dialog showed.
   const env = { ...process.env, XDG_DATA_HOME: cluster.folder };
   const other = await synod(['chat', link, '--identity', identity], 'during sleep\n', env);
   expect(other.status).toBe(0);
@@ -462,64 +462,68 @@ testPage(
   { servers: 3 },
 );
 
-testPage('Markdown and long messages are rendered; notification levels, the inbox and group chats work', async () => {
-  await cluster.client('ann').joined();
-  const page = await enter(await invite('bob'));
-  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
-  const trace = Array.from({ length: 50 }, (_, at) => `\tat frame${at}  (<b>.js:${at})`).join('\n');
-  const post = (input: string, ...flags: string[]) =>
-    synod(['post', '--config', cluster.config, '--nick', 'builder', ...flags], input);
-  expect(
-    (await post('**bold**, *soft*, `code` and [a plan](https://example.org) for @bob\n> quoted\n- one\n- two')).status,
-  ).toBe(0);
-  expect((await post(`${trace}\n`, '--code')).status).toBe(0);
-  await page.getByRole('button', { name: 'Show 41 more lines' }).waitFor();
-  expect(await page.locator('.text :is(strong, em, a, blockquote, li > div)').allTextContents()).toEqual([
-    'bold',
-    'soft',
-    'a plan',
-    'quoted',
-    'one',
-    'two',
-  ]);
-  await press(page, /^Inbox/);
-  await sees(page, 'bold, soft, code and a plan for @bob', '.inbox');
-  await say(page, '```js\nif (a <b> c) return "<i>&amp;";\n```');
-  await sees(page, '"<i>&amp;"', '.message .hljs-string');
-  expect(await shown(page, '.message pre:has(.language) code')).toBe('if (a <b> c) return "<i>&amp;";');
-  await say(page, '## Plan\n| Step | Log |\n|---|---|\n| one | [a.org](https://a.org@b.org/1) |\n- [x] tell');
-  await page.getByRole('heading', { name: 'Plan', level: 3 }).waitFor();
-  expect(await page.getByRole('columnheader').allTextContents()).toEqual(['Step', 'Log']);
-  expect(await page.getByRole('cell', { name: 'a.org (b.org)' }).getByRole('link').allTextContents()).toEqual([
-    'b.org',
-  ]);
-  await page.getByRole('img', { name: 'Done' }).waitFor();
-  await inspect(page, 'markdown');
-  await press(page, 'Show 41 more lines');
-  await sees(page, 'frame49');
-  await openMenu(message(page, 'frame49'));
-  await inspect(page, 'menu');
-  await press(page, 'Copy code');
-  await sees(page, /copied/i, '.toast');
-  expect(await page.evaluate('navigator.clipboard.readText()')).toBe(trace);
-  await press(page, 'Pinned messages');
-  await sees(page, 'choose Pin in its menu', '.pins');
-  await openMenu(message(page, 'a plan'));
-  await press(page.locator('.menu'), 'Pin');
-  await message(page, 'a plan').getByTitle('pinned by bob').waitFor();
-  await press(page.locator('.pins'), /a plan for @bob/);
-  await page.locator('.pins [aria-current=true]').waitFor();
-  await inspect(page, 'pins');
-  await openMenu(message(page, 'a plan'));
-  await press(page, 'Unpin');
-  await sees(page, 'choose Pin in its menu', '.pins');
-  await press(page, /^Notification level/);
-  await press(page, 'Mute');
-  await page.locator('nav').getByLabel('muted').waitFor();
-  expect((await post('the three of us', '--room', '@bob,ann')).status).toBe(0);
-  await press(page.locator('nav'), /ann, builder/);
-  await sees(page, 'the three of us');
-});
+testPage(
+  'the web app renders Markdown and long messages, and supports notification levels, the inbox and group chats',
+  async () => {
+    await cluster.client('ann').joined();
+    const page = await enter(await invite('bob'));
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+    const trace = Array.from({ length: 50 }, (_, at) => `\tat frame${at}  (<b>.js:${at})`).join('\n');
+    const post = (input: string, ...flags: string[]) =>
+      synod(['post', '--config', cluster.config, '--nick', 'builder', ...flags], input);
+    expect(
+      (await post('**bold**, *soft*, `code` and [a plan](https://example.org) for @bob\n> quoted\n- one\n- two'))
+        .status,
+    ).toBe(0);
+    expect((await post(`${trace}\n`, '--code')).status).toBe(0);
+    await page.getByRole('button', { name: 'Show 41 more lines' }).waitFor();
+    expect(await page.locator('.text :is(strong, em, a, blockquote, li > div)').allTextContents()).toEqual([
+      'bold',
+      'soft',
+      'a plan',
+      'quoted',
+      'one',
+      'two',
+    ]);
+    await press(page, /^Inbox/);
+    await sees(page, 'bold, soft, code and a plan for @bob', '.inbox');
+    await say(page, '```js\nif (a <b> c) return "<i>&amp;";\n```');
+    await sees(page, '"<i>&amp;"', '.message .hljs-string');
+    expect(await shown(page, '.message pre:has(.language) code')).toBe('if (a <b> c) return "<i>&amp;";');
+    await say(page, '## Plan\n| Step | Log |\n|---|---|\n| one | [a.org](https://a.org@b.org/1) |\n- [x] tell');
+    await page.getByRole('heading', { name: 'Plan', level: 3 }).waitFor();
+    expect(await page.getByRole('columnheader').allTextContents()).toEqual(['Step', 'Log']);
+    expect(await page.getByRole('cell', { name: 'a.org (b.org)' }).getByRole('link').allTextContents()).toEqual([
+      'b.org',
+    ]);
+    await page.getByRole('img', { name: 'Done' }).waitFor();
+    await inspect(page, 'markdown');
+    await press(page, 'Show 41 more lines');
+    await sees(page, 'frame49');
+    await openMenu(message(page, 'frame49'));
+    await inspect(page, 'menu');
+    await press(page, 'Copy code');
+    await sees(page, /copied/i, '.toast');
+    expect(await page.evaluate('navigator.clipboard.readText()')).toBe(trace);
+    await press(page, 'Pinned messages');
+    await sees(page, 'choose Pin in its menu', '.pins');
+    await openMenu(message(page, 'a plan'));
+    await press(page.locator('.menu'), 'Pin');
+    await message(page, 'a plan').getByTitle('pinned by bob').waitFor();
+    await press(page.locator('.pins'), /a plan for @bob/);
+    await page.locator('.pins [aria-current=true]').waitFor();
+    await inspect(page, 'pins');
+    await openMenu(message(page, 'a plan'));
+    await press(page, 'Unpin');
+    await sees(page, 'choose Pin in its menu', '.pins');
+    await press(page, /^Notification level/);
+    await press(page, 'Mute');
+    await page.locator('nav').getByLabel('muted').waitFor();
+    expect((await post('the three of us', '--room', '@bob,ann')).status).toBe(0);
+    await press(page.locator('nav'), /ann, builder/);
+    await sees(page, 'the three of us');
+  },
+);
 
 testPage(
   'scrolling loads history, and search results and links jump to a message, even in a room that the user has not joined',
@@ -871,11 +875,13 @@ testPage(
   { closed: true },
 );
 
-testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its message', async () => {
-  await cluster.client('ann').joined();
-  const page = await enter(await invite('bob'));
-  const phone = await enter(await invite('carol'), PHONE);
-  await page.evaluate(`(async () => {
+testPage(
+  'a pasted picture is displayed by its preview, an audio file plays, and a search for a file leads to its message',
+  async () => {
+    await cluster.client('ann').joined();
+    const page = await enter(await invite('bob'));
+    const phone = await enter(await invite('carol'), PHONE);
+    await page.evaluate(`(async () => {
     const canvas = new OffscreenCanvas(2400, 1200), context = canvas.getContext('2d'), clipboardData = new DataTransfer();
     for (let at = 0; at < 600; at += 1) {
       context.fillStyle = 'hsl(' + (at % 90 + 180) + ' 60% 55% / 0.4)';
@@ -884,59 +890,60 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
     clipboardData.items.add(new File([await canvas.convertToBlob()], 'Réunion.png', { type: 'image/png' }));
     document.querySelector('textarea').dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
   })()`);
-  await page.getByRole('img', { name: 'Preview' }).waitFor();
-  await inspect(page, 'attached');
-  expect(await page.locator('.upload, .message').count()).toBe(0);
-  await press(page, 'Send');
-  expect(await widthOf(phone, 'figure img')).toBeLessThan(1000);
-  expect(await page.locator('figure img').boundingBox()).toMatchObject({ width: 480, height: 240 });
-  await page.click('figure img');
-  expect(await widthOf(page, '.viewer img')).toBe(2400);
-  await inspect(page, 'viewer');
-  await press(page, 'Close');
+    await page.getByRole('img', { name: 'Preview' }).waitFor();
+    await inspect(page, 'attached');
+    expect(await page.locator('.upload, .message').count()).toBe(0);
+    await press(page, 'Send');
+    expect(await widthOf(phone, 'figure img')).toBeLessThan(1000);
+    expect(await page.locator('figure img').boundingBox()).toMatchObject({ width: 480, height: 240 });
+    await page.click('figure img');
+    expect(await widthOf(page, '.viewer img')).toBe(2400);
+    await inspect(page, 'viewer');
+    await press(page, 'Close');
 
-  const head = '52494646a43e000057415645666d74201000000001000100401f0000401f00000100080064617461803e0000';
-  const sound = Buffer.concat([Buffer.from(head, 'hex'), Buffer.alloc(16_000, 128)]);
-  await page.locator('[type=file]').setInputFiles([
-    { name: 'beep', mimeType: 'text/plain', buffer: sound },
-    { name: 'logo.png', mimeType: 'image/png', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>') },
-    { name: 'wrong.txt', mimeType: 'text/plain', buffer: sound },
-  ]);
-  await press(page, 'Remove wrong.txt');
-  // A command is not used as a caption, so the attached files keep waiting.
-  await say(page, '/join lobby');
-  await say(page, 'listen');
-  await sees(page, 'logo.png');
-  expect([await shown(page), await shown(page, '.file bdi')]).toEqual(['listen', 'beep\nlogo.png']);
-  expect(
-    await page.evaluate("(async (one) => (await one.play(), one.duration))(document.querySelector('audio'))"),
-  ).toBe(2);
-  const [download] = await Promise.all([
-    page.waitForEvent('download'),
-    page.getByRole('link', { name: 'logo.png' }).click(),
-  ]);
-  expect([download.suggestedFilename(), await page.locator('figure img').count()]).toEqual(['logo.png', 1]);
+    const head = '52494646a43e000057415645666d74201000000001000100401f0000401f00000100080064617461803e0000';
+    const sound = Buffer.concat([Buffer.from(head, 'hex'), Buffer.alloc(16_000, 128)]);
+    await page.locator('[type=file]').setInputFiles([
+      { name: 'beep', mimeType: 'text/plain', buffer: sound },
+      { name: 'logo.png', mimeType: 'image/png', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>') },
+      { name: 'wrong.txt', mimeType: 'text/plain', buffer: sound },
+    ]);
+    await press(page, 'Remove wrong.txt');
+    // A command is not used as a caption, so the attached files keep waiting.
+    await say(page, '/join lobby');
+    await say(page, 'listen');
+    await sees(page, 'logo.png');
+    expect([await shown(page), await shown(page, '.file bdi')]).toEqual(['listen', 'beep\nlogo.png']);
+    expect(
+      await page.evaluate("(async (one) => (await one.play(), one.duration))(document.querySelector('audio'))"),
+    ).toBe(2);
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('link', { name: 'logo.png' }).click(),
+    ]);
+    expect([download.suggestedFilename(), await page.locator('figure img').count()]).toEqual(['logo.png', 1]);
 
-  await search(page, 'reun has:file');
-  expect(await page.locator('.found mark').innerText()).toBe('Réunion');
-  await inspect(page, 'files');
-  await inspect(phone, 'files-phone');
-  await page.click('.found .card');
-  await page.locator('.highlighted img').waitFor();
-  await phone.click('figure img');
-  await openMenu(page.locator('.highlighted .message'));
-  await press(page, 'Delete');
-  await press(page.locator('.prompt'), 'Delete');
-  await phone.locator('figure img').waitFor({ state: 'detached' });
-  await phone.locator('.viewer').waitFor({ state: 'detached' });
-  await page.locator('.found .card').waitFor({ state: 'detached' });
-  await isKept(page);
-  const cached = `caches.keys()
+    await search(page, 'reun has:file');
+    expect(await page.locator('.found mark').innerText()).toBe('Réunion');
+    await inspect(page, 'files');
+    await inspect(phone, 'files-phone');
+    await page.click('.found .card');
+    await page.locator('.highlighted img').waitFor();
+    await phone.click('figure img');
+    await openMenu(page.locator('.highlighted .message'));
+    await press(page, 'Delete');
+    await press(page.locator('.prompt'), 'Delete');
+    await phone.locator('figure img').waitFor({ state: 'detached' });
+    await phone.locator('.viewer').waitFor({ state: 'detached' });
+    await page.locator('.found .card').waitFor({ state: 'detached' });
+    await isKept(page);
+    const cached = `caches.keys()
     .then((names) => Promise.all(names.map(async (name) => (await caches.open(name)).keys())))
     .then((all) => all.flat().map(({ url }) => url).join())`;
-  expect(await page.evaluate(cached)).toContain('/main.js');
-  expect(await page.evaluate(cached)).not.toContain('/files/');
-});
+    expect(await page.evaluate(cached)).toContain('/main.js');
+    expect(await page.evaluate(cached)).not.toContain('/files/');
+  },
+);
 
 testPage('a user returns to 300 messages, and finds and answers their mentions without a slash command', async () => {
   const { maya, ada } = await busyDay(cluster);
@@ -1039,76 +1046,79 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await sees(page, 'the phone on Friday', '.highlighted .text');
 });
 
-testPage('a long sidebar points to hidden unread rooms, and tabs keep drafts, edits and folded sections', async () => {
-  const ann = cluster.client('ann');
-  await ann.joined();
-  const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 440 } });
-  const { keyboard } = page;
-  await press(page, 'Ask again in a week');
-  const rooms = Array.from({ length: 10 }, (_, at) => `team-${at + 1}`);
-  for (const room of rooms.toReversed()) {
-    await ann.command(`/create ${room}`);
-    await say(page, `/join ${room}`);
-    await sees(page, new RegExp(`^${room}$`), 'header:has(.members) h1');
-  }
-  await ann.command('/create unjoined');
-  expect(await shown(page, 'nav li bdi')).toBe(['lobby', ...rooms].join('\n'));
-  ann.post('1', 'see #lobby, #unjoined, #team, `#lobby` and synod://lobby/1', 'team-9');
-  ann.post('2', 'for @bob', 'team-10');
-  await sees(page, 'Unread for you', '.scroller > button');
-  expect(await page.title()).toMatch(/^\(1\) #team-1 /);
-  await inspect(page, 'sidebar');
-  await press(page, /Unread for you/);
-  await page.getByText(/Unread for you/).waitFor({ state: 'detached' });
-  await press(page, 'Section Rooms');
-  await sees(page, '1 unread', 'nav h2');
-  expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');
-  // While the tab has no focus, showing a room does not mark it as read.
-  await page.evaluate(`document.hasFocus = () => false; dispatchEvent(new Event('blur'))`);
-  await keyboard.press('Alt+Shift+ArrowDown');
-  await sees(page, '#unjoined', '.text a');
-  expect(await shown(page, '.text a')).toBe('#lobby\n#unjoined\nMessage in #lobby');
-  await page.locator('nav [aria-current=true] .count').waitFor();
-  await page.press('textarea', 'Escape');
-  await page.locator('nav [aria-current=true] .count').waitFor({ state: 'detached' });
-  await page.getByRole('link', { name: '#lobby', exact: true }).click();
-  await sees(page, '#lobby', 'h1');
+testPage(
+  'a long sidebar indicates unread rooms that are scrolled out of view, and a tab keeps its drafts, edits and folded sections',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 440 } });
+    const { keyboard } = page;
+    await press(page, 'Ask again in a week');
+    const rooms = Array.from({ length: 10 }, (_, at) => `team-${at + 1}`);
+    for (const room of rooms.toReversed()) {
+      await ann.command(`/create ${room}`);
+      await say(page, `/join ${room}`);
+      await sees(page, new RegExp(`^${room}$`), 'header:has(.members) h1');
+    }
+    await ann.command('/create unjoined');
+    expect(await shown(page, 'nav li bdi')).toBe(['lobby', ...rooms].join('\n'));
+    ann.post('1', 'see #lobby, #unjoined, #team, `#lobby` and synod://lobby/1', 'team-9');
+    ann.post('2', 'for @bob', 'team-10');
+    await sees(page, 'Unread for you', '.scroller > button');
+    expect(await page.title()).toMatch(/^\(1\) #team-1 /);
+    await inspect(page, 'sidebar');
+    await press(page, /Unread for you/);
+    await page.getByText(/Unread for you/).waitFor({ state: 'detached' });
+    await press(page, 'Section Rooms');
+    await sees(page, '1 unread', 'nav h2');
+    expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');
+    // While the tab has no focus, showing a room does not mark it as read.
+    await page.evaluate(`document.hasFocus = () => false; dispatchEvent(new Event('blur'))`);
+    await keyboard.press('Alt+Shift+ArrowDown');
+    await sees(page, '#unjoined', '.text a');
+    expect(await shown(page, '.text a')).toBe('#lobby\n#unjoined\nMessage in #lobby');
+    await page.locator('nav [aria-current=true] .count').waitFor();
+    await page.press('textarea', 'Escape');
+    await page.locator('nav [aria-current=true] .count').waitFor({ state: 'detached' });
+    await page.getByRole('link', { name: '#lobby', exact: true }).click();
+    await sees(page, '#lobby', 'h1');
 
-  for (const key of ['Control+b', 'a', 'Control+b', ' ', 'Control+i', 'b', 'Control+i', ' '])
-    await page.press('textarea', key);
-  await page.evaluate(`{
+    for (const key of ['Control+b', 'a', 'Control+b', ' ', 'Control+i', 'b', 'Control+i', ' '])
+      await page.press('textarea', key);
+    await page.evaluate(`{
     const clipboardData = new DataTransfer();
     clipboardData.setData('text/plain', 'plan');
     clipboardData.setData('text/html', '<a href="https://example.org/1">plan</a>');
     document.activeElement.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
   }`);
-  await keyboard.press('Enter');
-  await ann.sees(['**a** *b* [plan](https://example.org/1)']);
-  await message(page, 'plan').waitFor();
+    await keyboard.press('Enter');
+    await ann.sees(['**a** *b* [plan](https://example.org/1)']);
+    await message(page, 'plan').waitFor();
 
-  const holds = (tab: Page, text: string) => until(text, async () => (await tab.inputValue('textarea')) === text);
-  const saved = (room: string) => until(room, () => page.evaluate(`localStorage.room === '"${room}"'`));
-  await saved('lobby');
-  const other = await page.context().newPage();
-  await other.goto(page.url());
-  await other.fill('textarea', 'a draft');
-  await holds(page, 'a draft');
-  await press(other, /team-10/);
-  await saved('team-10');
-  await openMenu(message(page, 'plan'));
-  await press(page, 'Edit');
-  await page.fill('body:not(:has(dialog)) textarea', 'half an edit');
-  await page.reload();
-  await holds(page, 'half an edit');
-  await press(page, 'Cancel');
-  await holds(page, 'a draft');
-  await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
-  expect(await shown(page, '.offer')).not.toContain('recovery code');
+    const holds = (tab: Page, text: string) => until(text, async () => (await tab.inputValue('textarea')) === text);
+    const saved = (room: string) => until(room, () => page.evaluate(`localStorage.room === '"${room}"'`));
+    await saved('lobby');
+    const other = await page.context().newPage();
+    await other.goto(page.url());
+    await other.fill('textarea', 'a draft');
+    await holds(page, 'a draft');
+    await press(other, /team-10/);
+    await saved('team-10');
+    await openMenu(message(page, 'plan'));
+    await press(page, 'Edit');
+    await page.fill('body:not(:has(dialog)) textarea', 'half an edit');
+    await page.reload();
+    await holds(page, 'half an edit');
+    await press(page, 'Cancel');
+    await holds(page, 'a draft');
+    await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
+    expect(await shown(page, '.offer')).not.toContain('recovery code');
 
-  // Choosing Reply keeps an unfinished edit in that thread.
-  for (const action of ['Reply', 'Edit', 'Reply']) {
-    await openMenu(message(page, 'plan').first());
-    await press(page.locator('.menu'), action);
-  }
-  expect(await page.inputValue('.thread textarea')).toContain('[plan]');
-});
+    // Choosing Reply keeps an unfinished edit in that thread.
+    for (const action of ['Reply', 'Edit', 'Reply']) {
+      await openMenu(message(page, 'plan').first());
+      await press(page.locator('.menu'), action);
+    }
+    expect(await page.inputValue('.thread textarea')).toContain('[plan]');
+  },
+);

@@ -11,7 +11,7 @@ export interface SourceFile {
   readonly text: string;
 }
 
-/** What a part may import of another: all of it, its types, or some files of it. A name that ends with a slash is a folder. */
+/** What one part may import from another: everything, only types, or the listed files. A name that ends with a slash is a folder. */
 type Grant = 'all' | 'types' | readonly string[];
 
 /** The files of chat that define commands, texts and events, without the code that applies them. */
@@ -26,7 +26,7 @@ const WHAT_IS_SAID: readonly string[] = [
 
 /** The parts of the client that also run in a browser. */
 const SHARED_CLIENT: readonly string[] = ['session/', 'commands/', 'text/'];
-/** The parts for which type imports are restricted too. Any other part may import all types from a part that it has some access to. */
+/** A part that may import anything from another part may normally import all of its types too. These parts have no such exemption. */
 const TYPES_COUNT: readonly string[] = ['balancer', 'web'];
 
 /** The folders of src/, from the bottom. No import runs upward. */

@@ -42,22 +42,25 @@ const GENERATED: readonly (readonly [string, string, (present: string) => string
   ['reference/protocol', 'kinds of events', () => tableOfKinds()],
 ];
 
-test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 writes it', (name, table, generate) => {
-  const file = `docs/${name}.md`;
-  const marker = `<!-- generated: ${table} -->`;
-  const [before, after] = read(file).split(marker);
-  if (after === undefined) throw new Error(`${file} lacks ${marker}`);
-  const present = /^\n(\n[|-].*)+/.exec(after)?.[0] ?? '';
-  const right = generate(present.trim()).trim();
-  if (process.env.SYNOD_REWRITE)
-    writeFileSync(path.join(root, file), `${before}${marker}\n\n${right}${after.slice(present.length)}`);
-  else expect(present.trim()).toBe(right);
-});
+test.each(GENERATED)(
+  'the generated table in docs/%s.md (%s) matches the code; run with SYNOD_REWRITE=1 to update it',
+  (name, table, generate) => {
+    const file = `docs/${name}.md`;
+    const marker = `<!-- generated: ${table} -->`;
+    const [before, after] = read(file).split(marker);
+    if (after === undefined) throw new Error(`${file} lacks ${marker}`);
+    const present = /^\n(\n[|-].*)+/.exec(after)?.[0] ?? '';
+    const right = generate(present.trim()).trim();
+    if (process.env.SYNOD_REWRITE)
+      writeFileSync(path.join(root, file), `${before}${marker}\n\n${right}${after.slice(present.length)}`);
+    else expect(present.trim()).toBe(right);
+  },
+);
 
 /** Events that only the terminal window receives, and that `--json` does not print. */
 const NOT_PRINTED = ['sidebar-rows', 'typing', 'upload', 'sent', 'restored', 'cancelled'];
 
-test('docs/reference/json.md says where the types of input differ from the HTTP API', () => {
+test('docs/reference/json.md lists exactly the differences between the input types of --json and the operations of the HTTP API', () => {
   const { action } = parseJsonInput('{"type":"?"}', 'lobby');
   const allowed = 'message' in action ? action.message.split('allowed: ')[1]?.split(', ') : undefined;
   expect(allowed?.length).toBeGreaterThan(10);

@@ -140,7 +140,7 @@ export function numericSettings(): string {
   return table(['key', 'default', 'allowed', 'meaning'], rows);
 }
 
-/** Fills the column of values from the column of sources. The other columns are written by hand, in the page. */
+/** Regenerates the table of limits. Each row names the constants that define a limit, and this fills in their current values. */
 export function limits(present: string): string {
   const cellsOf = (line: string) =>
     line

@@ -10,7 +10,7 @@ const NAMED = new Map<Schema<unknown>, string>([
   [WireRuns, 'events'],
 ]);
 
-/** The members of a union, or `only` those of these types, as the rows of a table: number, type, and the values that follow in the array. */
+/** Formats the members of a union as table rows with the wire number, the type and the fields. `only` restricts the table to some types. */
 export function tableOf({ holds }: Schema<unknown>, only?: readonly string[]): string {
   if (holds.kind === 'converted') return tableOf(holds.inner, only);
   if (holds.kind !== 'union') throw new Error('only a union makes a table');

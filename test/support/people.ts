@@ -35,7 +35,7 @@ export function salt(number: number): Uint8Array {
   return new Uint8Array(SALT_BYTES).fill(number);
 }
 
-/** The session ID of a test person, using the salt with the number `salted`. */
+/** The session ID of the test person with this number. Different values of `salted` give different sessions of the same person. */
 export function sessionId(number: number, salted = number): SessionId {
   return sessionOf(person(number).key, salt(salted));
 }

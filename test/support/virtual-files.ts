@@ -69,7 +69,7 @@ export class VirtualFile {
     this.earlierSizes = this.earlierSizes.map(unknown);
   }
 
-  /** @param share the fraction of unsynced data that is lost */
+  /** Simulates a power loss, in which the fraction `share` of the unsynced data is lost. */
   losePower(random: Random, share: number): void {
     const sectorsAtOnce = random.next() < 0.5 ? 1 : PAGE_SECTORS;
     const isGone = new Map<number, boolean>();
@@ -156,7 +156,7 @@ export class VirtualFiles {
   private renamings: readonly Renaming[] = [];
   private renamed = 0;
 
-  /** Paths of all files in a folder and below it, ascending; or of the file with this path. */
+  /** The sorted paths of all files in a folder and its subfolders. If `folder` is the path of a file, returns just that path. */
   paths(folder = ''): readonly string[] {
     return [...this.files.keys()].filter((path) => isBelow(path, folder)).sort();
   }
@@ -217,7 +217,7 @@ export class VirtualFiles {
     };
   }
 
-  /** Loses a random part of the unsynced changes. @param share the fraction that is lost */
+  /** Simulates a power loss, in which a random fraction `share` of the unsynced changes is lost. */
   losePower(random: Random, share = pick(random, [0, 0.1, 0.5, 0.9, 1])): void {
     const undone: Renaming[] = [];
     const paths = new Set<string>();
@@ -280,7 +280,7 @@ export interface DiskCall<Result> {
 /** Executes a disk call. The simulator uses this to add delays and failures. */
 export type CallRunner = <Result>(call: DiskCall<Result>) => Promise<Result>;
 
-/** @param run decides when and whether each call is executed; by default, at once */
+/** Returns a `Disk` on these files. `run` decides when and whether each call is executed. By default, each is executed at once. */
 export function diskOf(files: VirtualFiles, run: CallRunner = async (call) => call.run()): Disk {
   const read = <Result>(path: string, act: () => Result) => run({ type: 'read', path, run: act, breakOff: () => {} });
   const name = <Result>(path: string, act: () => Result) => {

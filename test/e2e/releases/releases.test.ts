@@ -1,8 +1,7 @@
 /**
  * Tests compatibility with the data that each release left in test/e2e/releases/recorded (see record.ts). This build imports each export
- * and opens each data folder, and then uses every feature again. The data folder of 0.4.0 is opened by 0.5.0 first, and so stands for a
- * 0.5.0 folder that still has rounds from before its upgrade.
- *
+ * and opens each data folder, and then uses every feature again. The data folder of 0.4.0 is first opened by 0.5.0. It thus tests a 0.5.0
+ * folder whose journal still has rounds that 0.4.0 wrote.
  * SYNOD_REWRITE=1 records the files of a new version. It never replaces existing ones.
  */
 
@@ -95,7 +94,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
         .filter(isKept)
         .map((line) => ({ ...JSON.parse(line), ...ignored }));
     const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8'));
-    // The first record depends on the clock, and the running chat may add notices before the last.
+    // Skip the first and the last record. The first depends on the clock, and the running chat may add notices before the last.
     expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
   });
 

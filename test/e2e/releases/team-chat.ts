@@ -90,7 +90,7 @@ export class TeamChat {
     }
   }
 
-  /** Performs the web app's single sign-on steps for a device. @param claims the claims that the identity provider returns */
+  /** Performs the web app's single sign-on steps for a device, with an identity provider that returns these `claims`. */
   async signOn(key: number, claims: object): Promise<void> {
     const step = (name: string, fields: Record<string, string>) =>
       this.json(`/sign-in/${name}`, {

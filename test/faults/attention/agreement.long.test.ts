@@ -333,7 +333,7 @@ function check(steps: readonly Step[]): Promise<void> {
   });
 }
 
-test('a person who is added to a room is notified, and their open clients show it as unread from their mention on', () =>
+test('a person who is added to a room after being mentioned there is notified, and sees the room as unread from that mention on', () =>
   withScenario((scenario) => scenario.addAfterMention()));
 
 test('a reminder fires once and not early, although each server fails in turn', () =>

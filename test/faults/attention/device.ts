@@ -20,7 +20,7 @@ import type { PushRun } from '../simulator/push-run';
 /** The room that a window shows while the reader looks at nothing else. */
 export const IDLE_ROOM = 'lobby';
 
-/** A terminal runs the real reducer, and its screen is checked. For the web app, only the model that it would render runs here. */
+/** One terminal window or web app. A terminal runs the real reducer, and its screen is checked. For the web app, only its model is run. */
 export class Device {
   readonly client: Client;
   private state: WindowState;

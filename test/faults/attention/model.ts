@@ -17,7 +17,9 @@ export interface Message {
   /** Whether the reader followed the thread when this reply was posted. */
   readonly wasFollowed: boolean;
   content: Content;
-  /** Whether the message ever mentioned or answered the reader. A reply that shows only in its thread gets a red badge only then. */
+  /**
+   * Whether the message ever mentioned the reader or replied to them. Only then does a reply that is not shown in the room get a red badge.
+   */
   isForReader: boolean;
   isDeleted?: boolean;
   /** Whether an edit made the message notify the reader, who has not read the room since. */

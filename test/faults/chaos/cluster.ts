@@ -40,7 +40,7 @@ export class Cluster extends RealCluster {
   private lastId = 0;
   private readonly ports = new Set<number>();
 
-  /** @param hosts if given, each server gets its own network namespace and file system */
+  /** If `hosts` is given, each server gets its own network namespace and file system. */
   constructor(
     folder: string,
     private readonly fail: (why: string) => void,

@@ -51,7 +51,7 @@ export const FAULTS: readonly Fault[] = [
   { name: 'grow-and-shrink', scope: 'cluster', happen: growAndShrink },
 ];
 
-/** Waits for a random time, from below an election timeout to above ZeroMQ's connection timeout. */
+/** Lets a fault last for a random time. The shortest is below an election timeout, and the longest above ZeroMQ's connection timeout. */
 function last({ random, tell }: Scene): Promise<void> {
   const ms = randomInt(random, 200, 8000);
   tell(`for ${ms} ms`);

@@ -42,7 +42,7 @@ export class Lockers {
   private readonly stopping = new AbortController();
   private claims = 0;
   private grants = 0;
-  /** How often a lock was granted after its holder had vanished. `deserted` has the locks that are still waiting for that. */
+  /** How often a lock was granted again after its holder had gone silent. `deserted` has the abandoned locks that nobody has taken yet. */
   private takeovers = 0;
   private readonly deserted = new Set<string>();
 

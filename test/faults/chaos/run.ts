@@ -39,7 +39,8 @@ const failed = new Promise<never>((_, reject) => {
 });
 const lockers = new Lockers((why) => fail(why));
 
-// Standard input closes if main.ts was killed. The exit is needed as well, because a namespace's first process cannot kill itself.
+// Standard input closes if main.ts was killed, and then this process group must end too. The first process of a PID namespace is immune to
+// its own SIGKILL, so it also calls exit.
 process.stdin.resume().once('end', () => {
   process.kill(0, 'SIGKILL');
   process.exit(EXIT.failure);

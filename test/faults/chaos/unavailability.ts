@@ -13,7 +13,7 @@ export interface Episode extends Unavailability {
   readonly kind: string;
 }
 
-/** @param history the events from the start of a fault until all posts made during it are acknowledged */
+/** Measures the waits during one fault. `history` has the events from its start until all posts made during it are acknowledged. */
 export function unavailabilityIn(history: History): Unavailability {
   const startMs = history[0]?.atMs ?? 0;
   const posted = new Set(history.filter(({ type }) => type === 'post').map(({ text }) => text));

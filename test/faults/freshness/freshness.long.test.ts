@@ -67,7 +67,7 @@ async function check(steps: readonly Step[], tries?: number) {
   }
 }
 
-test('an open client shows what a fresh one shows after a random sequence of commands and outages', () => {
+test('after random commands and outages, a client that stayed open shows the same as a newly opened client', () => {
   const sequences = fc.noBias(fc.array(fc.noShrink(step), { maxLength: 40, size: 'max' }));
   return fc.assert(
     fc.asyncProperty(sequences, async (steps) => void (await check(steps))),
@@ -75,7 +75,7 @@ test('an open client shows what a fresh one shows after a random sequence of com
   );
 });
 
-test('the test generator produces an accepted instance of every public command, except the listed ones', async () => {
+test('the random command generator can make every public command succeed at least once, apart from the listed exceptions', async () => {
   const isDestructive = (type: string) =>
     Number(/^(remove|erase|delete|retain|leave|kick|mute|make-guest|set-permissions)/.test(type));
   const types = [...DESCRIPTIONS.keys()].sort((a, b) => isDestructive(a) - isDestructive(b));
@@ -87,4 +87,5 @@ test('the test generator produces an accepted instance of every public command, 
 });
 
 for (const [situation, steps] of Object.entries(EXAMPLES))
-  test(`an open client shows what a fresh one shows after ${situation}`, async () => void (await check(steps)));
+  test(`a client that stayed open shows the same as a newly opened client after ${situation}`, async () =>
+    void (await check(steps)));

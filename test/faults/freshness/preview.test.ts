@@ -15,7 +15,7 @@ import { PushRun } from '../simulator/push-run';
 import { LIMITS, say } from './scene';
 import { Window } from './window';
 
-test('a search result opens a room preview that stays current, closes when left or inaccessible, and is joined by posting', async () => {
+test('a search result opens a live preview of a room that the user is not in; the preview closes when left or forbidden, and posting joins the room', async () => {
   const sim = new PushRun(1, { ...planOf(1, { servers: 1, kinds: [] }), balancers: 1 }, LIMITS);
   sim.cluster.checksRounds = false;
   const ann = sim.enter('ann', FIRST_ADMIN.number);

@@ -90,7 +90,7 @@ export class Scene {
     this.sessions = PEOPLE.map((nick, at) => this.run.enter(nick, FIRST_ADMIN.number + at));
   }
 
-  /** Sets up the chat. Each window then has shown #ops, whose start is too old to be loaded, and has a thread of #dev open. */
+  /** Sets up the chat. Afterwards each window has visited #ops, whose oldest messages are not loaded, and has a thread of #dev open. */
   async start(): Promise<void> {
     this.run.cluster.checksRounds = false;
     for (const step of BEGINNING) await this.take(step);
@@ -199,7 +199,8 @@ export class Scene {
         const [was = {}, is = {}] = await this.draw([open, fresh], shown);
         found.push(...differencesOf(was, is, `${open.model.nick}'s ${where}`));
       };
-      // A conversation with an ignored person stays until the user leaves it.
+      // An open window keeps showing a conversation with a newly ignored person, but a fresh one would not. So switch to another room
+      // first.
       if (ignoresAllIn(open.model.settings.ignored, open.model.current.name)) {
         const other = listedRooms(open.model).find((room) => room !== open.model.current);
         if (other) open.show(other.name);

@@ -47,7 +47,7 @@ function shownCard({ profiles }: ChatModel, message: MessageEvent) {
   return [namedLabel(profiles, message.room), message.index, nameOf(profiles, message), shownText(message)];
 }
 
-/** @param hits the log positions of the results to compare, because an open search does not pick up later messages */
+/** What a search shows. Only the results at the log positions `hits` are compared, because an open search does not add later messages. */
 export function shownOfSearch(model: ChatModel, hits: readonly number[]) {
   const found = foundItems(model).filter(({ position }) => hits.includes(position));
   return Object.fromEntries(found.map((one) => [one.position, shownCard(model, one)]));

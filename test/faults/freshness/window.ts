@@ -15,7 +15,7 @@ import type { PushRun } from '../simulator/push-run';
 export class Window {
   readonly process: VirtualProcess;
   readonly client: Client;
-  /** The effects of `opening` are left out, because joining a room would change the chat. */
+  /** The window's model. The effects that `opening` returns are not executed, because they would join a room and so change the chat. */
   model: ChatModel = {
     ...opening({ nick: '', room: NO_ROOM, greeting: [] }, 0).model,
     focused: false,

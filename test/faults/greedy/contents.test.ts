@@ -38,7 +38,7 @@ function stepsOf(work: () => void): number {
   return steps;
 }
 
-test.each(WORST_PIECES)('keyword matching on a long run of %j takes a few steps per character', (piece) => {
+test.each(WORST_PIECES)('keyword matching takes only a few steps per character on a text that repeats %j', (piece) => {
   const index = new KeywordIndex<number>();
   for (let nth = 0; nth < 64; nth += 1) index.set(nth, [worstKeyword(piece, nth), `${worstKeyword(piece, nth)}x`]);
   const text = `a${runOf(piece, 4000)}a`;
@@ -73,7 +73,7 @@ test.each([
   ['a name', fold],
   ['a message on a server', (text: string) => new KeywordIndex().ownersIn(text)],
   ['a message in a terminal', normalizeWidth],
-])('a long run of combining marks in %s is never normalized in one call', (_, work) => {
+])('a long sequence of combining marks in %s is never passed to Unicode normalization in one piece', (_, work) => {
   const normalize = jest.spyOn(String.prototype, 'normalize');
   work(`a${runOf('\u0301\u0323', 2000)}`);
   expect(normalize.mock.contexts.some((text) => /(?:\u0301\u0323){16}/.test(`${text}`))).toBe(false);
@@ -113,16 +113,19 @@ describe('a server with the default rates', () => {
     ['replies', { type: 'say', kind: 'message', room: 'lobby', text, target: 1 }],
     ['edits of a missing message', { type: 'edit', room: 'lobby', index: 99, text }],
     ['direct messages', { type: 'say', room: '@ann', text, kind: 'message' }],
-  ])("parses a flood of %s only at the sender's rate limit, serves others, and loses none", (_, command) => {
-    const { server, parsed } = setUp();
-    for (let seq = 4; seq < 44; seq += 1) server.submit(MAL, MAL, seq, [command]);
-    expect(parsed.filter(([one]) => one === text).length).toBeLessThanOrEqual(AFFORDED);
-    expect(server.toldTo(MAL, 'slowed')).not.toEqual([]);
-    server.submit(ANN, ANN, 2, [say('hello @mal')]);
-    expect(server.acked(ANN, ANN)).toHaveLength(1);
-    server.pass(2000);
-    expect(server.acked(MAL, MAL).length + server.toldTo(MAL, 'failed').length).toBe(40);
-  });
+  ])(
+    "parses a flood of %s no faster than the sender's rate limit allows, keeps serving other users, and drops no command",
+    (_, command) => {
+      const { server, parsed } = setUp();
+      for (let seq = 4; seq < 44; seq += 1) server.submit(MAL, MAL, seq, [command]);
+      expect(parsed.filter(([one]) => one === text).length).toBeLessThanOrEqual(AFFORDED);
+      expect(server.toldTo(MAL, 'slowed')).not.toEqual([]);
+      server.submit(ANN, ANN, 2, [say('hello @mal')]);
+      expect(server.acked(ANN, ANN)).toHaveLength(1);
+      server.pass(2000);
+      expect(server.acked(MAL, MAL).length + server.toldTo(MAL, 'failed').length).toBe(40);
+    },
+  );
 
   test('rate-limits its acknowledgements to a client that keeps resending the same command', () => {
     const { server } = setUp();

@@ -130,7 +130,8 @@ export class GreedyMember {
             : [],
         ),
       );
-      // Close the session instead of posting such a command. The client would resend it in every new session, and do nothing else.
+      // If the burst has a command that ends the session, close the client instead of posting that command. Otherwise the client would
+      // resend it in every new session, and never do anything else.
       const end = commands.findIndex(({ type }) => type === 'close' || type === 'depart');
       for (const command of end < 0 ? commands : commands.slice(0, end)) client.post(command, 'greedy');
       if (end >= 0) client.close();
@@ -221,7 +222,7 @@ export class CalmMember {
   /** The position of the post with its idempotency key, once that is confirmed. */
   private keyedPosition: number | undefined;
 
-  /** @param onRefused called with a description if a command is refused */
+  /** `onRefused` is called with a description whenever one of this member's commands is refused. */
   constructor(
     private readonly seat: Seat,
     onRefused: (what: string) => void,

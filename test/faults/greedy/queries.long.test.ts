@@ -156,18 +156,21 @@ test.each<[string, (scene: Scene) => readonly number[]]>([
         return 10 + at;
       }),
   ],
-])("the unchanged subscriptions of %s take no more work than one person's budget allows", (_, enter) => {
-  const scene = new Scene(SMALL_BUDGET);
-  scene.fill([HALL]);
-  const sessions = enter(scene);
-  scene.pass(1000);
-  for (const who of sessions) scene.subscribe(who, profilesOfHall(40 / sessions.length, who));
-  const rows = scene.rowsPerSecond();
-  expect(rows).toBeGreaterThan(MEMBERS);
-  expect(rows).toBeLessThan(ROWS_PER_SECOND);
-});
+])(
+  "rechecking subscriptions whose results have not changed stays within one person's query budget, for %s",
+  (_, enter) => {
+    const scene = new Scene(SMALL_BUDGET);
+    scene.fill([HALL]);
+    const sessions = enter(scene);
+    scene.pass(1000);
+    for (const who of sessions) scene.subscribe(who, profilesOfHall(40 / sessions.length, who));
+    const rows = scene.rowsPerSecond();
+    expect(rows).toBeGreaterThan(MEMBERS);
+    expect(rows).toBeLessThan(ROWS_PER_SECOND);
+  },
+);
 
-test("one member's subscriptions to the shared lists of many large rooms do not delay the updates of others", () => {
+test("a member who subscribes to the member lists of many large rooms does not delay other members' subscription updates", () => {
   const scene = new Scene();
   const rooms = times(16, (at) => `room${at}`);
   scene.fill(rooms, 500);
@@ -176,7 +179,8 @@ test("one member's subscriptions to the shared lists of many large rooms do not 
     MAL,
     rooms.flatMap((room) => spellings.map((capped) => queryOf('names', { room, capped }))),
   );
-  // Only the periodic sweep notices changes to these queries' rows. The abusive member subscribes to the second query too.
+  // Changes to the results of these two queries are noticed only by the server's periodic recheck of all subscriptions. The abusive member
+  // subscribes to the second query too.
   const calls = [queryOf('settings', { room: HALL }), queryOf('names', { room: 'room15', capped: true })];
   scene.subscribe(CAT, calls);
   const delays = calls.map(({ what }, at) => {
@@ -219,13 +223,16 @@ test.each<[string, object, (scene: Scene) => void]>([
       scene.does(MAL, ...times(20, (at): Command => ({ type: 'join', room: `room${at}` })));
     },
   ],
-])('asking for %s is charged for the work, although the answer is small', (_, request, grow) => {
-  const scene = new Scene(SMALL_BUDGET);
-  const before = scene.rateOf(() => scene.ask(MAL, request));
-  grow(scene);
-  expect(scene.rateOf(() => scene.ask(MAL, request))).toBeLessThan(before / 2);
-  expect(scene.toldTo(MAL, 'error')).toEqual([]);
-});
+])(
+  "a query for %s is charged to the sender's budget by the work that it causes, although its result is small",
+  (_, request, grow) => {
+    const scene = new Scene(SMALL_BUDGET);
+    const before = scene.rateOf(() => scene.ask(MAL, request));
+    grow(scene);
+    expect(scene.rateOf(() => scene.ask(MAL, request))).toBeLessThan(before / 2);
+    expect(scene.toldTo(MAL, 'error')).toEqual([]);
+  },
+);
 
 test('the generator that simulates an abusive member subscribes to every query', () => {
   const greed = new Greed('g', { random: seededRandom(1), limits: LIMITS.chat, maxBytes: 100, others: () => ['ann'] });

@@ -1,11 +1,13 @@
 /** What `npm run model-check` runs. Each bound and flaw is a macro of paxos.pml: `newBallots` is NEW_BALLOTS. */
 
 export const DEFAULT_BOUNDS = {
-  /** How many ballots the initial members may use, and how many the members after a change. With no `newBallots`, there is no change. */
+  /**
+   * How many ballots the initial members may use. `newBallots` is the same for the members after a membership change; 0 means no change.
+   */
   ballots: 2,
   newBallots: 0,
   rounds: 1,
-  /** The highest incarnation. A server that needs a higher one never votes again. */
+  /** The highest incarnation number that a server may reach by recovering. A server that would need a higher one never votes again. */
   incarnations: 2,
   restarts: 0,
   wipes: 0,
@@ -16,7 +18,7 @@ export const DEFAULT_BOUNDS = {
   faulty: 0,
   /** A bit mask of the servers whose journals may be damaged. */
   damaged: 0b1111,
-  /** The servers that may take ballot 1. One is enough for each group of interchangeable servers. */
+  /** A bit mask of the servers that may take ballot 1. Of several interchangeable servers, only one needs to be included. */
   firstCandidates: 0b011,
   /** If 1, one reply at a time may be delayed. */
   late: 0,

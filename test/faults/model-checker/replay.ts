@@ -94,7 +94,7 @@ class Run {
   private tickets = 0;
   private processes = 0;
 
-  /** @param floor the model's number for `floorOf(1)` */
+  /** `floor` is the model's ballot number that corresponds to `floorOf(1)`, where the ballots after a membership change begin. */
   constructor(
     private readonly floor: number,
     hasChange: boolean,
@@ -246,7 +246,8 @@ class Run {
   }
 
   private deliverVotes(server: Server, names: readonly string[]): void {
-    // Fall back to shorter names: a pruned model does not always count votes, and without the planted bug the vectors may differ.
+    // If no vote was sent under the full name, look it up without its last fields. A pruned model does not always keep the vote count, and
+    // without the planted bug the crash vector may differ.
     const find = (name: string) =>
       [5, 4, 3].map((fields) => this.network.get(name.split('/').slice(0, fields).join('/'))).find(Boolean);
     const votes = names.flatMap((name) => find(name) ?? []);
@@ -283,7 +284,9 @@ class Run {
 
   // ---- Effects ------------------------------------------------------------------------------------------------------
 
-  /** Collects the effects of a direct call to one of the replica's roles. Cutting the log at 0 changes nothing. */
+  /**
+   * Collects the effects of a direct call to one of the replica's roles, by way of truncating the log at round 0, which changes nothing.
+   */
   private finish(server: Server): void {
     this.carry(server, server.replica.cut(0, NOW_MS));
   }

@@ -40,7 +40,10 @@ export class AimedDamage {
     return done.join(', ');
   }
 
-  /** Stops all servers and damages their journals: some below a chosen round, and the others in the committed rounds from there on. */
+  /**
+   * Stops all servers and damages every journal. Half of the servers lose rounds below a chosen round, and the other half lose committed
+   * rounds from that round on, so that each round keeps an intact copy.
+   */
   damageJournals(fault: Fault): string | undefined {
     const { servers } = this.context.cluster;
     if (!this.isHealthy || !servers.every(({ disk }) => disk.mayDamageJournal)) return undefined;
@@ -123,10 +126,13 @@ export class AimedDamage {
     );
   }
 
-  /** For each journal file, a run of frames that can hold only rounds in this range. The journal's last frame is never included. */
+  /**
+   * Finds, in each journal file, consecutive frames that can hold only rounds in this range. The journal's last frame is never included.
+   */
   private spareFrames(slot: ServerSlot, rounds: Extent): readonly (Extent & { readonly file: string })[] {
     const frames = this.framesOf(slot);
-    // Neighbouring frames are not enough to go by: a rewritten journal holds committed rounds in frames that they would rule out.
+    // The neighbouring frames limit which rounds a frame normally holds. A rewritten journal can break that rule, so the frame's own values
+    // are checked too.
     const isWithin = ({ round }: AcceptedValue) => rounds.from <= round && round < rounds.to;
     const spare = frames.filter((frame, at) => {
       const before = frames[at - 1];

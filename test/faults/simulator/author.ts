@@ -91,7 +91,7 @@ class Participant {
   private onEvent(event: ClientEvent): void {
     const messages = 'messages' in event ? event.messages : 'text' in event ? [event] : [];
     for (const mark of messages.flatMap(({ text }) => text.match(MARKS) ?? [])) {
-      // A history response may have been in flight during the deletion, so of those only the final page is checked.
+      // A page of history may have been sent before the deletion and arrive after it. So the only page that is checked is the final one.
       if (this.deleted.has(mark) && (event.type !== 'history' || event.id === LAST_PAGE))
         throw new Violation('erased', `${this.nick} got ${mark} after it was deleted`);
     }

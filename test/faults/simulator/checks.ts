@@ -90,7 +90,10 @@ interface Seen {
 const FULL_CHECK_EVERY = 16;
 /** The largest allowed error of the log's clock. Simulated clocks are at most an hour off, except for one that may be off by days. */
 const CLOCKS_DIFFER_MS = 2 * 3_600_000;
-/** The log's clock may go back only by at least this much, because servers must hide smaller differences between leaders' clocks. */
+/**
+ * A step back of the log's clock by less than this is a violation, because servers must smooth over small differences between the clocks of
+ * successive leaders. Larger steps back are corrections of a wrong clock.
+ */
 const LEADERS_DIFFER_MS = 1000;
 /** How many of the latest rounds are checked for still being stored on a quorum. */
 const REMEMBERED_ROUNDS = 32;
@@ -303,7 +306,8 @@ export class Checks {
       this.count += 1;
       this.mayVote(server);
       this.checkPageComplete(server, message);
-      // On a slow disk, the reply may have been built a while ago (peer-requests.ts), so compare it with the promise of that time.
+      // On a slow disk, the reply may have been built a while ago (peer-requests.ts). So compare its ballot with the promise that the reply
+      // itself states, not with the server's current promise.
       if (compareBallots(message.ballot, message.promised) < 0) {
         const low = showBallot(message.ballot);
         const high = showBallot(message.promised);
@@ -405,9 +409,9 @@ export class Checks {
   }
 
   /**
-   * Whether the safety rules allow rolling back this server's disk now. A pause or slow disk may still be in effect, so the
-   * simulator cannot promise that every peer will answer in time.
-   * @param servers all servers of the cluster, with those that are joining or leaving
+   * Whether the safety rules allow rolling back this server's disk now. Only rollbacks that are safe without timely replies from all peers
+   * count, because a peer may still be paused or have a slow disk.
+   * @param servers all servers of the cluster, including those that are joining or leaving
    */
   mayRollBack({ id }: Watched, servers: readonly CheckedHost[]): boolean {
     const incarnation = this.lastVotedIn.get(id) ?? 0;
@@ -421,7 +425,7 @@ export class Checks {
     return verdict === 'safe';
   }
 
-  /** Checks that the audit room has at least the acknowledged admin actions, and at most the unrefused ones. */
+  /** Checks the number of audit entries: at least one for each acknowledged admin action, and at most one for each that was not refused. */
   checkAuditLog(adminActions: readonly AdminActions[]): void {
     this.count += 1;
     const written = this.audited;
@@ -677,7 +681,8 @@ export class Checks {
     const { applier, context, replica, checkpoints } = opened;
     const { applied } = applier;
     this.count += 1;
-    // A requested checkpoint must begin. No other check would notice, because the next regular one replaces the damaged snapshot too.
+    // Check that a server starts each checkpoint that the log requests to replace a damaged snapshot. No other check would notice a skipped
+    // one, because the next regular checkpoint replaces that snapshot too.
     if (applied > this.checkpointRequestedIn && checkpoints.round <= this.checkpointRequestedIn)
       throw new Violation('checkpoints', `server ${id} skips the one of round ${this.checkpointRequestedIn}`);
     if (applied < seen.applied) {
@@ -695,7 +700,8 @@ export class Checks {
         `server ${id} applied ${applied}, it has ${replica.context.memory.committed}`,
       );
     }
-    // In the simulator both versions share one data format, so an old server may start from a snapshot that it would really refuse.
+    // Rounds that were loaded from a snapshot at startup are exempt. In the simulator both versions share one data format, so an old server
+    // may start from a snapshot that a real one would refuse.
     if (seen.applied > 0 && applied > seen.applied && context.chat.cluster.version > core.members.maxVersion) {
       throw new Violation('versions', `server ${id} applies rounds of a version that it does not speak`);
     }

@@ -204,7 +204,10 @@ export class VirtualCluster {
     for (const slot of this.balancers) slot.process?.guard(() => slot.running?.setServers(slots.map(({ id }) => id)))();
   }
 
-  /** After a membership change is chosen, a server must recover if it has lost the disk that its ticket for the change names. */
+  /**
+   * Runs when a membership change may have been chosen. The change has a ticket from each member, which names that member's disk. A server
+   * whose disk was wiped since it issued its ticket must recover again.
+   */
   private onGeneration(): void {
     const { generation = 0, tickets = [] } = this.checks.change ?? {};
     if (generation === this.generation) return;
@@ -294,8 +297,8 @@ export class VirtualCluster {
   mayLose(slot: ServerSlot): boolean {
     if (!this.isEstablished || this.isMending) return false;
     const others = this.servers.filter((one) => one !== slot);
-    // This server may have the only copy of a file that another needs for a repair. Even a damaged copy may have the only intact
-    // chunk, and another version of a segment is no substitute, because it may be an earlier and shorter one.
+    // Another server may need this server's copy of a file for a repair. That holds even if this copy is damaged, because it may have the
+    // only intact copy of one chunk. A different version of the same segment is no substitute, because it may be older and shorter.
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
       .flatMap((path) => slot.disk.versionsOf(path))

@@ -70,7 +70,8 @@ function limits({
       roomsPerPerson: 12,
       foundedPerPerson: 24,
       rooms: 200,
-      // With the smaller budget, an account recovery uses up the admin's share of a round, so the next secret lands in a later one.
+      // Some runs use a small work budget per round. An account recovery then uses up the admin's share of the round, so that the admin's
+      // next secret message (first-admin.ts) is applied in a later round.
       roundWork: hasGreedy || seed % 2 === 1 ? 4096 : 65_536,
       fileChunkBytes: 300,
     },

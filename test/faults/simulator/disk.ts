@@ -53,7 +53,7 @@ export class VirtualDisk {
   private slow: CallTime & { readonly untilMs: number } = { ...SYNC_MS, untilMs: 0 };
   /** If set, the next write or sync fails with this error code. */
   failure: 'ENOSPC' | 'EIO' | undefined;
-  /** Kills the process just before or after the last of `calls` further modifying calls. */
+  /** If set, the process is killed at the `calls`-th modifying disk call from now, either just before or just after that call. */
   kill:
     | { calls: number; readonly when: 'before' | 'after'; readonly counts?: (call: DiskCall<unknown>) => boolean }
     | undefined;
@@ -109,7 +109,7 @@ export class VirtualDisk {
     this.rollBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], rollbacks: 0 });
   }
 
-  /** Loses a random part of the unsynced data. @param share the fraction that is lost; random by default */
+  /** Simulates a power loss, in which the fraction `share` of the unsynced data is lost. By default, the fraction is random. */
   losePower(share?: number): void {
     if (this.journalIs === 'damaged') return;
     this.files.losePower(this.random, share);
@@ -158,8 +158,9 @@ export class VirtualDisk {
   }
 
   /**
-   * Rolls back only one file or folder.
-   * @returns false if no server could detect the result, as when the disk was rolled back since the copy
+   * Rolls back a single file or folder to its state in a copy.
+   * @returns false, without changing anything, if the server could not detect this rollback, for example because the whole disk was rolled
+   * back after the copy was made
    */
   rollBackPart({ files, rollbacks }: Copy, path: string): boolean {
     if (rollbacks !== this.rollbacks || !this.mayDamageJournal) return false;

@@ -36,7 +36,7 @@ export class Durable {
     return false;
   }
 
-  /** Tracks a storage's writes and loads. @param onRead is called after a load that matched the writes */
+  /** Tracks a storage's writes and loads. Calls `onRead` after each load that matches the writes, and `onWrong` after any other. */
   follow(storage: Storage, onRead: () => void, onWrong: (what: string) => void): void {
     const { load, write } = storage;
     storage.load = async () => {
@@ -90,7 +90,8 @@ export class Durable {
       const known = this.values.get(round);
       if (!value) return round < mayLackBelow;
       if (!known || Buffer.compare(value.value, known.value) !== 0) return false;
-      // A lost write may have stored a committed value again under a higher ballot, so the ballots of such rounds may differ.
+      // Damage may have destroyed a write that stored a committed value again under a higher ballot. So for committed rounds of a damaged
+      // journal, only the value must match, not the ballot.
       return round < mayLackBelow || isDeepStrictEqual(value.ballot, known.ballot);
     };
     return (

@@ -36,7 +36,7 @@ function messageOf(payload: Uint8Array): object {
   return 'bad' in envelope ? envelope : envelope.message;
 }
 
-/** @param decode decodes the payloads that a gateway relays */
+/** Formats a message as JSON. Payloads that a gateway relays inside the message are decoded with `decode`. */
 function json(message: object | undefined, decode?: (payload: Uint8Array) => object): string {
   return JSON.stringify(message, (key, value) => {
     if (key === 'payload' && decode) return decode(Buffer.from(value));

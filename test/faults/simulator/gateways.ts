@@ -16,7 +16,10 @@ import { Violation } from './trace';
 /** The time that a frame takes between a client and its gateway. It is constant, so frames keep their order. */
 const TRAVEL_MS = 1;
 const RECONNECT_MS = { min: 20, max: 300 };
-/** How long a gateway's home (the server and balancer on its own host) must be healthy before the gateway first returns (ADR 77). */
+/**
+ * A gateway's "home" is the server and the balancer on its own host. After a gateway has failed over to another host, its home must be
+ * healthy for this long before the gateway switches back for the first time (ADR 77).
+ */
 const PROBATION_MS = 3000;
 /** The time within which a gateway must return home once the probation has ended. */
 const RETURN_MS = 30_000;
@@ -190,7 +193,8 @@ export function disturbGateway(cluster: VirtualCluster, random: Random): string 
   }
   if (dice < 0.6) {
     for (const { host } of cluster.balancers) cluster.conditions.cut(host.name, name, cluster.nowMs + forMs);
-    // The gateway gets these direct messages in a replay later, and must give each side of a conversation its own view of them.
+    // Send direct messages while the gateway is cut off. It later gets them in one replay, and must show each to both sender and recipient
+    // under the right conversation name.
     for (const member of cluster.members) member.process.guard(() => member.direct())();
     return `${name} hears no balancer`;
   }

@@ -23,9 +23,9 @@ const RETRY_MS = 50;
 const MAX_CALLS = 8;
 /** The share of crashes in which the host also loses power. In the others, only the process is killed. */
 const POWER_SHARE = 0.4;
-/** A crash in a sync with `fault.severity` above this is followed by a power loss at the next start. */
+/** If a crash during a sync has a `fault.severity` above this, the host also loses power when the server next starts. */
 const TWICE_FROM = 0.6;
-/** Thresholds for how much is rolled back: the whole data folder, the journal, or else one journal file. */
+/** Thresholds for a random number that decides what is rolled back: the whole data folder, the journal, or a single journal file. */
 const ALL_SHARE = 0.6;
 const JOURNAL_SHARE = 0.8;
 /** The shares of pauses that hit a server and a balancer. The rest hit a client. */
@@ -186,8 +186,9 @@ export class HostFaults {
   }
 
   /**
-   * Sets one clock off by days. To tell which of two clocks is wrong, a leader needs the time of a committed round, also after a
-   * restart. So each server must have stored one, unless it has lost its data and fetches the log first.
+   * Sets one host's clock off by days. A leader decides which of two clocks is wrong by the time of the last committed round, and must be
+   * able to do so after a restart. So this fault strikes only if each server has stored a committed round, or has lost its data and will
+   * fetch the log first.
    */
   skewClockByDays(fault: Fault): string | undefined {
     const { host } = this.context.victim(fault);

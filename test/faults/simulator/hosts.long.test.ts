@@ -91,7 +91,7 @@ test("when a follower's host fails and comes back, users of the other hosts are 
   expect(hosts.areHome).toBe(true);
 });
 
-test("when a host's server hangs, another server takes over its users, and their return is reported as a move", async () => {
+test("when a host's server hangs, its users fail over to another server, and switching back later is reported as a move, not as a failure", async () => {
   const hosts = await Hosts.start();
   const { cluster, follower } = hosts;
   cluster.servers[follower - 1]?.process?.pause(5000);
@@ -104,7 +104,7 @@ test("when a host's server hangs, another server takes over its users, and their
   ]);
 });
 
-test('an idle leader sends fewer heartbeats, even while it scrubs its disk, and pads none until somebody posts', async () => {
+test('an idle leader sends fewer heartbeats, even while it scrubs its disk, and pads them to a large size only after somebody posts', async () => {
   const hosts = await Hosts.start();
   await hosts.pass(3000);
   const idle = await hosts.broadcastsIn(3000);
@@ -117,25 +117,29 @@ test('an idle leader sends fewer heartbeats, even while it scrubs its disk, and 
 test.each([
   ['follower', 'sent'],
   ['leader', 'received'],
-])('an idle %s whose large %s packets are dropped stops serving soon after a post', async (role, direction) => {
-  const hosts = await Hosts.start();
-  const { cluster, ownGateways, users } = hosts;
-  const host = role === 'leader' ? (cluster.leader?.id as number) : hosts.follower;
-  const isServing = () =>
-    ['leader', 'follower'].includes(cluster.servers[host - 1]?.watched?.core.status().state ?? '');
-  const isReady = () => ownGateways[host - 1]?.multiplexer.upstream.problem === '';
-  await hosts.pass(3000);
-  hosts.forLinksOf(host, (from, to) => {
-    if (namesOn(host).includes(direction === 'sent' ? from : to)) cluster.conditions.dropLarge(from, to);
-  });
-  await hosts.pass(1500);
-  expect(isReady()).toBe(true);
-  void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
-  await hosts.until(() => !isReady(), 3000);
-  expect(isReady()).toBe(false);
-  // A reopened connection works until the next digest, which is a large packet. The server notices that stall after an election timeout.
-  const samples: boolean[] = [];
-  while (samples.length < 40) samples.push(await hosts.pass(250).then(isServing));
-  expect(samples.map(Number).join('')).not.toContain('1'.repeat(8));
-  expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
-});
+])(
+  'a %s that was idle stops serving soon after the next post if the network drops the large packets that are %s by it',
+  async (role, direction) => {
+    const hosts = await Hosts.start();
+    const { cluster, ownGateways, users } = hosts;
+    const host = role === 'leader' ? (cluster.leader?.id as number) : hosts.follower;
+    const isServing = () =>
+      ['leader', 'follower'].includes(cluster.servers[host - 1]?.watched?.core.status().state ?? '');
+    const isReady = () => ownGateways[host - 1]?.multiplexer.upstream.problem === '';
+    await hosts.pass(3000);
+    hosts.forLinksOf(host, (from, to) => {
+      if (namesOn(host).includes(direction === 'sent' ? from : to)) cluster.conditions.dropLarge(from, to);
+    });
+    await hosts.pass(1500);
+    expect(isReady()).toBe(true);
+    void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
+    await hosts.until(() => !isReady(), 3000);
+    expect(isReady()).toBe(false);
+    // After a reconnect, the connection works until the next state digest is sent, which is a large packet. The server notices that new
+    // stall after an election timeout, so it never serves for long.
+    const samples: boolean[] = [];
+    while (samples.length < 40) samples.push(await hosts.pass(250).then(isServing));
+    expect(samples.map(Number).join('')).not.toContain('1'.repeat(8));
+    expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
+  },
+);

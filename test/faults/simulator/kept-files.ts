@@ -51,7 +51,8 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
-    // A server that has no other snapshot starts from one whose transfer was interrupted, and fetches the rest as a repair.
+    // A server that has lost all its snapshots may start from one whose download was interrupted. It then fetches the missing segments as a
+    // repair, so they count as damaged files.
     if (disk?.hasLostSnapshots && !before) for (const { name } of segments) disk.noteMissing(name);
     if (disk && segments.every(({ name }) => disk.hasWhole(name))) disk.hasLostSnapshots = false;
     const missing = [file, ...parts, ...segments].find(

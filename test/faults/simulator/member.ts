@@ -216,7 +216,7 @@ export class Member {
     this.readyPromise = undefined;
   }
 
-  /** @param isHere whether the client ran until the end */
+  /** Returns all that the client was shown. `isHere` tells whether the client ran until the end of the run. */
   transcript(isHere: boolean): Transcript {
     const { name, person, shown, pages, joined, home } = this;
     return { client: name, person, shown, pages, joined, isHere, complete: isHere ? home : [] };
@@ -385,7 +385,7 @@ export class Member {
     if (firstNick(nick) !== this.person) throw new Violation('nicks are owned', `${this.person} is called ${nick}`);
   }
 
-  /** Reads a whole conversation, including messages from before this client connected. @param before an index, or 0 for the end */
+  /** Reads a conversation backwards from the index `before` (0 for its end), including messages from before this client connected. */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
     // This runs at every reconnection, but the client also keeps its unanswered queries. Dozens of repeats would fill its queue.
@@ -394,7 +394,7 @@ export class Member {
     this.client.sendQuery({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);
   }
 
-  /** Records the index at the join, as earlier messages need not be delivered. */
+  /** Records the room's message index at the time of the join, because the client need not receive earlier messages. */
   private onJoined(room: string, index: number): void {
     if (!this.joined.has(room)) this.joined.set(room, index);
     this.lastIndex.set(room, Math.max(index, this.lastIndex.get(room) ?? 0));

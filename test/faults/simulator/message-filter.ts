@@ -9,7 +9,7 @@ export interface Rule {
   /** The names of the sending and the receiving host. Undefined matches any host. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
-  /** @param payload the encoded message, which the rule may modify in order to corrupt it */
+  /** Whether the rule applies to a message. It may modify `payload`, the encoded message, in order to corrupt it. */
   readonly matches: (message: PeerMessage, from: string, to: string, payload: Buffer) => boolean;
   /** Messages that are `late` all arrive when the rule ends. */
   readonly fate: 'lost' | 'late';
@@ -26,7 +26,7 @@ export class MessageFilter {
   private readonly rules = new Set<ActiveRule>();
   private readonly codec = createPeerCodec('sim', NEXT_VERSION);
 
-  /** @param arriveSoon schedules a delayed delivery @returns a function that ends the rule */
+  /** Activates a rule, and returns a function that ends it. Delayed messages are then handed to `arriveSoon` for delivery. */
   add(rule: Rule, arriveSoon: (arrive: () => void) => void): () => void {
     const end = () => {
       this.rules.delete(caught);

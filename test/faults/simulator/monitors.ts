@@ -143,7 +143,8 @@ export class Monitors {
     await this.settle('a new interval', ON_TIME_MS);
 
     const rounds = await this.stopService();
-    // The job does not retry, so let the servers check for overdue heartbeats before it sends the next one.
+    // A heartbeat was lost in the outage, and the job does not retry it. Let the servers check for overdue heartbeats before the next one
+    // is sent, so that a false alert would show.
     await this.settle('an outage', RECOVERED_MS, () => cluster.checks.chosen.length > rounds);
     await this.wait(ON_TIME_MS);
     this.beat();

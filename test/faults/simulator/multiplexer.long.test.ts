@@ -127,7 +127,7 @@ async function annAndBob(limits?: Limits) {
   return { scene, ann, bob };
 }
 
-test('when a gateway with 500 sessions moves to another server, the log gets one entry and no presence event is sent', async () => {
+test('when a gateway with 500 sessions switches to another server, one log entry moves them all, and no user is reported as offline', async () => {
   const scene = new Scene();
   const crowd = Array.from({ length: 500 }, (_, at) => scene.hosted(`u${at}`));
   await scene.settled(Promise.all(crowd.map(({ session }, at) => session.post(join(`room${at % 50}`)))));
@@ -163,7 +163,7 @@ test('after a gateway was suspended, the outage notice includes the suspended ti
   expect(bob.events.find((event) => event.type === 'outage')?.afterMs).toBeGreaterThanOrEqual(14_000);
 });
 
-test('after a short outage, each session gets a replay of only what it may read, without deleted texts, and stays open', async () => {
+test('after a short outage of the gateway, its sessions stay open, and each gets only the missed events that it may read, without deleted texts', async () => {
   const { scene, ann, bob } = await annAndBob();
   const cy = scene.hosted('cy');
   await scene.does(cy.session, join('dev'));
@@ -181,7 +181,7 @@ test('after a short outage, each session gets a replay of only what it may read,
   expect(typesOf(bob.events)).not.toContain('welcome');
 });
 
-test('after an outage that is too long to replay, each session catches up by itself and stays open', async () => {
+test('if a gateway has missed too many events to get them replayed, its sessions stay open and each fetches its own missed events', async () => {
   const limits = defaultLimits();
   const { scene, ann, bob } = await annAndBob({ ...limits, server: { ...limits.server, pageEvents: 2 } });
   const texts = Array.from({ length: 80 }, (_, at) => `line ${at}`);
@@ -190,7 +190,7 @@ test('after an outage that is too long to replay, each session catches up by its
   expect([bob.texts(), bob.presence()]).toEqual([texts, []]);
 });
 
-test("a gateway that changes servers does not get another gateway's session with the same channel number", async () => {
+test("when a gateway switches servers, it does not take over another gateway's session that has the same channel number", async () => {
   const scene = new Scene();
   const bob = scene.hosted('bob');
   const cy = scene.hosted('cy', {}, new VirtualGateway(scene.cluster, 'other'));
@@ -202,7 +202,7 @@ test("a gateway that changes servers does not get another gateway's session with
   expect(typesOf(bob.events).filter((type) => type !== 'status')).toEqual(['outage']);
 });
 
-test('a client of a gateway is told of a rolled-back log even if it never posts', async () => {
+test('a client behind a gateway is told that the log was rolled back, even if it never posts', async () => {
   const { scene, ann, bob } = await annAndBob();
   const rollBack = scene.cluster.copyAll();
   await scene.does(ann, say('dev', 'lost'));
@@ -273,7 +273,7 @@ test('clients are told when their gateway has been without a server for long, an
   expect(status()).toEqual(['', 'online']);
 });
 
-test('a stalled client makes the gateway report a problem only if no other client has received anything recently', async () => {
+test('one stalled client makes the gateway report a connection problem only if no other client has received anything recently', async () => {
   const { scene, ann } = await annAndBob();
   const problemAfterStall = () => scene.upstream.onStall() ?? scene.upstream.problem;
   await scene.pass(4000);
@@ -311,7 +311,7 @@ describe('access', () => {
     }
   });
 
-  test("a hosted session that cannot sign with its device's key is not opened", async () => {
+  test("a session through a gateway is not opened if the client cannot sign with its device's key", async () => {
     const { scene } = await annAndBob();
     const { session } = scene.hosted('ann', { signer: { key: person(1000).key, sign: person(7).sign } });
     await scene.pass(5000);
@@ -320,7 +320,7 @@ describe('access', () => {
 });
 
 describe('limits', () => {
-  test('a client that does not read delays no other, and later catches up from the history', async () => {
+  test("a client that stops reading does not delay the gateway's other clients, and later catches up from the history", async () => {
     const { scene, ann, bob } = await annAndBob();
     let stuck: Promise<void> | undefined;
     let readOn: () => void = () => {};
@@ -365,7 +365,7 @@ describe('limits', () => {
     expect(typesOf((await scene.settled(Promise.all(pages))) ?? [])).toEqual(Array(8).fill('history'));
   });
 
-  test('a client that sends too fast is throttled, and no other client is', async () => {
+  test("a client that sends too fast is throttled, and the gateway's other clients are not", async () => {
     const { scene, bob } = await annAndBob();
     const greedy = scene.hosted('greedy');
     await scene.does(greedy.session, join('other'));
@@ -393,28 +393,38 @@ describe('requests and responses that are too large', () => {
   });
 
   test.each([
-    ['at a gateway', (scene: Scene) => scene.hosted('cy').session, [/request of cy,/]],
-    ['at a balancer', (scene: Scene) => scene.enter('cy', 1001), []],
-  ])('a client %s gets an error for a large command or query, and its session goes on', async (_, enter, logged) => {
-    const { scene, bob } = await annAndBob();
-    const cy = enter(scene);
-    await scene.does(cy, join('dev'));
-    const nicks = Array.from({ length: 100 }, () => '語'.repeat(250));
-    const refused = [
-      cy.post(joinLink('a'.repeat(40_000), 'b'.repeat(40_000))),
-      cy.post(joinLink('語'.repeat(13_000), '語'.repeat(13_000))),
-      cy.sendQuery({ type: 'query', what: 'profiles', args: { nicks } }),
-      cy.sendQuery({ type: 'search', text: 'x', room: '', before: 0, limit: 1, filters: { from: 'a'.repeat(80_000) } }),
-    ];
-    expect(await scene.settled(Promise.all(refused))).toMatchObject(refused.map(() => ({ code: 'too-large' })));
-    cy.watch(nicks);
-    await scene.does(cy, say('dev', 'still here'));
-    await scene.pass(10_000);
-    expect([bob.texts(), typesOf(bob.events).includes('outage')]).toEqual([['still here'], false]);
-    expect(scene.warnings).toEqual(logged.map((line) => expect.stringMatching(line)));
-  });
+    ['behind a gateway', (scene: Scene) => scene.hosted('cy').session, [/request of cy,/]],
+    ['that is connected directly to a balancer', (scene: Scene) => scene.enter('cy', 1001), []],
+  ])(
+    'a client %s gets an error for an oversized command or query, and its session continues',
+    async (_, enter, logged) => {
+      const { scene, bob } = await annAndBob();
+      const cy = enter(scene);
+      await scene.does(cy, join('dev'));
+      const nicks = Array.from({ length: 100 }, () => '語'.repeat(250));
+      const refused = [
+        cy.post(joinLink('a'.repeat(40_000), 'b'.repeat(40_000))),
+        cy.post(joinLink('語'.repeat(13_000), '語'.repeat(13_000))),
+        cy.sendQuery({ type: 'query', what: 'profiles', args: { nicks } }),
+        cy.sendQuery({
+          type: 'search',
+          text: 'x',
+          room: '',
+          before: 0,
+          limit: 1,
+          filters: { from: 'a'.repeat(80_000) },
+        }),
+      ];
+      expect(await scene.settled(Promise.all(refused))).toMatchObject(refused.map(() => ({ code: 'too-large' })));
+      cy.watch(nicks);
+      await scene.does(cy, say('dev', 'still here'));
+      await scene.pass(10_000);
+      expect([bob.texts(), typesOf(bob.events).includes('outage')]).toEqual([['still here'], false]);
+      expect(scene.warnings).toEqual(logged.map((line) => expect.stringMatching(line)));
+    },
+  );
 
-  test('commands whose lists are too large only in total are sent in several groups', async () => {
+  test('commands that are each small enough, but too large together, are sent in several requests and not refused', async () => {
     const { scene, bob } = await annAndBob();
     const outcomes = Array.from({ length: 20 }, () => bob.session.post(joinLink('a'.repeat(10_000))));
     const codes = (await scene.settled(Promise.all(outcomes)))?.map((one) => one.type === 'error' && one.code);
@@ -422,7 +432,7 @@ describe('requests and responses that are too large', () => {
     expect(codes).not.toContain('too-large');
   });
 
-  test('a session that was slowed down for oversized commands is online again once they are refused', async () => {
+  test('a session that was throttled for sending oversized commands returns to normal once the commands have been refused', async () => {
     const { scene, bob } = await annAndBob();
     const refused = Array.from({ length: 4 }, () => bob.session.post(say('nowhere', '@ann '.repeat(12_000))));
     await scene.settled(Promise.all(refused));
@@ -439,7 +449,7 @@ describe('requests and responses that are too large', () => {
     await scene.does(bob.session, say('dev', 'next'));
   });
 
-  test('whatever clients send, the balancer gets no oversized frame, and each refusal names its request', async () => {
+  test('whatever clients send, the gateway forwards no oversized frame to the balancer, and each error names the refused request', async () => {
     const { scene, bob } = await annAndBob();
     const channels = [scene.channel(), scene.channel(), scene.channel()];
     const sizes = fc.oneof(fc.nat(200_000), fc.integer({ min: MAX_SENT_BYTES - 2, max: MAX_SENT_BYTES + 1100 }));
@@ -481,7 +491,7 @@ describe('requests and responses that are too large', () => {
       expect(scene.warnings[0]).toMatch(/message for bob,.*history/);
     });
 
-    test('a client whose delivery is too large catches up in pages, and no other client is affected', async () => {
+    test('a client for which a batch of new events is too large fetches them in pages, and no other client is affected', async () => {
       const limits = defaultLimits();
       const transport = { ...limits.transport, maxMessageBytes: 20_000 };
       const server = { ...limits.server, pageEvents: 1 };
@@ -501,20 +511,23 @@ describe('requests and responses that are too large', () => {
 
 describe('a gateway that stops', () => {
   test.each([
-    ['with one entry', defaultLimits().chat.roundWork, ['group']],
-    ['with sweeps if they are too many for one round', 2048, ['group', 'sweep', 'sweep']],
-  ])('ends the sessions of its anonymous users %s, and leaves members online', async (_, roundWork, entries) => {
-    const limits = defaultLimits();
-    const { scene, ann } = await annAndBob({ ...limits, chat: { ...limits.chat, roundWork } });
-    const crowd = Array.from({ length: 50 }, (_, at) => scene.hosted(`u${at}`, { visit: 'passer-by' }));
-    await scene.settled(Promise.all(crowd.map(({ session }) => session.post(join('dev')))));
-    await scene.pass(5000);
-    expect(await scene.entriesOf(() => void scene.upstream.stop(), 5000)).toEqual(entries);
-    const members = await scene.settled(ann.query('names', { room: 'dev' }));
-    expect(members).toMatchObject(['ann', 'bob'].map((name) => ({ name, online: true })));
-  });
+    ['with a single log entry', defaultLimits().chat.roundWork, ['group']],
+    ['over several rounds if they are too many for one', 2048, ['group', 'sweep', 'sweep']],
+  ])(
+    'ends the sessions of its anonymous users %s, and leaves users with an account online',
+    async (_, roundWork, entries) => {
+      const limits = defaultLimits();
+      const { scene, ann } = await annAndBob({ ...limits, chat: { ...limits.chat, roundWork } });
+      const crowd = Array.from({ length: 50 }, (_, at) => scene.hosted(`u${at}`, { visit: 'passer-by' }));
+      await scene.settled(Promise.all(crowd.map(({ session }) => session.post(join('dev')))));
+      await scene.pass(5000);
+      expect(await scene.entriesOf(() => void scene.upstream.stop(), 5000)).toEqual(entries);
+      const members = await scene.settled(ann.query('names', { room: 'dev' }));
+      expect(members).toMatchObject(['ann', 'bob'].map((name) => ({ name, online: true })));
+    },
+  );
 
-  test('while it changes servers still ends the sessions of its anonymous users', async () => {
+  test('ends the sessions of its anonymous users even if it is switching servers at that moment', async () => {
     const { scene, ann } = await annAndBob();
     await scene.does(scene.hosted('cy', { visit: 'passer-by' }).session, join('dev'));
     scene.killItsServer();
@@ -524,7 +537,7 @@ describe('a gateway that stops', () => {
     expect(await scene.settled(ann.query('names', { room: 'dev' }))).toHaveLength(2);
   });
 
-  test('leaves no session behind once its user has logged in again', async () => {
+  test('leaves no stale session that keeps a user online after they have logged in and out at another gateway', async () => {
     const { scene, ann } = await annAndBob();
     await scene.settled(scene.upstream.stop().then(() => true));
     const again = scene.hosted('bob', { signer: person(1) }, new VirtualGateway(scene.cluster, 'next'));

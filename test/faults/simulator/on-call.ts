@@ -41,8 +41,8 @@ const JOIN: Command = { type: 'join', room: ROOM };
 /** The approximate number of random actions during the faults. */
 const ACTS = 40;
 /**
- * The most urgent messages during the faults. This is within a member's rate limit, and a contact method can queue all of them together
- * with the three of the final phase.
+ * The maximum number of urgent messages during the faults. It stays within a member's rate limit, and leaves room in a contact method's
+ * queue for the three messages of the final phase.
  */
 const MAX_POSTS = 5;
 /** The share of pushes that fail during the faults. */
@@ -267,7 +267,7 @@ export class OnCall {
     return this.until(() => this.admin.pending.size === 0, this.cluster.nowMs + ON_TIME_MS);
   }
 
-  /** @param count how many people acknowledge at once */
+  /** Lets `count` people acknowledge the message at the same time. */
   private acknowledge({ index, volunteers }: Urgent, count: number): void {
     const first = randomInt(this.random, 0, NICKS.length - count);
     for (const one of this.people.slice(first, first + count)) {
@@ -291,7 +291,8 @@ export class OnCall {
   private skip(ms: number): void {
     this.cluster.note('time', `skips ${Math.round(ms / 1000)} s`);
     this.cluster.scheduler.skippedMs += Math.round(ms);
-    // Servers remember each peer's clock for a minute. Shift those readings too, or the stale ones of removed servers could win the vote.
+    // Servers remember their readings of each peer's clock for a minute, and use the median. Shift those readings too, or stale
+    // readings of removed servers could outvote the current ones.
     for (const { core } of this.cluster.running) {
       const { heard } = core.logClock as unknown as { heard: Map<number, { offsetMs: number }> };
       for (const clock of heard.values()) clock.offsetMs += Math.round(ms);

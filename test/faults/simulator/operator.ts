@@ -8,7 +8,7 @@ import { type Plan, streamOf } from './plan';
 import { Violation } from './trace';
 
 const POLL_MS = 100;
-/** After a change is proposed, a fault comes within each of these times. */
+/** After a membership change is proposed, one extra fault is injected within each of these times. */
 const FAULTS_WITHIN_MS = [10, 40, 1500];
 
 export class Operator {
@@ -59,7 +59,7 @@ export class Operator {
     if (step.type === 'propose') {
       const slot = cluster.servers.find(({ id }) => id === step.to);
       const propose = () => slot?.watched?.shell.perform(slot.watched.core.proposeChange(step.change));
-      // The proposal is sometimes delayed, so that the servers' tickets for the change are out of date when it arrives.
+      // Sometimes delay the proposal, so that its tickets, which name each member's disk and process, are out of date on arrival.
       cluster.scheduler.after(random.next() < 0.8 ? 5 : 600, () => slot?.process?.guard(propose)());
       if (!wasProposed) this.addFaults();
     }

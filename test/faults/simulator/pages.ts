@@ -12,7 +12,7 @@ export class Pages {
     if (kind === 'join' || kind === 'leave') this.positions.set(room, [...(this.positions.get(room) ?? []), position]);
   }
 
-  /** @param floor events up to this position are deleted. @throws Violation */
+  /** Checks one page of a room's history. Events up to the position `floor` are deleted, so they may be missing. @throws Violation */
   check(id: number, room: string, runs: readonly Run[], floor: number): void {
     const after = (runs.findLast(({ kind }) => kind === 'omitted') ?? runs[0])?.position ?? 0;
     const end = runs.at(-1)?.position ?? 0;

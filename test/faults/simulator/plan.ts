@@ -92,7 +92,7 @@ export interface Fault {
   readonly atMs: number;
   /** How long the fault lasts, or its victim stays down. */
   readonly forMs: number;
-  /** Random numbers in [0, 1) that choose: leader or not, victim, second victim, variant and severity. */
+  /** Five random numbers in [0, 1). They choose whether the leader is hit, the victim, a second victim, the variant and the severity. */
   readonly aim: number;
   readonly who: number;
   readonly secondVictim: number;
@@ -123,7 +123,7 @@ export interface Plan {
   readonly snapshotPartBytes: number;
   /** The number of rounds in a page of a Paxos reply. */
   readonly pageRounds: number;
-  /** The maximum of rounds in flight, and the number from which commands are batched. */
+  /** The maximum number of rounds in flight. Once `pipelineRounds` are in flight, the leader starts to batch commands. */
   readonly windowRounds: number;
   readonly pipelineRounds: number;
   /** How many bytes of a follower's commands a leader queues before it refuses more. */
@@ -160,13 +160,16 @@ export interface PlanOptions {
 /** The cluster sizes to draw from. Repeated entries make three servers the most likely. */
 const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
 const MAX_FAULTS = 40;
-/** The faults that `reorder-often` adds. A client reads a page only briefly, so a single fault rarely lets a delivery overtake one. */
+/**
+ * How many reordering faults the condition `reorder-often` adds. It takes many, because a new message can overtake a page of history only
+ * in the short time while a client is fetching that page.
+ */
 const REORDERINGS = 20;
 /** The probability that a seed enables a kind of fault. */
 const SHARE_ON = 0.45;
 /**
- * Stale votes and promises need five healthy servers, so they come early, and in most runs of that size. Other faults usually
- * interrupt them, so some of these runs have no others.
+ * The faults of stale-vote.ts and stale-promise.ts need five healthy servers. So they are scheduled early, and in most runs with five
+ * servers. Other faults usually interrupt them, so some of these runs have no other faults.
  */
 const STALE_VOTE = { servers: 5, share: 0.8, soonestMs: 1500, aloneShare: 0.15 };
 const CONDITION_SHARES: Readonly<Record<Condition, number>> = {

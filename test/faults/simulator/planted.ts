@@ -30,7 +30,8 @@ export async function hunt(names: readonly string[], options: Hunt): Promise<{ f
     console.log(`seed ${seed} fails without a planted bug: npm run simulate -- --seed ${seed}`);
     return false;
   };
-  // Each bug gets one thread instead of all of them, because a new thread's first seeds take several times as long.
+  // Search for several bugs in parallel, with one thread for each. Searching for one bug at a time on all threads would be slower: each bug
+  // needs new threads, and a new thread takes several times as long for its first seeds.
   const huntSome = async () => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       const run = await runSeeds({ ...seeds, plan: {}, mutant, threads: 1 });

@@ -77,8 +77,8 @@ async function sendRequest<Wants extends Job['wants']>(
 
 /** A run that exhausts memory or never ends counts as a violation. */
 async function orEndless(run: Promise<RunResult>, seed: number, worker: Worker): Promise<RunResult> {
-  // Waiting for a processor does not count, because CI runs the simulator at the lowest priority.
-  // The process's time is that of all its threads, so it is divided among them.
+  // Measure CPU time instead of elapsed time, because CI runs the simulator at the lowest priority, where it may wait long for a processor.
+  // The process's CPU time covers all its threads, so it is divided by their number.
   const busyMs = () => process.cpuUsage().user / 1000 / availableParallelism();
   const spentMs = () => busyMs() + worker.performance.eventLoopUtilization().idle;
   const endMs = spentMs() + ENDLESS_MS;

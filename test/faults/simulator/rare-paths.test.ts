@@ -1,4 +1,8 @@
-/** Tests the simulator's recovery check. It must count the replies that Paxos has processed, not those that are still held back. */
+/**
+ * Tests the simulator's recovery check. A server that has lost its data must ask f+1 peers what they have promised and accepted, and take
+ * that state over before it votes again. The check must count only the replies that the server's Paxos replica has processed, and not those
+ * that the server has received but still holds back.
+ */
 import type { Ballot } from '../../../src/paxos/ballot';
 import type { RecoverReply } from '../../../src/paxos/messages';
 import { Recovery } from '../../../src/paxos/recovery';
@@ -40,7 +44,7 @@ function recovering() {
 
 afterEach(() => jest.restoreAllMocks());
 
-// Seed 518263601 found this.
+// A regression test for a false violation that the simulator reported with seed 518263601.
 test("the simulator's recovery check ignores a peer's reply that is processed after recovery has finished", () => {
   const { bench, core, check } = recovering();
   for (const peer of [5, 2]) {
@@ -55,14 +59,14 @@ test("the simulator's recovery check ignores a peer's reply that is processed af
   expect(check).not.toThrow();
 });
 
-test('the recovery check fails if a server votes without adopting the replies that Paxos received', () => {
+test("the simulator's recovery check fails if a recovering server votes again without taking over the state that its peers reported", () => {
   jest.spyOn(Recovery.prototype, 'takeOver').mockImplementation(() => {});
   const { bench, check } = recovering();
   for (const peer of [5, 2, 1]) bench.step(peer, answer(EARLIER));
   expect(check).toThrow('votes again without all that it was told');
 });
 
-test("the simulator's recovery check fails if a server votes before it has processed f+1 replies", () => {
+test("the simulator's recovery check fails if a recovering server votes again before it has processed the replies of f+1 peers", () => {
   const { bench, core, check } = recovering();
   for (const peer of [5, 2, 1]) core.onPeer(peer, 'log-id', answer(EARLIER));
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
@@ -79,7 +83,7 @@ test("the simulator's recovery check fails if a server counts a reply whose send
   expect(check).toThrow('told by 2 voters');
 });
 
-test('instrumenting a server passes all arguments of a peer message through', () => {
+test("the simulator's wrapper around a server's message handler passes all arguments on unchanged", () => {
   const onPeer = jest.fn();
   const core = { replica: new Bench({ servers: 3, me: 1 }).replica, restoring: {}, onPeer } as unknown as ServerCore;
   new RarePaths().watch(core);

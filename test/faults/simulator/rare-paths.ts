@@ -163,7 +163,7 @@ export class RarePaths {
     else if (others.length > 0 && value.length > 0) this.take("an earlier leader's value proposed again");
   }
 
-  /** Records that a round was chosen, before it is applied to `state`. @param batch undefined for a Nop */
+  /** Records that a round was chosen, before it is applied to `state`. `batch` is undefined if the round holds a no-op. */
   onChosen(round: number, batch: Batch | undefined, state: ChatState): void {
     this.proposed.delete(round);
     if (!batch) return this.take('a hole in the log filled with a Nop');
@@ -183,7 +183,7 @@ export class RarePaths {
     }
   }
 
-  /** Runs after each event of a server. @param leaders the number of leaders so far */
+  /** Runs after each event of a server. `leaders` is the number of leaders that the run has had so far. */
   after(core: ServerCore, leaders: number): void {
     const { replica, restoring } = core as unknown as CoreInternals;
     if (restoring.active) this.restoring.add(core);
@@ -204,7 +204,7 @@ export class RarePaths {
     }
   }
 
-  /** Records a request for a file chunk. @param of the server that receives the request */
+  /** Records that the server `reader` requests a chunk of a file from the server `of`. */
   onFetch(reader: number, file: string, of: number): void {
     const key = `${reader} ${file}`;
     const before = this.requested.get(key);
@@ -215,13 +215,15 @@ export class RarePaths {
 
 interface RecoveryReplies {
   readonly incarnation: number;
-  /** The standing of each peer whose reply is complete. `first` has the first round of truncated logs. */
+  /**
+   * For each peer whose reply is complete, its standing (such as voter). `first` has the first stored round of peers with a truncated log.
+   */
   readonly all: Map<number, string>;
   readonly first: Map<number, number>;
   /** The incarnation in which each peer replied. */
   readonly incarnations: Map<number, number>;
   promised: Ballot;
-  /** The highest ballot of each round. */
+  /** For each round, the highest ballot in which any of the peers has accepted a value. */
   readonly accepted: Map<number, Ballot>;
 }
 

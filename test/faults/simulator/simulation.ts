@@ -340,8 +340,8 @@ class Run {
   }
 
   /**
-   * Runs events until the condition holds or `atMs` is reached. Each event's promises settle before the next event,
-   * because Node runs a `nextTick` that a microtask queued only after all microtasks.
+   * Runs events until the condition holds or `atMs` is reached. The promises of one event must settle before the next event runs. So each
+   * step is queued with `nextTick` from a microtask, which Node runs only after all other microtasks.
    */
   private until(condition: () => boolean, atMs: number): Promise<void> {
     const { cluster } = this;

@@ -18,10 +18,10 @@ test('the same seed gives a byte-identical run, and another seed a different one
 });
 
 test.each([
-  ['one command of a consumer carries many answers', 7_320_363],
-  ['a server is killed while it repairs a segment that the others have written again', 7_320_541],
+  ['one command of an event consumer carries many replies', 7_320_363],
+  ['a server is killed while it repairs a history segment that the other servers have rewritten', 7_320_541],
   ['a server votes while no peer is subscribed to it, and is rolled back to a copy later', 11_638_872],
-  ['the only other copy of a segment is left from an interrupted catch-up', 839_856_727],
+  ['the only other copy of a history segment is left over from an interrupted catch-up', 839_856_727],
 ])('the simulator reports no violation when %s', async (_, seed) => {
   expect((await simulate({ ...planOf(seed), gateways: 0 })).violation).toBeUndefined();
 });
@@ -31,7 +31,8 @@ test.each([4, 11])("posts go on while one host's links drop large packets, with 
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
 });
 
-// The first seed finds each of these bugs. Later seeds are tried too, so that the test survives changes to what a seed does.
+// Each bug is found by the seed that is listed with it. The following seeds are tried too, so that the test still passes if a change to the
+// simulator alters what each seed does.
 test.each([
   ['votes-with-gaps', 2, ['all-journals'], 'lacks committed rounds'],
   ['gaps-are-forgotten-by-a-write', 19, ['all-journals'], 'forgets that rounds are committed'],
@@ -49,7 +50,7 @@ test.each([
 });
 
 test.each(mutants.map(({ name, changes }) => [name, changes] as const))(
-  'the code that the mutation test "%s" replaces still occurs exactly once in its source file',
+  'the source text that the planted bug "%s" replaces still occurs exactly once in its file',
   (_, changes) => {
     for (const { path: file, from } of changes) {
       const source = readFileSync(path.join(__dirname, '../../..', file), 'utf8');

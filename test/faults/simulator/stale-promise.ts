@@ -42,7 +42,8 @@ export class StalePromise {
     const { leader, servers, network, config } = cluster;
     if (!leader || servers.length < 5 || cluster.running.length < servers.length || network.isHolding) return undefined;
     const others = servers.filter((one) => one !== leader);
-    // The candidate has the highest ID, because the wiped server catches up from the lowest first, and cannot reach the candidate.
+    // The wiped server cannot reach the candidate, and asks the peer with the lowest ID first when it catches up. So pick the highest ID as
+    // the candidate.
     const candidate = others.pop() as ServerSlot;
     const wiped = others.splice(randomInt(random, 0, others.length), 1)[0] as ServerSlot;
     const old = [leader, ...others.splice(0, cluster.f - 1)];
@@ -124,7 +125,8 @@ export class StalePromise {
         conditions.cut(other.host.name, one.host.name, nowMs + this.forMs);
       }
     }
-    // The other promises come first, so that the candidate knows the new incarnation when a delayed old promise arrives.
+    // Deliver the delayed Prepares first. Their replies tell the candidate of the wiped server's new incarnation before that server's old
+    // promise arrives.
     for (const deliver of this.delayedPrepares) deliver();
     context.later(ROUND_TRIP_MS, () => this.end());
   }

@@ -9,7 +9,7 @@ import { batchesOf, logs } from '../../unit/chat/snapshot-log';
 import { restored } from '../../unit/chat/world';
 import { firstDifference } from './states';
 
-test("the simulator's state comparison reports a table exactly if its encoded rows differ", () => {
+test("the simulator's state comparison reports a table as different if and only if its encoded rows differ", () => {
   const property = fc.property(logs, (log) => {
     const state = new ChatMachine();
     for (const [round, batch] of batchesOf(log).entries()) {
@@ -29,7 +29,7 @@ test("the simulator's state comparison reports a table exactly if its encoded ro
 });
 
 test.each(Object.keys(NO_MARK))(
-  "the simulator's state comparison detects a change in the field %s of a retention mark, packed or not",
+  "the simulator's state comparison detects a change in the field %s of a room's retention marks, whether they are stored packed or not",
   (field) => {
     const { head, lists } = new ChatMachine().image();
     const withMarks = (marks: Marks) => ({

@@ -7,7 +7,7 @@ export class Trace {
   readonly lines: string[] = [];
   events = 0;
 
-  /** @param keeps whether to keep the lines for display, which costs more than the run itself */
+  /** `keeps` tells whether to keep the lines for display. That takes more time than the run itself, so usually only the hash is kept. */
   constructor(readonly keeps: boolean) {}
 
   /** Adds an event, and its frames if it has any, to the hash. */

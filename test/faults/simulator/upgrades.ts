@@ -10,7 +10,10 @@ import { pick } from './fault-context';
 import { type Plan, streamOf } from './plan';
 
 const POLL_MS = 100;
-/** The share of upgrades that are undone, and how soon. For the last server, that coincides with the activation of the version. */
+/**
+ * The share of upgrades that are followed by a downgrade, and the time within which it comes. If the server was the last to be upgraded,
+ * its downgrade races with the activation of the new version.
+ */
 const BACK = { share: 0.3, withinMs: 400 };
 /** The share of runs in which one server is never upgraded. */
 const UNFINISHED_SHARE = 0.25;
@@ -49,7 +52,7 @@ export class Upgrades {
   private upgrade(slot: ServerSlot): void {
     const { cluster, plan, random } = this;
     this.install(slot, NEXT_VERSION);
-    // No downgrades without disks: a server that is too old for its log may be the very one that others need in order to recover.
+    // Never downgrade a diskless server. It could then be too old to run the log, while the others need exactly this server to recover.
     if (plan.storage === 'memory' || random.next() >= BACK.share) return;
     cluster.scheduler.after(random.next() * BACK.withinMs, () => {
       if (this.mayRestart(slot)) this.install(slot, PROTOCOL_VERSION);

@@ -50,7 +50,7 @@ export class UrgentModel {
   /** The events that must follow in this round. */
   private readonly expected: string[] = [];
 
-  /** @param delaysMs after how long each group but the last escalates */
+  /** `delaysMs` has, for each group of the chain but the last, the time after which the page escalates to the next group. */
   constructor(
     private readonly delaysMs: readonly number[],
     private readonly paths: RarePaths,
@@ -85,7 +85,8 @@ export class UrgentModel {
     if (!message.escalations.has(`${nick} ${time}`) || nick === OPTED_OUT)
       fail(`${nick} must not get this push of ${index}`);
     if (message.state === 'acknowledged' || message.state === 'deleted') {
-      // One late push is allowed, as it may come from a response that was in flight. The gateway asks again only after committing a round.
+      // Each gateway may send one late push to a recipient, because its list of due pushes may have been in flight during the
+      // acknowledgement. It fetches the next list only after it has committed a round, so that list must be current.
       if (message.late.has(`${gateway} ${nick}`)) fail(`message ${index} is ${message.state}, and still pushed`);
       message.late.add(`${gateway} ${nick}`);
       this.paths.take('a push under way when its urgent message ended');

@@ -24,7 +24,7 @@ test("a benchmark's ratio to its baseline is unaffected if the machine's speed c
   expect(p50Ms).toMatchObject({ here: 20, ratio: 1 });
 });
 
-test('a benchmark comparison gives the median of the ratios within pairs, not the ratio of the medians', () => {
+test('a benchmark comparison computes a ratio for each pair of runs and reports their median, instead of dividing the two medians', () => {
   const pairs = [
     [1, 1],
     [0.1, 2],

@@ -219,7 +219,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       const answers: (() => void)[] = [];
       await create().bindReplier(address, (request, answer) => {
         const reply = () => answer(bytes(`re: ${text(request)}`));
-        // A retry of the first request can arrive only after it has timed out too, so it is safe to answer.
+        // If the test had to retry the first request, the retry has timed out too by the time it arrives here, so answering it is harmless.
         if (text(request) === 'first' && answers.length > 0) reply();
         else answers.push(reply);
       });

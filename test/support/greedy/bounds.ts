@@ -113,7 +113,7 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
     const sessions = state.sessionsOf(key);
     const sum = (sizes: readonly number[]) => sizes.reduce((all, size) => all + size, 0);
     check('sessions of a person', sessions.length, limits.sessionsPerPerson);
-    // Each session may keep its own share of outcomes, regardless of how many the person's other sessions keep.
+    // The limit is doubled because each session may keep its own share of command outcomes, however many the other sessions keep.
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
     check('rooms that a person has founded', state.table(Rooms).usedBy(key), limits.foundedPerPerson);
     const claims = state

@@ -60,7 +60,7 @@ export class Greed {
   private firstRooms: readonly string[] = [];
   private holdings: Holdings = { rooms: [], nicks: [], consumers: [] };
 
-  /** @param name makes this member's names and texts unique */
+  /** `name` makes this member's names and texts differ from those of other members. */
   constructor(
     private readonly name: string,
     private readonly options: GreedOptions,
@@ -113,7 +113,7 @@ export class Greed {
     }).filter((call) => !problemIn(call));
   }
 
-  /** Adapts an `advance` to a real consumer, because its replies are posted only if it states the consumer's current position. */
+  /** Makes an `advance` command name an existing consumer and its current position. Otherwise the replies in it would not be posted. */
   private moving(command: CommandOf<'advance'>): Command {
     const { name, position } = this.pick(this.holdings.consumers) ?? {};
     if (name === undefined || position === undefined) return { type: 'add-consumer', name: command.consumer };
@@ -129,7 +129,9 @@ export class Greed {
     return rooms.map((room) => ({ type: 'join', room }));
   }
 
-  /** @param fresh names that all commands of a burst share, so that one command can undo what another did */
+  /**
+   * Returns a generator of values for a field. All commands of a burst use the same `fresh` names, so that one can undo what another did.
+   */
   private makerOf(schema: Schema<unknown>, field: string, fresh: readonly string[]): Maker {
     const { holds } = schema;
     switch (holds.kind) {

@@ -140,7 +140,7 @@ export class Cluster extends RealCluster {
     return port;
   }
 
-  /** Stops the gateway, and restarts it with the same ports and flags. @param meanwhile runs while the gateway is down */
+  /** Stops the gateway, runs `meanwhile`, and restarts the gateway with the same ports and flags. */
   async restartGateway(signal: 'SIGKILL' | 'SIGTERM', meanwhile?: () => Promise<unknown>): Promise<void> {
     await this.signal('gateway', signal);
     await meanwhile?.();
@@ -167,7 +167,7 @@ export class Cluster extends RealCluster {
 
   /**
    * Lets a test move a server's clocks forward, from its next start on.
-   * @param isMonotonicToo false: only the wall clock moves, so no timeout expires
+   * @param isMonotonicToo if false, only the wall clock moves, so that no timeout expires
    * @returns a function that sets how far the clocks are ahead
    */
   fastClock(id: number, isMonotonicToo = true): (aheadMs: number) => void {

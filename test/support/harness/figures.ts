@@ -12,7 +12,7 @@ export function figure(values: readonly number[], digits = 0): Figure {
   return { median: round(quantile(sorted, 0.5)), min: round(sorted[0]), max: round(sorted[sorted.length - 1]) };
 }
 
-/** @param sorted ascending @param share 0 to 1 */
+/** Returns a quantile of values that are sorted in ascending order. `share` is between 0 and 1, such as 0.5 for the median. */
 export function quantile(sorted: ArrayLike<number>, share: number): number {
   const at = Math.min(sorted.length - 1, Math.floor(share * sorted.length));
   return sorted[at] ?? 0;

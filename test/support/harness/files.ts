@@ -22,7 +22,7 @@ export function filesWith(folder: string, text: string): readonly string[] {
     .sort();
 }
 
-/** Starts again if a folder disappears meanwhile, as that of the search index does when it is rebuilt. */
+/** Lists a folder recursively. Starts again if a subfolder disappears meanwhile, as the search index's folder does during a rebuild. */
 function entriesBelow(folder: string): readonly Dirent[] {
   try {
     return readdirSync(folder, { recursive: true, withFileTypes: true });

@@ -10,7 +10,7 @@ export class IrcClient {
   private socket: Socket | undefined;
   private waiting: (() => void)[] = [];
 
-  /** @param setup the lines to send first on each connection */
+  /** The client sends the lines in `setup` first on each connection. */
   constructor(
     readonly nick: string,
     private readonly setup: readonly string[] = [],
@@ -55,7 +55,7 @@ export class IrcClient {
     if (this.socket?.writable) this.socket.write(lines.map((line) => `${line}\r\n`).join(''));
   }
 
-  /** Waits for a line. @param from the first of `lines` that counts */
+  /** Waits for a matching line, ignoring the received lines before the index `from`. */
   async until(wanted: RegExp, from = 0): Promise<string> {
     const deadline = Date.now() + PATIENCE_MS;
     for (;;) {

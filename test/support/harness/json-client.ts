@@ -97,7 +97,7 @@ export class JsonClient {
     });
   }
 
-  /** Each event is shortened by itself, so that a long message does not hide those after it. */
+  /** The last five events, for an error message. Each is truncated separately, so that a long one does not hide the others. */
   private lastEvents(): string {
     return this.events
       .slice(-5)

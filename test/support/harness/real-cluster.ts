@@ -98,7 +98,7 @@ export class RealCluster {
     rmSync(this.dataDir(id), { recursive: true, force: true });
   }
 
-  /** `server 1`, `balancer 2`. The first balancer is called `balancer`. */
+  /** The name of a process, such as `server 1` or `balancer 2`. The first balancer is just called `balancer`. */
   nameOf(kind: 'server' | 'balancer', id: number): string {
     return kind === 'balancer' && id === 1 ? kind : `${kind} ${id}`;
   }

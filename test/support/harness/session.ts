@@ -6,7 +6,7 @@ import { freshRandom, thisMachine } from '../../../src/lib/machine';
 import { createZeroMqTransport } from '../../../src/protocol/transport/zeromq';
 import { person } from '../people';
 
-/** @param key the number of the device's key, for `person` */
+/** Opens a session. `key` is the number from which `person` derives the device's test key. */
 export function openSession(config: string, key: number, more: Partial<ConnectOptions>) {
   const { endpoints, cluster, limits, security, baseLink } = targetOf({ config });
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });

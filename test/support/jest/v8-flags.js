@@ -3,7 +3,7 @@
  * processor time on optimizing. With these options it optimizes later, and inlines less.
  */
 'use strict';
-// Later versions of Node refuse the first option.
+// Node versions after 20 refuse `--interrupt-budget`.
 const isNode20 = process.versions.node.startsWith('20.');
 
 module.exports = isNode20 ? ['--interrupt-budget=500000', '--max-inlined-bytecode-size-cumulative=200'] : [];

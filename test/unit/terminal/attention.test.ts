@@ -19,7 +19,7 @@ const levels = (level: 'all' | 'muted') =>
   ({ type: 'answer', what: 'levels', args: {}, rows: [{ room: 'lobby', level }], isNews: true }) as const;
 
 describe('a message', () => {
-  test('is rendered as Markdown, and none of its rows can be mistaken for another message', () => {
+  test('is rendered as Markdown, and its quotations and code are indented so that they cannot imitate another message', () => {
     const story = Story.online().hear(
       said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
     );
@@ -59,7 +59,7 @@ describe('a message', () => {
     ).toEqual([`Id: ${id}`, `Log: ${link}`, '───', 'Id: c', 'Log: d']);
   });
 
-  test('with code keeps its tabs when it is pasted and copied', () => {
+  test('with a code block keeps the tab characters in the code when it is pasted and copied', () => {
     const story = Story.online()
       .enter('```')
       .happen({ type: 'paste', text: '\ta :tada:', time: TIME })
@@ -162,7 +162,7 @@ test('people in a room get distinct nick colours until the palette runs out', ()
 });
 
 test.each([true, false])(
-  'the hint "Only moderators start messages" shows only if the user may just reply (repliesOnly: %s)',
+  'the hint "Only moderators start messages" is shown only in a room where the user may post nothing but replies (repliesOnly: %s)',
   (repliesOnly) => {
     const story = Story.online().hear(sidebar({ room: 'lobby', repliesOnly }));
     expect(JSON.stringify(shown(story)).includes('Only moderators start messages here')).toBe(repliesOnly);

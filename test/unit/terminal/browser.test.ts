@@ -18,7 +18,7 @@ function program(name: string, script: string): string {
   return path;
 }
 
-/** Collects the notices to the user, up to `last`. */
+/** Opens a link, and collects the notices that are shown to the user until one equals `last`. */
 function told(environment: NodeJS.ProcessEnv, last: string): Promise<readonly string[]> {
   const texts: string[] = [];
   return new Promise((resolve) => {

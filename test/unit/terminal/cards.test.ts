@@ -31,7 +31,7 @@ const DISK: Card = {
 };
 
 describe('an alert', () => {
-  test('takes three rows while it fires, including how often it was reported, and Alt-M shows the rest', () => {
+  test('takes three rows while it fires, shows how often it was reported, and is unfolded by Alt-M', () => {
     const story = Story.online({ columns: 50, rows: 24 }).hear(
       alertMessage(2, FIRING, DISK),
       openAlerts([openAlert({ reports: 7 })]),
@@ -50,14 +50,14 @@ describe('an alert', () => {
     ]);
   });
 
-  test('takes one row once it is resolved, and shows a thread summary only if somebody else has replied', () => {
+  test('shrinks to one row once it is resolved, and shows a thread summary only if somebody besides its reporter has replied', () => {
     const card = { ...DISK, title: 'KubePersistentVolumeFillingUp in the namespace billing' };
     const story = Story.online({ columns: 59, rows: 24 }).hear(alertMessage(2, RESOLVED, card), reply(3, 'prom'));
     expect(rowsOf(story)).toEqual([' ✓ RESOLVED KubePersistentVolumeFillingUp … · after 10 min']);
     expect(rowsOf(story.hear(reply(4, 'bob'))).at(-1)).toBe(' └ 2 replies · 09:10 · bob, prom');
   });
 
-  test('lists its grouped alerts and the state of its pages, also without Unicode', () => {
+  test('lists the alerts that are grouped in it and the state of its escalation, also in a terminal without Unicode', () => {
     const listed = [
       { label: 'web-1', isFiring: true },
       { label: 'web-2', isFiring: false },
@@ -71,7 +71,7 @@ describe('an alert', () => {
     ]);
   });
 
-  test('is counted in the title, and /alerts jumps to it', () => {
+  test("is counted in the room's title while it fires, and the /alerts command jumps to it", () => {
     const rows = [openAlert(), openAlert({ index: 3, title: 'Slow', severity: 'info', stale: true })];
     const story = Story.online().hear(alertMessage(2), alertMessage(3), openAlerts(rows));
     expect(bare(view(story.state, UNICODE_GLYPHS).title)).toMatch(/^ #lobby ─+ 2 firing: \/alerts$/);
@@ -121,7 +121,7 @@ describe('an alert', () => {
   });
 });
 
-describe('a message of cards', () => {
+describe('a message that consists of cards', () => {
   test("shows a bar beside each card, a symbol for the card's colour, and its links", () => {
     const story = Story.online().hear(cardMessage({ text: 'Build 7' }, { ...DISK, color: 'green', fields: [] }));
     expect(rowsOf(story)).toEqual([
@@ -139,7 +139,7 @@ describe('a message of cards', () => {
     ]);
   });
 
-  test('that contain only text looks like an ordinary message', () => {
+  test('looks like an ordinary message if the cards contain only text', () => {
     const posted = cardMessage({ text: '**one**\n- two' }, { text: 'three', fields: [] });
     expect(rowsOf(Story.online().hear(posted))).toEqual(rowsOf(Story.online().hear({ ...posted, cards: undefined })));
   });

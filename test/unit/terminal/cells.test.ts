@@ -87,7 +87,7 @@ describe('line wrapping', () => {
     expect(wrap(text, width, ' '.repeat(indent))).toEqual(rows);
   });
 
-  test('continuation rows keep their margin marker at any width', () => {
+  test('continuation rows of a wrapped line start with the marker in the margin, even if the row is very narrow', () => {
     expect(wrap('one two three', 20, '      | ')).toEqual(['one two three']);
     expect(wrap('one two three four', 17, '      | ')).toEqual(['one two three', '      | four']);
     expect(wrap('one two three', 8, '      | ')).toEqual(['one two', '| three']);

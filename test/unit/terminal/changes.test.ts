@@ -18,7 +18,7 @@ function withMessages(): Story {
   );
 }
 
-test("a replaced topic disappears from the room's messages", () => {
+test("when a room's topic is replaced, the old topic's text disappears from the room's messages", () => {
   const topic = (text: string, position: number) => roomEvent({ event: 'topic', text, position, index: 4 });
   const shown = rows(withMessages().hear(topic('first', 100), topic('second', 101))).join();
   expect(shown.match(/set the topic: \w+/g)).toEqual(['set the topic: second']);
@@ -31,7 +31,7 @@ test('a reply quotes its parent, and the parent shows a reply count', () => {
   expect(rows(story)).toEqual(expect.arrayContaining([' └ 1 reply · 09:10 · bob', ' ┌ bob: a question']));
 });
 
-test('the parent of a reply is fetched once if it is not loaded, and follows later changes', () => {
+test('a message that a reply quotes is fetched once if it is not loaded, and the quotation follows later changes to it', () => {
   const story = Story.online().hear(message({ index: 2000, text: 'an answer', target: 7 }), message({ index: 2001 }));
   const requested = story
     .effects()
@@ -105,7 +105,7 @@ test.each(['lobby', 'other'])("an erased person's messages show as deleted when 
   expect(rows(story).slice(-5)).toEqual(['   a question', ' alice  09:10', '   (deleted)', ' bob  09:10', '   other']);
 });
 
-test('a history page shows a notice for omitted events, which does not replace a loaded event', () => {
+test('a page of history from which the server omitted events shows a notice about them, without replacing a loaded event', () => {
   const at = { position: 100, index: 4 };
   const messages = [message({ index: 4, text: 'other', incomplete: true }), roomEvent({ event: 'omitted', ...at })];
   const shown = (story: Story) => rows(story.hear({ type: 'history', room: 'lobby', messages, more: true })).join();
@@ -123,7 +123,7 @@ test('a message is redrawn after an edit in a scrolled window, and no other row 
   expect(rows(story)).toEqual(expected);
 });
 
-test('an open thread shows the @channel confirmation, and the notice that a mention notified nobody', () => {
+test('an open thread shows the prompt to confirm @channel, and the notice that a mention notified nobody', () => {
   const story = withMessages().hear(members(Array.from({ length: 25 }, (_, at) => `n${at}`)));
   story.change(openThread(story.chat, 'lobby', 2).model).enter('@channel and @zed');
   const row = { name: '', person: 0, typed: 'zed', room: 'lobby', why: 'unknown', away: '', private: false } as const;

@@ -29,7 +29,7 @@ const offline = (start: ConstructorParameters<typeof Story>[2] = {}) =>
 const names = (story: Story) => story.rooms.map(({ name }) => name);
 const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
-/** Delivers the server's welcome, which ends the outage. @param rooms the IDs of the user's rooms, by name */
+/** Delivers the server's welcome message, which ends the outage. `rooms` maps the names of the user's rooms to their IDs. */
 function welcome(story: Story, rooms: Record<string, number>): Story {
   const listed = { rooms: Object.keys(rooms), roomIds: Object.values(rooms) };
   return story.hear(
@@ -54,12 +54,12 @@ describe.each<[string, (story: Story) => Story]>([
   ['/join', (story) => story.enter('/join incident')],
   ['/create', (story) => story.enter('/create incident')],
   ['Ctrl-K', (story) => story.press('C-k').type('incident').press('return')],
-])('after %s during an outage,', (_, choose) => {
+])('after the user chooses a room with %s while no server is reachable,', (_, choose) => {
   const interrupted = () => Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' });
 
   test.each([
-    ['a first start', offline],
-    ['an open window', interrupted],
+    ['a window that has never been online', offline],
+    ['a window that has lost its connection', interrupted],
   ])('%s sends messages, actions, files and room options to the chosen room', (_, start) => {
     const story = choose(start());
     const lines = ['secret', '/me whispers', '/upload notes.txt', '/private on'];
@@ -68,7 +68,7 @@ describe.each<[string, (story: Story) => Story]>([
     );
   });
 
-  test("a window that remembers the chosen room addresses a message to that room's ID", () => {
+  test("a window that knows the chosen room from its last run addresses a message to the room's ID, not its name", () => {
     expect(sent(choose(offline({ remembered: REMEMBERED })), 'secret')).toEqual([`say ${INCIDENT}`]);
   });
 
@@ -80,14 +80,14 @@ describe.each<[string, (story: Story) => Story]>([
 });
 
 describe('while online,', () => {
-  test('a refused /join does not fall back to the previous room, and the refused room closes when the user leaves it', () => {
+  test('the window stays in a room whose /join was refused, and closes that room once the user switches to another', () => {
     const story = Story.online().enter('/join incident');
     story.hear({ type: 'error', code: 'invite-only', message: 'no', id: '1' });
     expect(story.current).toBe('incident');
     expect(names(story.press('M-1'))).toEqual(['lobby']);
   });
 
-  test('a message after a refused --room does not go to another room', () => {
+  test('if the room given by --room is refused, a typed message is not posted to another room instead', () => {
     const story = welcome(offline({ room: 'incident', isDefaultRoom: false }), { lobby: LOBBY });
     story.hear({ type: 'error', code: 'invite-only', message: 'no', id: FIRST_JOIN });
     expect(sent(story, 'secret')).toEqual(['say incident']);
@@ -110,13 +110,13 @@ describe('while online,', () => {
     expect(sent(story, 'secret')).toEqual(['say incident']);
   });
 
-  test('the user moves on to the next room after deleting a room in this window', () => {
+  test('the window switches to the next room after the user deletes the current room in this window', () => {
     const story = Story.online().enter('/join incident').hear(joinOf('incident'));
     story.hear(roomEvent({ room: 'incident', event: 'room-deleted', session: OWN, position: 91 }));
     expect(names(story)).toEqual(['lobby']);
   });
 
-  test('a message is held back while a link is being opened, and sending it again cancels the jump', () => {
+  test('a message is not sent while /goto is opening another room; pressing Enter again posts it in the current room and cancels the jump', () => {
     const story = Story.online().enter('/goto synod://incident/7');
     expect(sent(story, 'secret')).toEqual([]);
     expect(story.notices.at(-1)).toBe('#incident is not open yet. Send it again to post in #lobby.');
@@ -125,31 +125,31 @@ describe('while online,', () => {
     expect(story.answer('jump', { type: 'answer', what: 'rooms', args: {}, rows }).current).toBe('lobby');
   });
 
-  test('a message typed after a link that cannot be opened does not go to the previous room', () => {
+  test('after /goto fails to open a link, the next typed message is not posted to the previous room', () => {
     const story = Story.online().enter('/goto synod://incident/7');
     story.answer('jump', { type: 'answer', what: 'rooms', args: {}, rows: [] });
     expect(sent(story, 'secret')).toEqual(['say incident']);
   });
 });
 
-describe('a window that remembers its rooms', () => {
+describe('a window that has saved its list of rooms in an earlier run', () => {
   const opened = (start = {}) => offline({ remembered: REMEMBERED, ...start });
 
-  test("shows them and the username before a server answers, and saves the rooms from the server's welcome", () => {
+  test('shows the saved rooms and username before a server answers, and then saves the list that the server sends', () => {
     const story = opened();
     expect([story.chat.nick, story.current, names(story)]).toEqual(['alice', 'lobby', ['lobby', 'incident']]);
     expect(toRemember(welcome(story, { lobby: LOBBY, incident: INCIDENT }).chat)).toEqual(REMEMBERED);
   });
 
-  test('starts in the first of them if the default room is not among them', () => {
+  test('starts in the first saved room if the user is not in the default room', () => {
     expect(names(offline({ remembered: { ...REMEMBERED, rooms: REMEMBERED.rooms.slice(1) } }))).toEqual(['incident']);
   });
 
-  test('does not create the default room again by posting in it', () => {
+  test('addresses a post to the default room by ID, so that the post cannot recreate a deleted room', () => {
     expect(sent(opened(), 'hello')).toEqual([`say ${LOBBY}`]);
   });
 
-  test('sends a half-typed message to the same room, even if another room has taken its name', () => {
+  test('sends a half-typed message to its original room, even if that was renamed and another room has taken the old name', () => {
     const story = opened().press('M-2').type('the password is');
     welcome(story, { lobby: LOBBY, renamed: INCIDENT, incident: OTHER_ID });
     expect([story.current, ...sent(story, ' tulip')]).toEqual(['renamed', `say ${INCIDENT}`]);
@@ -174,7 +174,7 @@ test("a message written in the web app's offline copy is addressed to the room's
   expect(sent(story, 'hello')).toEqual([`say ${LOBBY}`]);
 });
 
-test("the file of remembered rooms is private, is shared by the user's windows, and may safely be damaged or deleted", () => {
+test("the file with the saved list of rooms is private, is shared by the user's windows, and does no harm if damaged or deleted", () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-rooms-'));
   const file = path.join(folder, 'rooms-owner.json');
   const open = (isOwn = true) => openRoomsFile(folder, 'owner', () => isOwn);

@@ -27,7 +27,7 @@ test.each([
   expect(rows(story).join()).toMatch(names);
 });
 
-test('the member list shows whole names below "offline", also of bots, and counts those that do not fit', () => {
+test('the member list shows the full names of offline people and bots, and says how many more do not fit', () => {
   const offline = ['ci', 'sixteen-letters1', 'x', 'y'].map((name) =>
     personRow(name, { online: false, bot: name === 'ci' }),
   );
@@ -43,11 +43,14 @@ test.each([
   ['its name', file.name, 1],
   ['its link', URL, 1],
   ['a caption', 'look', 2],
-])('a file that is posted with %s is shown as one clickable row, and F3 shows its URL', (_, text, count) => {
-  const story = Story.online().hear(message({ index: 2, text, file }));
-  const shown = rows(story).slice(3);
-  expect(shown).toHaveLength(count);
-  expect(shown.at(-1)).toContain(`;${file.url}\u001b`);
-  expect(sanitize(shown.at(-1) ?? '')).toMatch(/^ {3}long name.{61}… 2 KB$/);
-  expect(view(story.press('f3').state, UNICODE_GLYPHS).bare?.at(-1)).toContain(file.url);
-});
+])(
+  'a file whose message text is %s is shown as one clickable row, and the copy view (F3) shows its URL',
+  (_, text, count) => {
+    const story = Story.online().hear(message({ index: 2, text, file }));
+    const shown = rows(story).slice(3);
+    expect(shown).toHaveLength(count);
+    expect(shown.at(-1)).toContain(`;${file.url}\u001b`);
+    expect(sanitize(shown.at(-1) ?? '')).toMatch(/^ {3}long name.{61}… 2 KB$/);
+    expect(view(story.press('f3').state, UNICODE_GLYPHS).bare?.at(-1)).toContain(file.url);
+  },
+);

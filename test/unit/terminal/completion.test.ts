@@ -98,7 +98,7 @@ describe('completion suggestions', () => {
   });
 });
 
-test('the completion menu stays full on its last page, and arrows show where there is more', () => {
+test('the completion menu fills all its rows even on its last page, and arrows show in which direction there are more suggestions', () => {
   const story = Story.online().type(':he').press('tab');
   const all = candidates(story).length;
   const shown = () =>

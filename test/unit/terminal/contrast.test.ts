@@ -48,8 +48,8 @@ function unreadable(styles: readonly string[], backgrounds: readonly string[], l
   );
 }
 
-// The backgrounds and the least contrast ratio for each theme. No colour reaches 4.5 on both dark and light backgrounds, and the 16 colours
-// are the terminal's own choice.
+// For each theme: the backgrounds that it is meant for, and the lowest acceptable contrast ratio. Some ratios are below WCAG's 4.5, because
+// no colour reaches 4.5 on both dark and light backgrounds, and because the terminal chooses its 16 basic colours itself.
 const REQUIRED: Readonly<Record<Exclude<ThemeName, 'none'>, readonly [readonly string[], number]>> = {
   dark: [DARK, 4.5],
   light: [LIGHT, 4.5],

@@ -56,7 +56,7 @@ describe('a direct conversation', () => {
     position: 3,
   });
 
-  test('keeps its list position, messages and draft when the partner changes nick', () => {
+  test('keeps its place in the room list, its messages and its draft when the other person changes their username', () => {
     const story = Story.online().hear(...messages('@bob', 1, 2), message({ room: '@carol' }));
     story
       .press('M-2')

@@ -68,7 +68,7 @@ describe('the drafts file', () => {
     expect(readdirSync(folder).join()).toMatch(/\.json$/);
   });
 
-  test('of a second closed window is left for the next client if it contains a draft', () => {
+  test('of only one closed window is taken over; a second file is left for the next client if it has a draft, and deleted if it is empty', () => {
     left(1, DRAFTS);
     left(2, DRAFTS);
     left(3, [{ name: '@bob', text: '' }]);
@@ -81,13 +81,16 @@ describe('the drafts file', () => {
   test.each([
     [1, 2],
     [2, 1],
-  ])('with a draft is preferred to an empty one (process start times %i and %i)', (first, second) => {
-    left(first, [{ name: '@bob', text: '' }]);
-    left(second, DRAFTS);
-    expect(open()).toMatchObject({ found: DRAFTS, warnings: [] });
-    expect(open().found).toEqual(DRAFTS);
-    expect(readdirSync(folder)).toHaveLength(1);
-  });
+  ])(
+    'that contains a draft is taken over in preference to an empty one, whichever is older (start times %i and %i)',
+    (first, second) => {
+      left(first, [{ name: '@bob', text: '' }]);
+      left(second, DRAFTS);
+      expect(open()).toMatchObject({ found: DRAFTS, warnings: [] });
+      expect(open().found).toEqual(DRAFTS);
+      expect(readdirSync(folder)).toHaveLength(1);
+    },
+  );
 });
 
 describe('a terminal client with saved drafts', () => {
@@ -102,7 +105,7 @@ describe('a terminal client with saved drafts', () => {
     expect(draftsToSave(story.state).at(-1)).toEqual({ name: 'Dev', text: 'later' });
   });
 
-  test('saves the draft, not the input history entry that is shown in its place', () => {
+  test("saves the user's draft even while Up has replaced it with an earlier line from the input history", () => {
     const story = Story.online().enter('said').type('unsaid').press('up');
     expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
     story.press('down', 'C-u').enter('/query bob');

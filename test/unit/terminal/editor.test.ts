@@ -26,7 +26,7 @@ function shown(editor: Editor): string {
   return `${editor.before.join('')}|${editor.after.join('')}`;
 }
 
-/** Keys by name: `C-a`, `M-b`, `left`; one character types itself. */
+/** Presses keys by name, such as `C-a`, `M-b` or `left`. A name that is a single character types that character. */
 function pressed(editor: Editor, ...names: readonly string[]): Editor {
   return pressing({ editor, cut: '' }, ...names).editor;
 }
@@ -109,7 +109,7 @@ test.each([
   expect(shown(edit(pressed(EMPTY_EDITOR, 'a', 'b'), '', key, WIDTH)?.editor ?? EMPTY_EDITOR)).toBe(expected);
 });
 
-describe('the cut text', () => {
+describe('the text that was last cut', () => {
   test('is inserted again by Ctrl-Y', () => {
     expect(shown(pressed(line('one two|'), 'C-w', 'C-y', 'C-y'))).toBe('one twotwo|');
     expect(shown(pressed(line('one| two'), 'C-k', 'home', 'C-y'))).toBe(' two|one');
@@ -143,7 +143,7 @@ describe('undo', () => {
     expect(shown(pressed(typing, 'C-_', 'C-_', 'C-_', 'C-_', 'C-_'))).toBe('|');
   });
 
-  test('reverts a deletion that follows a Backspace without effect', () => {
+  test('restores a character that Delete removed, even if the preceding Backspace had nothing to delete', () => {
     expect(shown(pressed(line('|ab'), 'backspace', 'delete', 'C-_'))).toBe('|ab');
   });
 
@@ -170,7 +170,7 @@ describe('undo', () => {
   });
 });
 
-test("Up and Down keep the cursor's column, then continue into the input history", () => {
+test('Up and Down move between the rows of a draft in the same column, and from its first or last row into the input history', () => {
   const wide = '漢'.repeat(25);
   const editor = pressed({ ...line(`${wide}\nab\nabcdef|`), history: ['earlier'], historyAt: 1 }, 'left');
   expect(shown(pressed(editor, 'up'))).toBe(`${wide}\nab|\nabcdef`);
@@ -200,11 +200,11 @@ test('a paste is one undo step, at the cursor', () => {
 
 describe('the cursor never ends up inside a grapheme', () => {
   test.each([
-    ['a letter before an accent', '|\u0301x', 'e', 'e\u0301|x'],
-    ['the first half of a flag', '|🇪x', '🇩', '🇩🇪|x'],
-    ['a joiner', '👨|👧x', '\u200d', '👨\u200d👧|x'],
-    ['deleting the character between two parts', '🇩x|🇪', 'backspace', '🇩🇪|'],
-  ])('that is formed by this edit: %s', (_, before, key, after) => {
+    ['typing a letter before a combining accent', '|\u0301x', 'e', 'e\u0301|x'],
+    ['typing the first half of a flag emoji', '|🇪x', '🇩', '🇩🇪|x'],
+    ['typing a zero-width joiner between two emoji', '👨|👧x', '\u200d', '👨\u200d👧|x'],
+    ['deleting the character between the halves of a flag emoji', '🇩x|🇪', 'backspace', '🇩🇪|'],
+  ])('when two graphemes are merged by %s', (_, before, key, after) => {
     expect(shown(pressed(line(before), key))).toBe(after);
   });
 });
@@ -329,7 +329,7 @@ describe('for any sequence of keys', () => {
     );
   });
 
-  test('undo leads back to the start, and redo to the end', () => {
+  test('undoing every step restores the original text, and redoing every step restores the final text', () => {
     const unsent = step.filter(({ type }) => type !== 'enter');
     fc.assert(
       fc.property(text, fc.array(unsent, { maxLength: 60 }), (beginning, steps) => {
@@ -339,7 +339,7 @@ describe('for any sequence of keys', () => {
         while (editor.undos.length > 0) editor = pressed(editor, 'C-_');
         expect(textOf(editor)).toBe(beginning);
         while (editor.redos.length > 0) editor = pressed(editor, 'M-_');
-        // Redoing ends where the last undo began, which may be before the end when the end was undone itself.
+        // If the sequence itself ended with an undo, redoing everything goes past its final text, so the texts cannot be compared.
         if (end.redos.length === 0) expect(textOf(editor)).toBe(textOf(end));
       }),
       { numRuns: 300 },

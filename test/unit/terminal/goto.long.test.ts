@@ -25,7 +25,7 @@ function two(): Story {
 }
 
 describe('the divider before new messages', () => {
-  test('is before the first unread message, and stays while the room is shown', () => {
+  test('is placed before the first unread message, and stays there while the room is shown', () => {
     const story = two()
       .press('M-2')
       .hear(...messages(5, 6))
@@ -37,7 +37,7 @@ describe('the divider before new messages', () => {
     expect(rows(story)).not.toContain(' -- new --');
   });
 
-  test('is absent when nothing is new, and for own messages', () => {
+  test("is not shown if nothing is new, or if the only new messages are the user's own", () => {
     const story = two()
       .press('M-2')
       .hear(message({ index: 5, session: OWN, nick: 'alice' }))
@@ -72,7 +72,7 @@ describe('Alt-A', () => {
   });
 });
 
-test('after 300 notices, a room still detects missing messages and is not reported as empty', () => {
+test('after 300 notices were shown in a room, the window still detects missing messages there, and does not call the room empty', () => {
   const story = Story.online().hear(...messages(2, 5));
   for (let at = 0; at < 300; at += 1) story.happen({ type: 'notice', text: `word ${at}`, time: TIME });
   story.hear(...messages(9, 9));
@@ -117,14 +117,14 @@ describe('a gap in the loaded messages', () => {
     expect(rows(story)).toContain(' -- 1 message not loaded: Enter loads it');
   });
 
-  test('of very many messages is not fetched until the person asks', () => {
+  test('that is very large is not fetched until the user asks for it', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 5000 }));
     expect(story.effects()).toEqual([]);
     expect(rows(story)).toContain(' -- 4995 messages not loaded: Enter loads them');
     expect(story.press('return').effects()).toMatchObject([{ query: { before: 5000, limit: 500 } }]);
   });
 
-  test('whose messages were deleted says so, and is not fetched again', () => {
+  test('whose messages were deleted is labelled as deleted, and is not fetched again', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 10 }));
     story.answer('gap', { type: 'history', room: 'lobby', messages: messages(9, 9), more: false });
     story.effects();
@@ -209,7 +209,7 @@ describe('/goto', () => {
     expect(story.effects()).toEqual([]);
   });
 
-  test('highlights a message that is visible already, until the next post', () => {
+  test('highlights a target message that is already visible, until the next post', () => {
     const story = Story.online()
       .hear(...messages(2, 9))
       .enter('/goto #7');
@@ -275,7 +275,7 @@ describe('/goto', () => {
     ({ type: 'place', room: 'lobby', time: 0, index, position }) as const;
   const told = (story: Story) => story.notices.at(-1) ?? '';
 
-  test('shows the message before a position that is not in the room, and says so', () => {
+  test('shows the preceding message, with a notice, if the requested log position belongs to no message of this room', () => {
     const story = Story.online().hear(...messages(2, 90));
     story.enter('/goto 99999').answer('jump', found(90));
     expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
@@ -300,7 +300,7 @@ describe('/goto', () => {
     expect(rows(story)[1]).toBe(' ▸ line 5000');
   });
 
-  test('does not move again when the same answer comes twice', () => {
+  test("does not scroll the view a second time if the server's response arrives twice", () => {
     const answer = {
       type: 'history',
       room: 'lobby',
@@ -389,7 +389,7 @@ test('a user who switches rooms while /goto is pending stays in the new room', (
   expect(rows(story.press('M-1'))[2]).toBe(' ▸ line 300');
 });
 
-test('at the limit of loaded messages, the history page that was just fetched is kept', () => {
+test('when a room holds the maximum number of loaded messages, a newly fetched page of history is not the part that gets dropped', () => {
   const story = Story.online()
     .hear(...messages(90_000, 90_060))
     .press('pageup', 'pageup');

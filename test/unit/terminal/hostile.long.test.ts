@@ -206,7 +206,7 @@ function changedCells(
   return changed;
 }
 
-/** Checks all texts on the same screen, so that any terminal state that one leaves behind shows with the next. */
+/** Shows all texts one after the other on the same screen, so that any terminal state left behind by one text is noticed with the next. */
 async function checkAll(place: TextSite, size: Size, texts: readonly string[]): Promise<void> {
   const calm = await calmScreens(place, size);
   const shown = new Shown(around(place, 'calm', size));

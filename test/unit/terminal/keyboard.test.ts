@@ -66,7 +66,7 @@ test('mouse clicks, drags and scrolling are decoded in both terminal encodings',
   expect(heard.filter((event) => event.startsWith('key'))).toEqual(['key a', 'key b', 'key c']);
 });
 
-test('five lines at once are a paste, even if the terminal does not mark it', async () => {
+test('five lines that arrive at once are treated as a paste, even if the terminal does not support bracketed paste', async () => {
   const terminal = new Terminal();
   const { keyboard, heard } = keyboardOf(terminal);
   keyboard.start();
@@ -162,7 +162,7 @@ describe.each(Object.entries(RECORDED))('the input recorded from %s', (_, record
     ['an empty input', ''],
     ['a draft', 'lunch?'],
     ['suggestions', '/'],
-  ])('scrolls with the wheel while the mouse is off, and leaves %s unchanged', (_, draft) => {
+  ])('for the wheel, with mouse reporting off, scrolls the messages and leaves %s unchanged', (_, draft) => {
     const story = Story.online().enter('earlier');
     story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at })));
     story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } }).type(draft);
@@ -198,7 +198,7 @@ test('a character that is split over reads is typed once', () => {
   expect(read([...Buffer.from('é👍').toString('latin1')], 500)).toBe('é 👍');
 });
 
-test('the wheel scrolls the copy view', () => {
+test('the mouse wheel scrolls the copy view (F3)', () => {
   const story = Story.online().hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at })));
   read(['\u001bOR', '\u001bOA'.repeat(3)], 0, story);
   expect(story.state.bareRoom?.scrolled).toMatchObject({ below: 3 });
@@ -207,15 +207,18 @@ test('the wheel scrolls the copy view', () => {
 test.each([
   ['Ctrl', '\u001b[1;5A'],
   ['Alt', '\u001b[1;3A'],
-])('in a VTE terminal with mouse reports off, the wheel with %s scrolls and does nothing else', (_, arrow) => {
-  const story = Story.online().hear(message({ room: '@bob', index: 1 }));
-  story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at, nick: 'alice', author: 1 })));
-  story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
-  read([arrow, arrow.repeat(2)], 0, story);
-  expect([story.current, story.state.edits, story.chat.current.scrolled?.below]).toEqual(['lobby', [], 3]);
-});
+])(
+  'in a VTE-based terminal with mouse reporting off, turning the wheel with %s held only scrolls, and triggers no shortcut',
+  (_, arrow) => {
+    const story = Story.online().hear(message({ room: '@bob', index: 1 }));
+    story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at, nick: 'alice', author: 1 })));
+    story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
+    read([arrow, arrow.repeat(2)], 0, story);
+    expect([story.current, story.state.edits, story.chat.current.scrolled?.below]).toEqual(['lobby', [], 3]);
+  },
+);
 
-test('while mouse reports are off, Ctrl-X Up does what Up normally does', () => {
+test('with mouse reporting off, Ctrl-X Up recalls the previous input line, as Up does with mouse reporting on', () => {
   const story = Story.online().enter('/me waves').enter('/rooms');
   story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } });
   expect(story.press('C-x', 'up').chat.current.draft).toBe('/rooms');
@@ -225,8 +228,11 @@ test.each([
   ['rgb:ffff/ffff/ffff\u001b\\', true],
   ['rgb:fd/f6/e3\u0007', true],
   ['rgba:0000/2b2b/3636/ffff\u0007', false],
-])('the colour report %j tells if the background is light, even byte by byte, and types nothing', (report, isLight) => {
-  const backgrounds: boolean[] = [];
-  expect(read([...`\u001b]11;${report}`], 10, undefined, backgrounds)).toBe('');
-  expect(backgrounds).toEqual([isLight]);
-});
+])(
+  "the terminal's background colour report %j is classified as light or dark, even if it arrives byte by byte, and types nothing",
+  (report, isLight) => {
+    const backgrounds: boolean[] = [];
+    expect(read([...`\u001b]11;${report}`], 10, undefined, backgrounds)).toBe('');
+    expect(backgrounds).toEqual([isLight]);
+  },
+);

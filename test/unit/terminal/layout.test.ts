@@ -1,4 +1,4 @@
-/** Tests the text width, the room list, and author headings. A "run" is a group of consecutive messages under one author heading. */
+/** Tests the width of message text, the room list, and the headings that name the author of a group of consecutive messages. */
 
 import fc from 'fast-check';
 import { view } from '../../../src/terminal/screen';
@@ -17,7 +17,7 @@ const said = (index: number, fields = {}) => message({ index, text: `line ${inde
 const words = (lines: readonly string[]) => lines.map((row) => row.trim().replace(/ +/g, ' '));
 
 test.each([8, 9])(
-  "in %i rows, an author heading repeated at the top never hides all of that author's text",
+  "in a window of %i rows, message text is visible in the top two rows, even if the author's name has to be repeated there",
   (height) => {
     const story = at(70, height).hear(
       ...Array.from({ length: 20 }, (_, n) => said(2 + n, { nick: `n${n}`, author: 9 + n })),
@@ -26,18 +26,21 @@ test.each([8, 9])(
   },
 );
 
-test.each([8, 9, 10, 11])('in a scrolled window of %i rows, firstVisible returns the message at the top', (height) => {
-  const story = at(70, height).hear(
-    ...Array.from({ length: 40 }, (_, n) => said(2 + n, { nick: `n${n >> 1}`, author: 9 + (n >> 1) })),
-  );
-  for (let step = 0; step < 4; step += 1) {
-    const { current } = story.press('pageup').state.chat;
-    const first = firstVisible(current, current.scrolled as Scrolled, paneOf(story.state));
-    expect(/line (\d+)/.exec(rows(story).join('\n'))?.[1]).toBe(String(first));
-  }
-});
+test.each([8, 9, 10, 11])(
+  'in a scrolled window of %i rows, firstVisible() returns the index of the topmost message on screen',
+  (height) => {
+    const story = at(70, height).hear(
+      ...Array.from({ length: 40 }, (_, n) => said(2 + n, { nick: `n${n >> 1}`, author: 9 + (n >> 1) })),
+    );
+    for (let step = 0; step < 4; step += 1) {
+      const { current } = story.press('pageup').state.chat;
+      const first = firstVisible(current, current.scrolled as Scrolled, paneOf(story.state));
+      expect(/line (\d+)/.exec(rows(story).join('\n'))?.[1]).toBe(String(first));
+    }
+  },
+);
 
-test('from 64 columns on, text and code get 60 columns and a margin, whatever else is on the screen', () => {
+test('in a window of at least 64 columns, a 60-character line of text or code is not wrapped, whichever side panes are open', () => {
   const line = `${'x'.repeat(30)} ${'y'.repeat(29)}`;
   const situation = fc.record({
     columns: fc.integer({ min: 64, max: 220 }),
@@ -108,7 +111,7 @@ describe.each([80, 160])('at %i columns', (columns) => {
     expect(headings(at(columns).hear(said(2), ...events))).toBe(2);
   });
 
-  test('each post under a shared heading has its own delivery mark', () => {
+  test('consecutive posts under one author heading each show their own delivery status', () => {
     const story = at(columns).hear(said(2), said(3, { text: '@alice?' }), said(4, { nick: 'alice', session: OWN }));
     story
       .enter('sent')
@@ -127,7 +130,7 @@ describe.each([80, 160])('at %i columns', (columns) => {
     }
   });
 
-  test("/goto shows its message below or beside the author's heading", () => {
+  test("/goto shows the target message together with its author's name", () => {
     const story = at(columns).hear(...Array.from({ length: 60 }, (_, n) => said(2 + n)));
     const top = words(rows(story.enter('/goto #20'))).join(' ');
     expect(top).toMatch(/^(↑bob 09:10|09:10 bob) ▸ line 20 /);

@@ -23,17 +23,20 @@ test.each([
   expect(linksIn(text)).toEqual(links);
 });
 
-test.each([20, 40, 80])('at %i columns, no margin marker interrupts a wrapped link', (columns) => {
-  const link = `https://example.org/${'x'.repeat(90)}`;
-  const story = Story.online({ columns, rows: 24 }).hear(message({ index: 2, text: `see ${link}\nand more` }));
-  const rows = view(story.state, UNICODE_GLYPHS).conversation.slice(-20).join('\n');
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: sequences of colours and links
-  const text = rows.replace(/\u001b(?:\[[\d;]*m|\][^\u001b]*\u001b\\)/g, '');
-  expect(text.replace(/\n */g, '')).toContain(`${link}and more`);
-});
+test.each([20, 40, 80])(
+  'at %i columns, a URL that wraps over several rows has no margin marker inside it',
+  (columns) => {
+    const link = `https://example.org/${'x'.repeat(90)}`;
+    const story = Story.online({ columns, rows: 24 }).hear(message({ index: 2, text: `see ${link}\nand more` }));
+    const rows = view(story.state, UNICODE_GLYPHS).conversation.slice(-20).join('\n');
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: sequences of colours and links
+    const text = rows.replace(/\u001b(?:\[[\d;]*m|\][^\u001b]*\u001b\\)/g, '');
+    expect(text.replace(/\n */g, '')).toContain(`${link}and more`);
+  },
+);
 
 test.each([20, 80])(
-  "at %i columns, a bot's link shows its host, and a click or /open opens the whole address",
+  "at %i columns, a bot's labelled link shows the target's host name, and a click or /open opens the full URL",
   (columns) => {
     const address = `https://bank.example@build.example.org/${'x'.repeat(90)}`;
     const story = Story.online({ columns, rows: 24 }).hear(message({ index: 2, bot: true, text: `log (${address})` }));

@@ -8,7 +8,7 @@ function point(story: Story, type: Mouse['type'], row = 0, column = 0): Story {
   return story.happen({ type: 'mouse', mouse: { type, row, column }, time: TIME });
 }
 
-/** Rows of the window: 1: earlier messages, 2: alice, 3: bob, 4: see, 5 and 6: the link. The conversation begins in column 16. */
+/** A window with a wrapped link in rows 5 and 6, below the word "see" in row 4. The message pane begins in column 16. */
 function linked(): Story {
   const story = Story.online({ columns: 80, rows: 12 }).hear(
     message({ index: 2, text: `see ${LINK}` }),

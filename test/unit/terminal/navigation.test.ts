@@ -1,4 +1,4 @@
-/** Getting around by keys alone: the thread pane, the switcher and the inbox. */
+/** Tests keyboard navigation: the thread pane, the quick switcher and the inbox. */
 
 import { type ClientEvent, idOf, type MessageEvent } from '../../../src/client/session/events';
 import { fuzzyFilter } from '../../../src/client/text/fuzzy';
@@ -54,25 +54,25 @@ test.each([
         .press('M-2'),
     'synod://alice+bob/7',
   ],
-])('Copy link copies and prints the link of the selected message in %s', (_, open, link) => {
+])('the action "Copy link" copies and prints the link of the selected message in %s', (_, open, link) => {
   const story = open().press('C-up', 'C-k').type('link').press('return');
   expect(story.effects()).toContainEqual({ type: 'copy', text: link });
   expect(text(story, 'input')).toContain(link);
 });
 
-test('Quote adds the link of the selected message to the draft of its thread', () => {
+test('the action "Quote" adds the link of the selected message to the draft of that message\'s thread', () => {
   const story = inThread().press('C-up', 'C-k').type('quote').press('return');
   expect([story.chat.thread?.draft, story.chat.current.draft]).toEqual(['synod://lobby/3 ', '']);
 });
 
-test('Forward asks for a room, and adds the link to its draft without posting', () => {
+test('the action "Forward" asks for a room, and adds the message\'s link to that room\'s draft without posting it', () => {
   const story = Story.online().hear(message({ room: '@bob', index: 1, position: 7 }), { ...ROOT, position: 42 });
   story.press('C-up', 'C-k').type('forward').press('return').type('bob').press('return');
   expect([story.current, story.room.draft]).toEqual(['@bob', 'synod://lobby/42 ']);
   expect(posted(story).filter(({ type }) => type === 'say')).toEqual([]);
 });
 
-test('a link to a message reserves two rows for its preview, before and after the preview is loaded', () => {
+test('a message that links to another message shows a preview of the linked one, which is two rows high both while loading and afterwards', () => {
   const story = Story.online().hear(message({ index: 2, position: 50, text: 'synod://alice+bob/7' }));
   expect(text(story)).toMatch(/bob\/7\n +▎ Loading the linked message…\n +▎ $/);
   const linked = message({ room: '@bob', position: 7, text: `**a**\u001b[2J\n${'long '.repeat(30)}` });
@@ -129,7 +129,7 @@ describe('a thread', () => {
     expect(story.press('escape')).toMatchObject({ room: { unread: 0 }, chat: { thread: undefined } });
   });
 
-  test('sends a throttled read marker at the next timer tick', () => {
+  test('sends a read marker that was delayed by throttling at the next timer tick', () => {
     const story = inThread().hear(reply(4));
     expect(needsTick(story.state)).toBe(true);
     story.happen({ type: 'tick', time: TIME + 1000 });
@@ -155,7 +155,7 @@ describe('a thread', () => {
     ]);
   });
 
-  test("that covers its room shows that room's notices", () => {
+  test("that replaces its room in a narrow window still shows that room's notices", () => {
     expect(text(inThread().happen({ type: 'notice', text: 'no such file', time: TIME }), 'input')).toContain(
       'no such file',
     );
@@ -186,7 +186,7 @@ describe('the quick switcher', () => {
     expect(story.press('C-k', 'return').chat.current).toMatchObject({ name: 'lobby', draft: 'draft' });
   });
 
-  test('runs an action on a word match, but not on a fuzzy match', () => {
+  test('runs an action if the typed text matches a word of its name, but not on a fuzzy match', () => {
     expect(posted(Story.online().press('C-k').enter('pause'))).toEqual([{ type: 'pause', minutes: 60 }]);
     expect(posted(Story.online().press('C-k').enter('pse'))).toEqual([]);
   });
@@ -223,7 +223,7 @@ test('a reply that the user marks as unread stays unread while its thread is ope
   expect(commands.at(-1)).toEqual({ type: 'mark-unread', room: 'lobby', index: 3 });
 });
 
-test('after a minute without input, a window rings for new messages and marks none as read until a key is pressed', () => {
+test('after a minute without input, the window rings the bell for new messages, and marks none as read until a key is pressed', () => {
   const story = Story.online();
   const time = story.chat.time + 60_000;
   const types = () => story.effects().map(({ type }) => type);
@@ -258,7 +258,7 @@ describe('a message that is saved for later', () => {
     ]);
   });
 
-  test('rings when it becomes due, but not in a window that is opened afterwards', () => {
+  test('rings the bell when its reminder becomes due, but not in a window that is opened afterwards', () => {
     const queries = (story: Story) =>
       story.effects().flatMap((one) => (one.type === 'query' && one.purpose?.type === 'due' ? one : []));
     expect(queries(Story.online().hear(reminders(true)))).toEqual([]);
@@ -270,7 +270,7 @@ describe('a message that is saved for later', () => {
     ]);
   });
 
-  test('stays in the inbox when it is opened, and leaves it with Delete', () => {
+  test('stays in the inbox when the user opens it, and is removed from the inbox by the Delete key', () => {
     const later = [{ ...ROOT, unread: true, remindAt: 0 }] as const;
     const inbox = inboxEvent({ later });
     const story = Story.online().hear(ROOT, inbox);

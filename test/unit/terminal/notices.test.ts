@@ -1,4 +1,4 @@
-/** Notices above the input, and the answers that open as lists. */
+/** Tests the notices above the input, and the command results that open as selectable lists. */
 
 import type { ClientEvent } from '../../../src/client/session/events';
 import { view } from '../../../src/terminal/screen';
@@ -32,7 +32,7 @@ describe('a notice', () => {
 
   test.each<[string, (story: Story) => Story]>([
     ['Esc', (story) => story.press('escape')],
-    ['the next line', (story) => story.enter('hi')],
+    ['entering the next line', (story) => story.enter('hi')],
     ['a room switch', (story) => story.press('M-2')],
     ['a timeout', wait],
   ])('is dismissed by %s, unless it shows a secret', (_, act) => {
@@ -44,15 +44,15 @@ describe('a notice', () => {
   test.each<[string, (story: Story) => Story, (story: Story) => unknown]>([
     ['closes a thread', (story) => story.press('M-o'), ({ chat }) => chat.thread],
     ['deselects a message', (story) => story.press('C-up'), ({ room }) => room.highlighted],
-    ['hides the alarm', (story) => story.hear(MISSING), ({ chat }) => chat.discontinuity],
-  ])('with a secret survives an Esc that %s', (_, open, opened) => {
+    ['hides the warning about missing messages', (story) => story.hear(MISSING), ({ chat }) => chat.discontinuity],
+  ])('that shows a secret is not dismissed by an Esc that %s', (_, open, opened) => {
     const story = open(Story.online().hear(message({}))).hear(SECRET);
     expect(opened(story)).toBeDefined();
     expect([opened(story.press('escape')), kinds(story)]).toEqual([undefined, ['secret']]);
     expect(kinds(story.press('escape'))).toEqual([]);
   });
 
-  test('from the startup greeting times out, even if there are several', () => {
+  test('that is part of the startup greeting disappears after a timeout, even if the greeting has several notices', () => {
     const { notices } = opening({ nick: 'alice', room: 'lobby', greeting: ['a', 'b'] }, TIME).model;
     const story = Story.online().change({ notices });
     expect(story.notices).toEqual(['a', 'b']);
@@ -74,13 +74,16 @@ describe('a notice', () => {
   test.each([
     ['a room', undefined],
     ['a thread', 'M-o'],
-  ])('stays while %s is scrolled up, so that the pane keeps its height between pages', (_, key) => {
-    const story = Story.online({ columns: 80, rows: 10 }).hear(message({ text: LINES.join('\n') }));
-    if (key) story.press(key);
-    const page = rows(tell(story, 'hint').press('pageup'));
-    expect([rows(wait(story)), story.notices]).toEqual([page, ['hint']]);
-    expect(wait(story.press('pagedown', 'pagedown')).notices).toEqual([]);
-  });
+  ])(
+    'does not time out while %s is scrolled up, because the pane would change its height while the user pages through it',
+    (_, key) => {
+      const story = Story.online({ columns: 80, rows: 10 }).hear(message({ text: LINES.join('\n') }));
+      if (key) story.press(key);
+      const page = rows(tell(story, 'hint').press('pageup'));
+      expect([rows(wait(story)), story.notices]).toEqual([page, ['hint']]);
+      expect(wait(story.press('pagedown', 'pagedown')).notices).toEqual([]);
+    },
+  );
 
   test('that is an error stays if the user sends a message at once, but not if they send one later', () => {
     expect(kinds(Story.online().hear(ERROR).enter('hi'))).toEqual(['error']);
@@ -107,7 +110,7 @@ describe('a notice', () => {
     expect(inputRows(story.press('pageup').hear(ERROR))).toContain('!! refused');
   });
 
-  test('that shows a token survives a flood of other notices, and F3 shows it last and unwrapped', () => {
+  test('that shows a token is not pushed out by many other notices, and the copy view (F3) shows the token unwrapped in its last row', () => {
     const story = Story.online().hear(SECRET);
     for (let at = 0; at < 60; at += 1) tell(story, `hint ${at}`);
     expect(story.notices).toHaveLength(51);
@@ -123,7 +126,7 @@ describe('a notice', () => {
   });
 });
 
-describe('a list', () => {
+describe('a command result that opens as a list', () => {
   const room = (name: string, topic: string) => ({ name, topic, members: 2, private: false });
   const ROOMS = { type: 'answer', what: 'rooms', args: {}, rows: [room('lobby', ''), room('dev', 'Builds')] } as const;
 
@@ -133,7 +136,7 @@ describe('a list', () => {
     expect(story.press('return').effects()).toMatchObject([{ purpose: { type: 'preview', room: 'dev' } }]);
   });
 
-  test('of members opens a direct message with the selected one', () => {
+  test('of members opens a direct message with the member that the user selects', () => {
     const people = [personRow('alice'), personRow('bob')];
     const story = Story.online().hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows: people });
     expect(story.press('down', 'return').current).toBe('@bob');
@@ -143,7 +146,7 @@ describe('a list', () => {
     expect(Story.online().hear(ROOMS).enter('/join dev').effects()).toMatchObject([{ command: { type: 'join' } }]);
   });
 
-  test('that arrives while the user is writing becomes a notice', () => {
+  test('is shown as a notice instead if it arrives while the user is typing', () => {
     const story = Story.online().type('hel').hear(ROOMS).type('lo');
     expect([story.room.draft, story.notices.join()]).toEqual(['hello', expect.stringContaining('dev (2): Builds')]);
   });

@@ -26,7 +26,7 @@ test.each([
   expect(pane(story.resize(120, 24), 'conversation').at(-1)).toBe(`urgent · ${words}`);
 });
 
-test('a page shows an URGENT row in every pane, and Ctrl-O acknowledges it without changing the draft', () => {
+test('while the user is paged, an URGENT row is shown whichever pane is open, and Ctrl-O acknowledges the page without changing the draft', () => {
   const story = Story.online().type('half').press('C-o');
   expect(story.effects()).toEqual([]);
   story.hear(news('urgent-messages', [{ room: 'lobby', index: 2, state: 'waiting' }]));

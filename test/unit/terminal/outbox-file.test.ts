@@ -152,7 +152,7 @@ test.each<[Partial<SavedSession>, boolean]>([
     false,
   ],
 ])(
-  'a second abandoned outbox file is kept only if it has pending commands (content: %j, kept: %s)',
+  'of two outbox files left by dead windows, the one not taken over is kept only if it has pending commands (content: %j, kept: %s)',
   (fields, isMissed) => {
     abandoned(encodeFile(OUTBOX_FILE, KEPT), GONE, 1);
     const other = abandoned(encodeFile(OUTBOX_FILE, { ...KEPT, sent: 2, done: [], earlier: [], ...fields }), GONE, 2);
@@ -228,7 +228,7 @@ test('the state folder follows XDG_STATE_HOME if that is an absolute path', () =
   expect(stateFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/synod$/);
 });
 
-test("unsent messages become drafts, only once, if their session's key was replaced", () => {
+test("if the device's key was replaced, the old session's unsent messages become drafts, and a second start does not duplicate them", () => {
   leftBehind({ folder, owner: 'bob', kind: OUTBOX_FILE, content: KEPT });
   for (const _ of ['first start', 'second start']) {
     const { outbox, drafts } = openWindowFiles(folder, 'bob', [personKey(2)], () => true);

@@ -23,7 +23,7 @@ function everyRow(story: Story): ReadonlySet<string> {
 }
 
 test.each(['f1', 'help'])(
-  'the help screen, opened with %s, lists all commands and keys after F1, at any size',
+  'the help screen, opened with %s, lists all commands and keys on its second page (F1), at any window size',
   (how) => {
     for (const [columns, rows] of [
       [80, 24],

@@ -204,7 +204,7 @@ test('at 20 × 5, the title, last message, status line and input still fit', asy
   ]);
 });
 
-test('without colours, an alarm is drawn in reverse video', async () => {
+test('without colours, the red warning banner is drawn in reverse video', async () => {
   const story = evening({ columns: 80, rows: 24 });
   story.hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
   const coloured = new Shown(story);
@@ -291,7 +291,7 @@ test('the cells of text that is no longer shown are cleared', async () => {
   ]);
 });
 
-describe('the copy view (F3)', () => {
+describe('the copy view (F3), which shows messages without decoration for copying,', () => {
   const TEXTS = [`https://example.org/${'x'.repeat(100)}`, 'if (a) {\n    b();\n}', `${'漢'.repeat(60)} 👍🏽`];
 
   /** The text copied by selecting the whole screen. The terminal joins the rows that it wrapped itself. */

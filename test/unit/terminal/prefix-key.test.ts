@@ -56,7 +56,7 @@ test.each([
   expect(outcome(rooms(), [CTRL_X, arrow])).toEqual(outcome(rooms(), [bytes]));
 });
 
-test('Ctrl-X shows what the next key will do, and Esc cancels only the Ctrl-X', () => {
+test('the prefix key Ctrl-X shows which keys may follow, and Esc then cancels only the prefix', () => {
   const story = rooms().press('C-up', 'C-x');
   expect(inputRows(story)[0]).toContain('acts as with Alt');
   expect(inputRows(story.press('escape').type('a'))).toEqual(['> a']);

@@ -75,7 +75,7 @@ test('at the limit of profile subscriptions, the least recently displayed people
   ]);
 });
 
-test('with more people on screen than subscriptions, each gets a profile, and then the requests stop', () => {
+test('if more people are on screen than profiles can be subscribed to, every profile is still loaded, without endless requests', () => {
   const { story, server, settle } = inLargeRoom();
   const draw = () => Array.from({ length: MAX_PEOPLE + 20 }, (_, at) => story.chat.profiles?.of(1000 + at));
   for (let times = 0; times < 4; times += 1) {
@@ -86,7 +86,7 @@ test('with more people on screen than subscriptions, each gets a profile, and th
   expect(server.requests).toHaveLength(2);
 });
 
-test('an ambiguous display name is shown with its nick in events for programs, and on screen until the profile arrives', () => {
+test('a display name that two people share is shown with the username, in events for programs and on screen before the profile is loaded', () => {
   const event = eventOf(wireMessage(1, 1, { details: '{"fullName":"Ann","ambiguous":true}', nickNow: 'rob' }));
   expect(event).toMatchObject({ displayName: 'Ann (@rob)' });
   expect(nameOf(undefined, event ?? '')).toBe('rob (Ann)');
@@ -141,7 +141,7 @@ test.each([
   ['bobby', '@Bob Ok', '@bob '],
   ['bobby', '@bob ok', '@bob ok'],
   ['bobby', 'me@oka', 'me@oka'],
-])('when Bob Okafor is shown as %s, Tab turns %j into %j', (name, typed, completed) => {
+])('when the user bob has the display name %s, Tab completes the input %j to %j', (name, typed, completed) => {
   const { story, server, screen } = inLargeRoom();
   server.bob = { ...BOB, name, realName: 'Bob Okafor' };
   story.hear(message({ nick: 'bob', author: 2, index: 1 })).type(typed);
@@ -149,7 +149,7 @@ test.each([
   expect(story.press('tab').chat.current.draft).toBe(completed);
 });
 
-test('quotations, events and search results name people as messages do', () => {
+test('quotations, events and search results show a person under the same name as their messages do', () => {
   const { story, screen } = inLargeRoom();
   const first = message({ index: 1, text: 'ask @bob today', mentions: [{ person: 2, from: 4, to: 8 }] });
   story.hear(first, roomEvent({ event: 'topic', nick: 'bob', author: 2, text: 'plans', index: 1, position: 90 }));
@@ -181,7 +181,7 @@ test.each([
   expect(view(story.state, UNICODE_GLYPHS).input).toEqual([note, '> ']);
 });
 
-test('a direct message keeps its name when a post to a removed person is refused', () => {
+test('a direct conversation stays open under its name, and shows the failed post, if the other person was removed', () => {
   const { story, server, screen } = inLargeRoom();
   server.bob = { ...BOB, removed: true };
   story

@@ -25,7 +25,7 @@ test('reactions appear below their message, and a selected message shows who rea
   expect(rows(story).slice(-3, -1)).toEqual(['   line 3', '   [👍 2]']);
 });
 
-test('Alt-R reacts to the selected message; later commands default to the last message again', () => {
+test('Alt-R reacts to the selected message, and a later /unreact without a target applies to the last message again', () => {
   const story = withMessages()
     .press('C-up', 'C-up', 'C-up', 'C-down', 'M-r')
     .enter('tada')
@@ -61,7 +61,7 @@ test('Alt-R keeps its target message if a new message arrives meanwhile', () => 
   expect(sent(story)).toMatchObject([{ index: 4 }]);
 });
 
-test('a reaction reaches a renamed conversation, and a history page brings missed reactions', () => {
+test('a reaction is shown in a direct conversation after the other person was renamed, and missed reactions arrive with the history', () => {
   const chatMessage = message({ room: '@bob', index: 1, position: 9, roomId: 7 });
   const story = Story.online()
     .hear(chatMessage, reaction(1, '👍', { room: '@rob', roomId: 7 }))

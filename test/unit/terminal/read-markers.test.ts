@@ -28,7 +28,7 @@ function markers(story: Story, index: number, room = 'lobby'): Story {
 }
 
 test.each(['before', 'after'])(
-  'a new window puts the unread divider at the read marker, if that arrives %s the messages',
+  'a new window puts the divider before new messages at the read marker, if the marker arrives %s the messages',
   (when) => {
     const story = coming(['lobby']);
     if (when === 'before') markers(story, 7);
@@ -98,7 +98,7 @@ describe('a room with 300 unread messages', () => {
   });
 
   test.each(['on this device', 'on another device'])(
-    'stays marked as unread until the user returns to it, if the user marked it %s',
+    'that the user has marked as unread %s stays unread until the user leaves the room and returns',
     (where) => {
       const story = opened()
         .enter('/latest')
@@ -132,7 +132,7 @@ describe('a room with 300 unread messages', () => {
     ]);
   });
 
-  test('shows the first unread message if they all arrive during a reconnect', () => {
+  test('shows the first unread message if all 300 arrive during a reconnect', () => {
     const status = { type: 'status', server: 1, reason: '' } as const;
     const story = Story.online().hear(...all.slice(1, 100), { ...status, state: 'rerouted' });
     story.hear(...all.slice(100), { ...status, state: 'online' });

@@ -167,7 +167,7 @@ test('a message counts as read if and only if it has been on screen', () => {
 describe('a room whose join is confirmed late', () => {
   const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
-  test('is not switched to if the user has moved to another room, and keeps what they have typed in it', () => {
+  test('does not pull the user back from another room; a user who has stayed in it keeps the draft that they typed meanwhile', () => {
     const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-3');
     story.hear(joinOf('dev'));
     expect(story.current).toBe('@bob');
@@ -177,7 +177,7 @@ describe('a room whose join is confirmed late', () => {
   });
 });
 
-test('a new message in a room at its limit of loaded messages does not cause a scan of all of them', () => {
+test('adding a message to a room that holds the maximum number of loaded messages does not scan all of them', () => {
   let looks = 0;
   const counted = (index: number) => {
     const chatMessage = message({ index });
@@ -199,13 +199,13 @@ test('a new message in a room at its limit of loaded messages does not cause a s
   expect(looks).toBeLessThan(1000);
 });
 
-test('PgUp does not scroll when nothing is above', () => {
+test('PgUp does not scroll if there are no earlier messages', () => {
   const story = Story.online({ columns: 20, rows: 5 }).enter('/query bob').press('pageup');
   story.hear(message({ room: '@bob', index: 1, position: 9, text: 'hey' }));
   expect(rows(story).join('\n')).toContain('hey');
 });
 
-test('messages that were skipped stay unread until the person scrolls through them', () => {
+test('messages that the user jumped over stay unread until the user scrolls through them', () => {
   const story = scrolledUp()
     .hear(...messages(61, 200))
     .enter('/goto #150');

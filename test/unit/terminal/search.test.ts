@@ -52,7 +52,7 @@ test('reaching the last result fetches older ones, and results of an earlier sea
   expect(rows(story.enter('/search milk').answer('search', found([1]), 0)).slice(1)).toEqual(['  searching']);
 });
 
-test('the search view reports an incomplete index, and its results do not hide an error', () => {
+test('the search view says if the index is incomplete, and shows the error for an invalid search', () => {
   expect(rows(searching().answer('search', found([], { indexed: 40 })))[1]).toContain('the index is only 40 % built');
   const failed = searching().answer('search', {
     type: 'error',

@@ -93,7 +93,7 @@ test("at 80 columns, the demo's legend explains the leader and rounds, or the ca
   expect(legendOf({ ...CLUSTER, leader: 0, servers })).toMatch(/candidate: \w.*rounds: \w/);
 });
 
-test('a server that has never reported to the answering server is shown with unknown rounds, not as empty', () => {
+test('the cluster pane shows "rounds unknown", not zero rounds, for a server that has never reported its progress', () => {
   const servers = CLUSTER.servers.map((one) => (one.id === 3 ? { ...one, committed: 0, lag: 40 } : one));
   expect(paneOf(open().hear({ ...CLUSTER, servers }))[3]).toMatch(/rounds unknown$/);
 });
@@ -102,7 +102,7 @@ test('the answer to /cluster opens the pane', () => {
   expect(paneOf(Story.online().hear({ ...CLUSTER, id: '' }))).toHaveLength(5);
 });
 
-test('without a server, the cluster pane gives the age of its report and the reason', () => {
+test('while the client has no server, the cluster pane says how old its last report is, and why there is no connection', () => {
   const reason = '1 of 3 servers connected, 2 needed';
   const story = open().hear(CLUSTER, { type: 'status', state: 'no-majority', server: 0, reason });
   const rows = paneOf(story.happen({ type: 'poll', time: TIME + 12_000 }));
@@ -110,7 +110,7 @@ test('without a server, the cluster pane gives the age of its report and the rea
   expect(rows.at(-1)).toBe(`  no majority for 12 s: ${reason}`);
 });
 
-test('the server pane (F2) polls again after an error', () => {
+test('the cluster pane (F2) polls again after an error', () => {
   const story = open();
   story.effects();
   story.hear({ type: 'error', code: 'x', message: 'not now', id: 'cluster pane' });

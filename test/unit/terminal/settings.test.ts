@@ -144,7 +144,7 @@ test('/clear shows the end of the room, without a divider before the next messag
   expect(conversation(story.hear(message({ text: 'next', index: 62 }))).join('\n')).not.toMatch(/new --/);
 });
 
-test('/clear keeps failed posts only, and PgUp loads the other messages again', () => {
+test('/clear empties the pane except for posts that failed, and PgUp loads the cleared messages again', () => {
   const story = Story.online()
     .hear(message({ text: 'old', index: 2 }))
     .enter('mine');
@@ -170,7 +170,7 @@ describe("the title of the terminal's window", () => {
     expect(title(story.press('M-3'))).toBe('(1) @bob - synod');
   });
 
-  test('counts mentions in this room while the terminal has no focus', () => {
+  test('counts mentions in the current room too while the terminal has no focus', () => {
     const story = Story.online().happen({ type: 'focus', focused: false });
     expect(title(story.hear(message({ text: '@alice!', index: 2 })))).toBe('(1) #lobby - synod');
     expect(title(story.happen({ type: 'focus', focused: true }))).toBe('#lobby - synod');

@@ -153,7 +153,7 @@ describe('composite emoji', () => {
     }
   });
 
-  test('are not joined behind a multiplexer, or if the terminal does not answer the probe, as with mosh', async () => {
+  test('are not joined into one glyph behind a multiplexer, or if the terminal does not answer the query for emoji support, as with mosh', async () => {
     const text = '👨‍👩‍👧 👍🏽 ❤️ 🇩🇪';
     const unanswered = Story.online().hear(message({ text, index: 2 }));
     for (const shown of [painted(hearing(text), { multiplexer: 'other' }), painted(unanswered)])
@@ -225,10 +225,13 @@ describe('code blocks', () => {
   test.each([
     [MAX_HIGHLIGHTED, true],
     [MAX_HIGHLIGHTED + 1, false],
-  ])('whether a block of %i characters is highlighted at all: %s', async (length, isBusy) => {
-    const { code, turn } = highlighter(60_000);
-    code.partsOf(' '.repeat(length), 'diff');
-    expect(code).toHaveProperty('isBusy', isBusy);
-    if (isBusy) await turn();
-  });
+  ])(
+    'a block is passed to the highlighter only if it is within the size limit (%i characters, highlighted: %s)',
+    async (length, isBusy) => {
+      const { code, turn } = highlighter(60_000);
+      code.partsOf(' '.repeat(length), 'diff');
+      expect(code).toHaveProperty('isBusy', isBusy);
+      if (isBusy) await turn();
+    },
+  );
 });

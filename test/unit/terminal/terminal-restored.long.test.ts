@@ -105,7 +105,7 @@ describe('the terminal is restored after', () => {
     ['1', 75, '1 of your messages was not confirmed'],
     ['2', 75, '2 of your messages were not confirmed'],
     ['2 kept', 75, '2 of your messages were not confirmed. Start synod chat again to send them from outbox.json'],
-  ])('leaving with %s unconfirmed posts, which are reported', async (posts, expected, complaint) => {
+  ])('quitting with unconfirmed posts (%s), whose number is printed on exit', async (posts, expected, complaint) => {
     const [shell] = await started(`never-ends ${posts}`);
     shell.write('/quit\r');
     await shell.until(/leaving/, true);
@@ -160,7 +160,7 @@ test('after fg the window stays on the screen, and does not flash back to the sh
   expect(shell.screenSwitches).toBe(screenSwitches);
 });
 
-test("back in the foreground, the window uses the terminal's new size", async () => {
+test("when a suspended window returns to the foreground, it uses the terminal's new size", async () => {
   const [shell] = await started();
   shell.write('draft\u001a');
   await shell.until(/Stopped[\s\S]*prompt\$$/m, false);
@@ -207,7 +207,7 @@ test('the window ends when its terminal is gone', async () => {
   expect(isAlive(pid)).toBe(false);
 });
 
-test('cleanup after the window still finishes if the terminal closes and SIGHUP repeats', async () => {
+test('the cleanup that runs after the window has closed still finishes if the terminal is gone and SIGHUP arrives repeatedly', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-window-'));
   const file = path.join(folder, 'tidied');
   const [shell, pid] = await started(`tidies '${file}'`);
@@ -271,7 +271,7 @@ printf '%s\\n' "$answer" >> "$1"
     await shell.until(/elsewhere \(said\)/, true);
   });
 
-  test('a resize is drawn afterwards, not over the editor', async () => {
+  test('resizing the terminal redraws the window only after the editor has exited', async () => {
     const [shell, pid] = await editing();
     shell.resize(40, 12);
     process.kill(pid, 'SIGUSR2');
@@ -283,7 +283,7 @@ printf '%s\\n' "$answer" >> "$1"
     expect(shell.text.split('\n')[9]).toMatch(/^ alice \| #lobby/);
   });
 
-  test('a text that is too long for a message stays in its file', async () => {
+  test("an edited text that is too long for a message is kept in the editor's temporary file", async () => {
     const folder = mkdtempSync(path.join(path.dirname(editor), 'tmp-'));
     const [shell] = await started('', { TMPDIR: folder, EDITOR: `sh -c 'yes | head -c 70000 > "$0"'` });
     shell.write('a draft\u0018\u0005');
@@ -312,7 +312,7 @@ printf '%s\\n' "$answer" >> "$1"
     ['false', /false: ended with status 1;/],
     ['/no/such/editor', /editor: ended with status\D*127;/],
     ['', /no editor is set: set \$VISUAL or/],
-  ])('the draft stays when %j fails', async (command, expected) => {
+  ])('the draft is unchanged if the editor command %j fails', async (command, expected) => {
     const [shell] = await started('', { VISUAL: command });
     shell.write('a draft\u0018\u0005');
     await shell.until(expected, true);
@@ -382,10 +382,13 @@ test.each([
   ['in GNU screen', false, { STY: '1.pts-0.host' }],
   ['over ssh from GNU screen', false, { TERM: 'screen', TMUX: '' }],
   ['in a tmux that imitates screen', true, { TERM: 'screen-256color', TMUX: '/tmp/tmux' }],
-])('%s, mouse reporting is %s, because with it GNU screen would delay Esc', async (_, mouse, environment) => {
-  const [shell] = await started('', environment);
-  expect(shell.state).toMatchObject({ mouse, paste: true });
-});
+])(
+  'mouse reporting is off in GNU screen, where it would delay the Esc key, and on elsewhere (%s, mouse reporting: %s)',
+  async (_, mouse, environment) => {
+    const [shell] = await started('', environment);
+    expect(shell.state).toMatchObject({ mouse, paste: true });
+  },
+);
 
 test('input that the terminal echoes while the window starts does not stay on the screen', async () => {
   const [shell] = await started('echoes');

@@ -48,7 +48,7 @@ test('a message that is too long stays in the draft, and the window says by how 
   expect(story.press('backspace', 'return').effects()).toHaveLength(1);
 });
 
-test('while offline, a command that needs a server says that it waits; posts and local commands do not', () => {
+test('while offline, a command that needs a server shows a notice that it is waiting; posts and local commands show no such notice', () => {
   const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' });
   expect(lastNotice(story.enter('/topic new'))).toBe('/topic will run when you are reconnected');
   expect(lastNotice(story.enter('/whois bob'))).toBe('/whois will run when you are reconnected');
@@ -83,7 +83,7 @@ describe('a draft', () => {
     expect(rooms(story.press('M-1', 'backspace', 'M-2'))).toEqual(['1 #lobby', '2 #dev']);
   });
 
-  test('of a closed room can be inserted with Ctrl-Y', () => {
+  test('of a room that was closed can be pasted into another room with Ctrl-Y', () => {
     const story = two().type('half a line');
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
     expect(lastNotice(story)).toBe('your draft in #lobby is saved: Ctrl-Y inserts it');
@@ -100,7 +100,7 @@ describe('a draft', () => {
     expect(story.rooms.map(({ name }) => name)).toEqual(['dev']);
   });
 
-  test('can take text that was cut in another room', () => {
+  test('accepts text that was cut from the draft of another room', () => {
     const story = two().type('one two').press('C-w', 'M-2');
     expect(input(story.press('C-y'))).toEqual(['> two']);
     expect(input(two().type('a b').press('C-w', 'pageup', 'C-u', 'C-y'))).toEqual(['> a ']);

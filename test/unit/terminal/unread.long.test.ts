@@ -84,7 +84,7 @@ class Reader {
     this.said[room].push(message({ room, index, nick, session, text, position: this.next() }));
   }
 
-  /** Delivers the next message. @param skipped how many messages are lost before it */
+  /** Delivers the room's next message to the window, after dropping `skipped` messages as if they had been lost. */
   deliver(room: RoomName, skipped: number): void {
     const index = this.delivered[room] + skipped + 1;
     const message = this.said[room][index - 1];
@@ -130,7 +130,7 @@ class Reader {
     this.story.hear(event);
   }
 
-  /** The expected unread count: others' messages after the last one seen, and those that are not loaded. */
+  /** The expected unread count. It covers other people's messages after the last one that was on screen, and messages not loaded yet. */
   unreadIn(room: RoomName): number {
     const messages = [...roomOf(this.story, room).entries].flatMap((entry) =>
       entry.type === 'message' ? [entry] : [],
@@ -222,7 +222,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
     );
     reader.stored[room] = Math.max(reader.stored[room], index);
     reader.story.hear(sidebar({ room, read: reader.stored[room] }));
-    // A sidebar row makes the window resend a read marker that the servers do not have.
+    // The sidebar update above makes the window resend any read marker that the servers lack, so expect that marker to be sent again.
     reader.told[room] = reader.stored[room];
     reader.met[room] = Math.max(reader.met[room], index);
     return;
@@ -233,7 +233,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
 const say = (nick: string) => ({ what: 'say', room: 'lobby', nick }) as const;
 const come = (skipped: number) => ({ what: 'deliver', room: 'lobby', skipped }) as const;
 const press = (key: string) => ({ what: 'press', key }) as const;
-/** Regression: the page with the first unread message had later ones too, and the divider moved to those. */
+/** Steps that reproduce a past bug: the history page with the first unread message also had later ones, and the divider moved to those. */
 const FOUND: readonly Step[] = [
   say('bob'),
   say('alice'),

@@ -143,7 +143,7 @@ describe('in the terminal client,', () => {
   test.each([
     ['C-z', { type: 'suspend' }],
     ['C-l', { type: 'repaint' }],
-  ])('%s triggers its terminal action (suspend or repaint)', (key, effect) => {
+  ])('the key %s produces its effect on the terminal (suspend or repaint)', (key, effect) => {
     expect(Story.online().press(key).effects()).toEqual([effect]);
   });
 

@@ -200,7 +200,7 @@ describe('the status line', () => {
     expect(bare(shownOf(story.state).status)).toMatch(/^ alice \| #dev \[22!,23!,24!,25!,26!,…\] \| /);
   });
 
-  test('says "up to date" also when everything was read in an earlier window', () => {
+  test('also says "up to date" if the user read all messages in an earlier window', () => {
     const story = new Story();
     const welcome = {
       type: 'welcome',
@@ -270,7 +270,7 @@ describe('the connection banner', () => {
     expect(shownOf(at(TIME + 5000)).banner[0]).toContain(`${RED} Cannot connect: looking for the cluster`);
   });
 
-  test('says that the cluster is starting, but turns red for a later connection problem', () => {
+  test('says "starting the cluster" in plain style during startup, but is red for a connection problem after that', () => {
     const how = { nick: 'alice', room: 'lobby', greeting: [], startsCluster: true };
     const story = Story.online();
     story.state = openWindow(how, { columns: 80, rows: 24 }, TIME).model;
@@ -282,7 +282,7 @@ describe('the connection banner', () => {
     expect(shownOf(story.state).banner[0]).toContain(`${RED} Reconnecting`);
   });
 
-  test('has details with the duration of the problem, even after its reason changed', () => {
+  test('refers to the cluster pane, which shows how long the problem has lasted, even after its reason changed', () => {
     const story = Story.online().hear({ type: 'status', state: 'connecting', server: 0, reason: 'lost' });
     story.happen({ type: 'tick', time: TIME + 75_400 });
     expect(detailsOf(story)).toBe('not connected for 75 s: lost');
@@ -298,7 +298,7 @@ describe('the connection banner', () => {
     expect(detailsOf(story)).toBe('no server available for 25 h: x');
   });
 
-  test('times each connection problem from its own start', () => {
+  test('counts the duration of a new connection problem from zero', () => {
     const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
     story.hear({ type: 'status', state: 'online', server: 3, reason: '' });
     const event = { type: 'status', state: 'connecting', server: 0, reason: 'y' } as const;
@@ -497,7 +497,7 @@ describe('scrolling', () => {
     return shownOf(high.state).conversation.map(bare);
   }
 
-  test('up and down again shows every row', () => {
+  test('up and then down again, page by page, shows every row of the room', () => {
     const story = long();
     const all = allRows(story);
     expect(inSight(story).slice(1)).toEqual(all.slice(-9));

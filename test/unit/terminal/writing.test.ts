@@ -52,7 +52,7 @@ describe('editing', () => {
     expect(input(story).join()).toContain('Editing');
   });
 
-  test('history keys and message shortcuts change neither the edit nor the draft', () => {
+  test('the input history keys and the shortcuts for messages change neither the text being edited nor the draft', () => {
     const story = inLobby().enter('/names').press('M-e', 'up', 'up', 'down', 'M-x');
     expect(input(story)).toEqual(editing('old'));
     expect(input(story.press('escape'))).toEqual(['>']);
@@ -91,19 +91,19 @@ describe('editing', () => {
     expect(story.chat.current.draft).toBe('');
   });
 
-  test('Ctrl-Y inserts the text of a refused or cancelled edit', () => {
+  test('after an edit was refused or cancelled, Ctrl-Y pastes the edited text into the input', () => {
     expect(typed(refuse(inLobby().press('up').enter('!')).press('C-y'))).toBe('> old!');
     expect(typed(inLobby().press('up').type('!').press('escape', 'C-y'))).toBe('> old!');
   });
 
-  test('a refused edit is kept although another one was sent after it', () => {
+  test('the text of a refused edit can be pasted with Ctrl-Y, even if another edit was sent before the refusal arrived', () => {
     const story = inLobby().press('up').enter('!');
     const id = String(story.chat.posts);
     story.press('up').enter('?').hear({ type: 'error', code: 'silenced', message: 'no', id });
     expect(typed(story.press('C-y'))).toBe('> old!');
   });
 
-  test('Ctrl-Y inserts the edit of a room that was closed meanwhile', () => {
+  test('if a room is closed during an edit, Ctrl-Y pastes the unfinished text into the input', () => {
     const story = inLobby()
       .press('up')
       .type('!')
@@ -111,7 +111,7 @@ describe('editing', () => {
     expect(typed(story.press('C-y'))).toBe('> old!');
   });
 
-  test('deleting a message also clears its text from an edit that has not changed it yet', () => {
+  test('if the message being edited is deleted before the user has changed it, its text is removed from the input', () => {
     const deletion = roomEvent({ event: 'delete', position: 100, index: 3, target: 3 } as RoomEvent);
     expect(typed(inLobby().press('up').hear(deletion))).toBe('>');
   });
@@ -120,7 +120,7 @@ describe('editing', () => {
     expect(input(inLobby().enter('typo').press('up'))).toEqual([expect.stringContaining('still being sent'), '>']);
   });
 
-  test('the @channel confirmation is asked again after the user visits another room', () => {
+  test('the prompt to confirm @channel appears again after the user has visited another room', () => {
     expect(sent(inLobby().hear(CROWD).enter('@channel hi').press('M-2', 'M-1', 'return'))).toEqual([]);
   });
 

@@ -11,15 +11,22 @@ afterEach(() => jest.useRealTimers());
 test.each([
   [true, 2],
   [false, 0],
-])('--plain repeats a page until it ends; while paused, with allow-urgent %s, it rings %i times', (on, rings) => {
-  const reader = { write: jest.fn(), ring: jest.fn(), isSilenced: () => true };
-  const escalations = new Escalations({ subscribe: () => {} }, reader);
-  escalations.take(news('urgent-setting', [{ on }]));
-  escalations.take(news('urgent-messages', [{ room: 'ops', index: 2, state: 'waiting' }]));
-  jest.advanceTimersByTime(URGENT_REPEAT_MS);
-  escalations.take(news('urgent-messages', []));
-  jest.advanceTimersByTime(URGENT_REPEAT_MS);
-  const called = expect.stringContaining('message 2 in #ops pages you');
-  expect(reader.write.mock.calls.flat()).toEqual([called, called, '-- urgent message 2 in #ops no longer pages you\n']);
-  expect(reader.ring).toHaveBeenCalledTimes(rings);
-});
+])(
+  '--plain repeats an urgent page until it ends; with notifications paused and allow-urgent set to %s, the bell rings %i times',
+  (on, rings) => {
+    const reader = { write: jest.fn(), ring: jest.fn(), isSilenced: () => true };
+    const escalations = new Escalations({ subscribe: () => {} }, reader);
+    escalations.take(news('urgent-setting', [{ on }]));
+    escalations.take(news('urgent-messages', [{ room: 'ops', index: 2, state: 'waiting' }]));
+    jest.advanceTimersByTime(URGENT_REPEAT_MS);
+    escalations.take(news('urgent-messages', []));
+    jest.advanceTimersByTime(URGENT_REPEAT_MS);
+    const called = expect.stringContaining('message 2 in #ops pages you');
+    expect(reader.write.mock.calls.flat()).toEqual([
+      called,
+      called,
+      '-- urgent message 2 in #ops no longer pages you\n',
+    ]);
+    expect(reader.ring).toHaveBeenCalledTimes(rings);
+  },
+);

@@ -132,7 +132,7 @@ describe('lines from a pipe', () => {
   const lines = ['/retain 1m', '/usr/bin/env', '// a comment', '/quit', '/me waves', '', '  /join dev', '/'];
   const text = lines.filter((line) => line !== '').map((line) => `lobby: ${line}`);
 
-  test('are text even if they look like commands, with one hint about that', async () => {
+  test('are posted as text even if they look like slash commands, and a hint says so once', async () => {
     for (const format of [plainFormat(0), jsonFormat]) {
       const model = new ModelTransport();
       const { status, complaints } = await run(`/etc\n${lines.join('\n')}\n`, { commands: false, format }, model);
@@ -158,7 +158,7 @@ describe('lines from a pipe', () => {
   });
 });
 
-test('a typed /delete-room deletes messages only when it is entered again', async () => {
+test("a typed /delete-room deletes the room's messages only after it is entered a second time as confirmation", async () => {
   const model = new ModelTransport();
   const { cluster } = model;
   cluster.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyText(person(1).key) } });
@@ -199,7 +199,7 @@ test('input lines are still posted to a renamed room, even if another room takes
   ]);
 });
 
-describe('a confirmation timeout', () => {
+describe('when the server does not confirm a post in time, the headless client', () => {
   const stuck = () => Object.assign(new ModelTransport(), { commits: false });
 
   test.each([
@@ -210,7 +210,7 @@ describe('a confirmation timeout', () => {
     expect(await runOut(input, {}, stuck())).toMatchObject({ status: 75, complaints: [expected] });
   });
 
-  test('emits an error for the post, which says whether it was sent', async () => {
+  test('emits an error event for the post, which says whether the post was sent', async () => {
     const { out } = await runOut('{"type":"post","id":"a","text":"x"}\n', { format: jsonFormat }, stuck());
     expect(errorsIn(out)).toMatchObject([
       { code: 'unconfirmed', message: '1 post was not confirmed in 0.3 s' },
@@ -218,7 +218,7 @@ describe('a confirmation timeout', () => {
     ]);
   });
 
-  test('after SIGINT, still reports the unconfirmed post, and exits with status 130', async () => {
+  test('still reports the unconfirmed post after SIGINT, and exits with status 130', async () => {
     const input = new PassThrough();
     input.write('{"type":"post","id":"a","text":"x"}\n');
     const running = runOut(input, { format: jsonFormat, timeoutMs: 60_000, connectTimeoutMs: 60_000 }, stuck());
@@ -230,7 +230,7 @@ describe('a confirmation timeout', () => {
   });
 });
 
-describe('an interactive user', () => {
+describe('a user who types into --plain', () => {
   test('is told where their input goes after /query and /join', async () => {
     const typed = Object.assign(Readable.from([Buffer.from('/query bob\n/join lobby\n')]), { isTTY: true });
     const { status, out } = await run(typed);
@@ -238,7 +238,7 @@ describe('an interactive user', () => {
     expect(out).toContain('-- what you type goes to @bob now\n-- what you type goes to #lobby now\n');
   });
 
-  test('is notified once for many messages, and never of ignored people', async () => {
+  test('gets one notification for a burst of messages, and none for messages of ignored people', async () => {
     const model = new ModelTransport(4);
     await run('', { nick: 'bob', signer: person(2) }, model);
     const input = new PassThrough();
@@ -298,7 +298,7 @@ test('a headless client exits with status 1 and an explanation if the nick is ta
   expect(await first).toMatchObject({ status: 0 });
 });
 
-test('a second nick on the same device becomes a separate person with its own key', async () => {
+test('using a second username on the same device creates a separate account with its own key', async () => {
   const model = new ModelTransport(3);
   const { chat } = model.cluster;
   expect(await run('one\n', {}, model)).toMatchObject({ status: 0 });
@@ -369,7 +369,7 @@ describe('when writing to standard output fails', () => {
 });
 
 test.each([0, 2])(
-  'with a history of %d messages, a post that is confirmed before the log has been read is still printed',
+  "with a history of %d messages, the user's post is printed even if its confirmation arrives before the client has read the log",
   async (history) => {
     const model = new ModelTransport(2);
     await run('first\nsecond\n', {}, model);
@@ -381,7 +381,7 @@ test.each([0, 2])(
   },
 );
 
-test('a post does not time out while a slow reader holds up its confirmation', async () => {
+test('a post does not time out if its confirmation is delayed only because standard output is read slowly', async () => {
   const model = new ModelTransport();
   const output = new PassThrough({ highWaterMark: 1 });
   model.commits = false;

@@ -237,7 +237,7 @@ describe('in --plain output, an ignored person', () => {
     expect(show({ type: 'history', room: AUDIT_ROOM, messages, more: false }, 'alice')).toContain('bob ban eve');
   });
 
-  test('is announced only if the ignore list changes while the client is online', () => {
+  test('is announced as ignored only if the ignore list changes while the client is online', () => {
     const { show } = plainFormat(TIME);
     expect(show(ignoring('bob'), 'alice')).toBe('');
     show({ type: 'welcome', session: '', server: 1, nick: 'alice', person: 1, position: 0, rooms: [] }, 'alice');

@@ -15,7 +15,7 @@ async function endUnread(isInterrupted: boolean) {
   return { stream, onEnded, ended };
 }
 
-test('the output ends only when a slow reader has taken its last line', async () => {
+test('closing the output waits until a slow reader has read the last line', async () => {
   const { stream, onEnded, ended } = await endUnread(false);
   expect(onEnded).not.toHaveBeenCalled();
   stream.resume();
