@@ -21,7 +21,7 @@ const SMALL_BUDGET = { answerBytesPerSec: 1024 * 1024, answerBytesAtOnce: 128 * 
 /** The most profile rows per second under the small budget. The usual budget allows 12,800, which take about a tenth of a second. */
 const ROWS_PER_SECOND = 800;
 
-const transactionalMailsOf = (number: number, alphabet = 'abcdefghjk') =>
+const lettersOf = (number: number, alphabet = 'abcdefghjk') =>
   `${number}`.replace(/\d/g, (digit) => alphabet[Number(digit)] as string);
 const times = <Item>(length: number, make: (at: number) => Item) => Array.from({ length }, (_, at) => make(at));
 
@@ -53,12 +53,12 @@ class Scene extends ServerHarness {
   }
 
   /** Invites people, and adds them to rooms. */
-  fill(rooms: readonly string[], count = MEMBERS, nickOf = (at: number) => `x${transactionalMailsOf(at)}`): void {
+  fill(rooms: readonly string[], count = MEMBERS, nickOf = (at: number) => `x${lettersOf(at)}`): void {
     const nicks = times(count, nickOf);
     this.does(
       ANN,
       ...nicks.map(
-        (nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${transactionalMailsOf(at)}`) }),
+        (nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${lettersOf(at)}`) }),
       ),
     );
     for (const room of rooms)
@@ -135,7 +135,7 @@ test.each<[string, (scene: Scene) => readonly number[]]>([
     "a member's bots",
     (scene) =>
       times(4, (at) => {
-        const nick = `bot${transactionalMailsOf(at)}`;
+        const nick = `bot${lettersOf(at)}`;
         scene.does(MAL, { type: 'add-bot', nick, room: HALL, renew: false, code: code(nick) });
         scene.assign(10 + at);
         scene.open(10 + at, 10 + at, '', { code: nick });
@@ -150,24 +150,27 @@ test.each<[string, (scene: Scene) => readonly number[]]>([
         scene.open(
           10 + at,
           10 + at,
-          `anon${transactionalMailsOf(at)}`,
+          `anon${lettersOf(at)}`,
           at % 2 === 0 ? { anonymous: true } : { visit: 'reading' },
         );
         return 10 + at;
       }),
   ],
-])("the unchanged subscriptions of %s take no more work than one person's budget allows", (_, enter) => {
-  const scene = new Scene(SMALL_BUDGET);
-  scene.fill([HALL]);
-  const sessions = enter(scene);
-  scene.pass(1000);
-  for (const who of sessions) scene.subscribe(who, profilesOfHall(40 / sessions.length, who));
-  const rows = scene.rowsPerSecond();
-  expect(rows).toBeGreaterThan(MEMBERS);
-  expect(rows).toBeLessThan(ROWS_PER_SECOND);
-});
+])(
+  "rechecking subscriptions whose results have not changed stays within one person's query budget, for %s",
+  (_, enter) => {
+    const scene = new Scene(SMALL_BUDGET);
+    scene.fill([HALL]);
+    const sessions = enter(scene);
+    scene.pass(1000);
+    for (const who of sessions) scene.subscribe(who, profilesOfHall(40 / sessions.length, who));
+    const rows = scene.rowsPerSecond();
+    expect(rows).toBeGreaterThan(MEMBERS);
+    expect(rows).toBeLessThan(ROWS_PER_SECOND);
+  },
+);
 
-test("one member's subscriptions to the shared lists of many large rooms do not delay the updates of others", () => {
+test("a member who subscribes to the member lists of many large rooms does not delay other members' subscription updates", () => {
   const scene = new Scene();
   const rooms = times(16, (at) => `room${at}`);
   scene.fill(rooms, 500);
@@ -176,7 +179,8 @@ test("one member's subscriptions to the shared lists of many large rooms do not 
     MAL,
     rooms.flatMap((room) => spellings.map((capped) => queryOf('names', { room, capped }))),
   );
-  // Only the periodic sweep notices changes to these queries' rows. The abusive member subscribes to the second query too.
+  // Changes to the results of these two queries are noticed only by the server's periodic recheck of all subscriptions. The abusive member
+  // subscribes to the second query too.
   const calls = [queryOf('settings', { room: HALL }), queryOf('names', { room: 'room15', capped: true })];
   scene.subscribe(CAT, calls);
   const delays = calls.map(({ what }, at) => {
@@ -203,7 +207,7 @@ test.each<[string, object, (scene: Scene) => void]>([
   [
     'similar names, among names that are slow to compare',
     queryOf('similar', { room: 'x' }),
-    (scene) => scene.fill([], MEMBERS, (at) => transactionalMailsOf(at, 'бгджзилпфц').padStart(30, 'Ж')),
+    (scene) => scene.fill([], MEMBERS, (at) => lettersOf(at, 'бгджзилпфц').padStart(30, 'Ж')),
   ],
   [
     'the place of a time, among messages that are still in memory',
@@ -219,13 +223,16 @@ test.each<[string, object, (scene: Scene) => void]>([
       scene.does(MAL, ...times(20, (at): Command => ({ type: 'join', room: `room${at}` })));
     },
   ],
-])('asking for %s is charged for the work, although the answer is small', (_, request, grow) => {
-  const scene = new Scene(SMALL_BUDGET);
-  const before = scene.rateOf(() => scene.ask(MAL, request));
-  grow(scene);
-  expect(scene.rateOf(() => scene.ask(MAL, request))).toBeLessThan(before / 2);
-  expect(scene.toldTo(MAL, 'error')).toEqual([]);
-});
+])(
+  "a query for %s is charged to the sender's budget by the work that it causes, although its result is small",
+  (_, request, grow) => {
+    const scene = new Scene(SMALL_BUDGET);
+    const before = scene.rateOf(() => scene.ask(MAL, request));
+    grow(scene);
+    expect(scene.rateOf(() => scene.ask(MAL, request))).toBeLessThan(before / 2);
+    expect(scene.toldTo(MAL, 'error')).toEqual([]);
+  },
+);
 
 test('the generator that simulates an abusive member subscribes to every query', () => {
   const greed = new Greed('g', { random: seededRandom(1), limits: LIMITS.chat, maxBytes: 100, others: () => ['ann'] });
